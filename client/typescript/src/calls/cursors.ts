@@ -67,6 +67,28 @@ export class CursorCalls {
     });
   }
 
+  /**
+   * Removes a reader's cursors from up to 1,000 timelines, or from the whole store, and returns how many.
+   * `withDevices` includes the readers "READER/…". It needs the right `manage`, and cluster version 0.5.
+   */
+  async remove(
+    timelines: readonly Timeline[] | { all: true },
+    reader: string,
+    options: CallOptions & { withDevices?: boolean } = {},
+  ): Promise<number> {
+    const { caller, store } = this.#target;
+    const where = "all" in timelines ? { allTimelines: timelines.all } : { timelines: encodeTimelines(timelines) };
+    const request = { store, reader: encodeText(reader, "reader"), withDevices: options.withDevices, ...where };
+    let pageToken: Uint8Array = new Uint8Array();
+    let count = 0;
+    do {
+      const reply = await caller.call("repeatable", method.removeCursors, { ...request, pageToken }, options);
+      count += Number(reply.removedCount);
+      pageToken = reply.nextPageToken;
+    } while (pageToken.length > 0);
+    return count;
+  }
+
   /** One reader's cursors in any number of timelines, in their order. */
   async get(timelines: readonly Timeline[], reader: string, options: CallOptions = {}): Promise<Cursor[]> {
     const { caller, store } = this.#target;

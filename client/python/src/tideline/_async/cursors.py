@@ -66,6 +66,36 @@ class Cursors(StoreCalls):
         batch: Batch[wire.Cursor, int] = Batch(self._caller, Kind.REPEATABLE, IDENTIFIERS, send)
         return await batch.run(cursors)
 
+    async def remove(
+        self, reader: str, timelines: Iterable[TimelineId], *, with_devices: bool = False
+    ) -> int:
+        """Removes a reader's cursors from up to 1,000 timelines. Returns how many.
+
+        `with_devices` includes the readers "READER/...". It needs the right `manage`, and
+        cluster version 0.5.
+        """
+        where = wire.RemoveCursorsRequest(timelines=encode_ids(timelines))
+        return await self._remove(where, reader, with_devices=with_devices)
+
+    async def remove_everywhere(self, reader: str, *, with_devices: bool = False) -> int:
+        """As `remove`, from the whole store."""
+        where = wire.RemoveCursorsRequest(all_timelines=True)
+        return await self._remove(where, reader, with_devices=with_devices)
+
+    async def _remove(
+        self, request: wire.RemoveCursorsRequest, reader: str, *, with_devices: bool
+    ) -> int:
+        request.store = self._store
+        request.reader = encode_text(reader, "reader")
+        request.with_devices = with_devices
+        count = 0
+        while True:
+            reply = await self._caller.call(request, wire.RemoveCursorsResponse, Kind.REPEATABLE)
+            count += reply.removed_count
+            if not reply.next_page_token:
+                return count
+            request.page_token = reply.next_page_token
+
     async def get(self, timeline: TimelineId, reader: str) -> int:
         """The last id that the reader has read, or 0."""
         return (await self.get_all(reader, [timeline]))[0]

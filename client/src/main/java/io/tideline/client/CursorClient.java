@@ -10,6 +10,8 @@ import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListCursorsResponse;
+import io.tideline.proto.v1.RemoveCursorsRequest;
+import io.tideline.proto.v1.RemoveCursorsResponse;
 import io.tideline.proto.v1.SetCursorsRequest;
 import io.tideline.proto.v1.TailCursorsRequest;
 import java.time.Instant;
@@ -148,6 +150,33 @@ public final class CursorClient {
             CursorResult::error,
             (move, error) -> new CursorResult(new TimelineKey(store, move.getKey()), null, error))
         .run(moves(positions), settings);
+  }
+
+  /**
+   * Removes a reader's cursors. Stop the reader first. Its name leaves the disks as all removed
+   * data does, at once with {@link AdminClient#compact}. This may take many calls, each with the
+   * deadline, and may be repeated. It needs the right manage, and cluster version 0.5.
+   *
+   * @return how many were removed, without those of an attempt that had to be repeated
+   */
+  public long remove(CursorRemoval removal) {
+    RemoveCursorsRequest request = removal.request();
+    long count = 0;
+    do {
+      RemoveCursorsResponse response =
+          Caller.await(
+              caller.call(
+                  CursorServiceGrpc.getRemoveCursorsMethod(),
+                  request,
+                  WriteKind.REPEATABLE,
+                  request.getStore(),
+                  settings),
+              true);
+      settings.saw(response.getSessionToken());
+      count += response.getRemovedCount();
+      request = request.toBuilder().setPageToken(response.getNextPageToken()).build();
+    } while (!request.getPageToken().isEmpty());
+    return count;
   }
 
   private static List<Map.Entry<Identifier, Long>> moves(Map<Identifier, Long> positions) {

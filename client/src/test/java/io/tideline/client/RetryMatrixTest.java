@@ -116,6 +116,10 @@ class RetryMatrixTest {
         new Operation(
             "CommitCursors", WriteKind.REPEATABLE, c -> c.cursors().commit(TIMELINE, "ana", 1)),
         new Operation("SetCursors", WriteKind.REPEATABLE, c -> c.cursors().set(TIMELINE, "ana", 1)),
+        new Operation(
+            "RemoveCursors",
+            WriteKind.REPEATABLE,
+            c -> c.cursors().remove(CursorRemoval.everywhere("chat", "ana"))),
         new Operation("DeleteMeta", WriteKind.SINGLE, c -> c.meta().delete(TIMELINE)),
         new Operation(
             "CreateStore",

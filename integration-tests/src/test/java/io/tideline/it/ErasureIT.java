@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AppendItem;
+import io.tideline.client.CursorRemoval;
 import io.tideline.client.Entry;
 import io.tideline.client.ErasureSpec;
 import io.tideline.client.ErrorCode;
@@ -44,8 +45,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -76,6 +79,7 @@ class ErasureIT {
       fill(client);
       withAnOpenTail(client, 3);
       afterASplit(client, 5, 8);
+      ofAReader(client);
       atABoundary(client, 8);
       whileANodeIsAway(client, 13);
       whenTheCalledNodeDies(client, 15, Failpoint.ERASURE_BEGUN);
@@ -205,6 +209,34 @@ class ErasureIT {
 
     assertGone(client, user);
     assertThat(partitions(client)).hasSize(2);
+  }
+
+  /** In both partitions, which share tables, and in more timelines than one call takes. */
+  private void ofAReader(TidelineClient client) {
+    String reader = "gone-READEREND";
+    List<TimelineKey> groups =
+        IntStream.range(0, 300)
+            .mapToObj(i -> TimelineKey.of(STORE, i % 2 == 0 ? "a" : "z", "g" + i))
+            .toList();
+    client
+        .appendAll(
+            groups.stream().map(group -> AppendItem.of(group, Message.of("text", "hi"))).toList())
+        .forEach(outcome -> outcome.orThrow());
+    Map<Identifier, Long> positions =
+        groups.stream().collect(Collectors.toMap(TimelineKey::identifier, _ -> 1L));
+    client.cursors().setAll(STORE, reader, positions).forEach(result -> result.orThrow());
+    IntStream.range(0, cluster.size()).forEach(this::flush);
+    client.cursors().commit(key(0, "inbox"), reader + "/phone", 1);
+    client.cursors().set(key(1, "inbox"), reader, 0); // It is remembered, but makes no cursor.
+    assertThat(filesWith("READEREND", 0)).anyMatch(file -> file.endsWith(".sst"));
+
+    assertThat(client.cursors().remove(CursorRemoval.everywhere(STORE, reader).withDevices()))
+        .isEqualTo(301);
+    client.admin().compact(STORE);
+
+    for (int node = 0; node < cluster.size(); node++) {
+      assertThat(filesWith("READEREND", node)).isEmpty();
+    }
   }
 
   /** The user's two timelines lie on both sides, and the boundary is one of their identifiers. */

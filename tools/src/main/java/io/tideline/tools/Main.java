@@ -32,6 +32,7 @@ import io.tideline.tools.data.CompactCommand;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.ConversationsCommand;
 import io.tideline.tools.data.CursorCommands;
+import io.tideline.tools.data.CursorRemoveCommand;
 import io.tideline.tools.data.CursorTailCommand;
 import io.tideline.tools.data.DroppedStoreCommands;
 import io.tideline.tools.data.EditCommands;
@@ -280,6 +281,7 @@ public final class Main implements Runnable {
         new CursorCommands.Group(),
         new CursorCommands.Commit(context),
         new CursorCommands.SetCursor(context),
+        new CursorRemoveCommand(context),
         new CursorTailCommand(context),
         new CursorCommands.Get(context),
         new CursorCommands.ListCursors(context),

@@ -21,6 +21,7 @@ import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ReadOptions;
+import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.SetCursorsRequest;
 import io.tideline.proto.v1.TailCursorsRequest;
 import java.util.Collections;
@@ -161,7 +162,31 @@ final class BadCursors {
             .setStore(Samples.DENSE)
             .addTimelines(Samples.TIMELINE)
             .build();
+    RemoveCursorsRequest remove =
+        RemoveCursorsRequest.newBuilder()
+            .setStore(Samples.DENSE)
+            .setReader("r")
+            .setAllTimelines(true)
+            .build();
     return Stream.of(
+        missing(
+            "removal from no timeline",
+            remove(remove.toBuilder().clearAllTimelines()),
+            "timelines"),
+        invalid(
+            "removal from one timeline and all",
+            remove(remove.toBuilder().addTimelines(Samples.TIMELINE)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "timelines",
+            "1",
+            "0..0"),
+        invalid(
+            "removal with a foreign token",
+            remove(remove.toBuilder().setPageToken(ByteString.copyFromUtf8("x"))),
+            ERROR_REASON_INVALID_TOKEN,
+            "page_token",
+            "",
+            "next_page_token of the same removal"),
         missing("set of no cursor", set(set.toBuilder().clearCursors()), "cursors"),
         invalid(
             "set to a negative id",
@@ -200,6 +225,10 @@ final class BadCursors {
             "heartbeat_interval_ms",
             "1",
             "1000..60000"));
+  }
+
+  private static Consumer<Wire> remove(RemoveCursorsRequest.Builder request) {
+    return wire -> cursors(wire).removeCursors(request.build());
   }
 
   private static Consumer<Wire> set(SetCursorsRequest.Builder request) {

@@ -59,6 +59,7 @@ import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.Read;
 import io.tideline.proto.v1.RecallRequest;
+import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.proto.v1.RevokeAccessKeyRequest;
 import io.tideline.proto.v1.RevokeTokenRequest;
@@ -375,6 +376,13 @@ final class LargestRequests {
                     .setStore(DENSE)
                     .addAllCursors(cursors(fittingNames).getCursorsList())
                     .setRequestId("i".repeat(128))
+                    .build()),
+            entry(
+                "CursorService/RemoveCursors",
+                RemoveCursorsRequest.newBuilder()
+                    .setStore(DENSE)
+                    .setReader("x".repeat(128))
+                    .addAllTimelines(fittingNames)
                     .build()),
             entry(
                 "CursorService/TailCursors",

@@ -8,7 +8,9 @@ import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.Need;
+import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.text.Graphemes;
@@ -96,17 +98,22 @@ final class AuditLine {
 
   /** Only of a method that changes stores, partitions or accounts. */
   AuditLine withRequest(Message request) {
-    if (request instanceof EraseRequest erase) {
-      // The line of an erasure must not keep the names that it erases.
-      return put(
-          "request",
-          "timelines: %d prefixes: %d"
-              .formatted(erase.getTimelinesCount(), erase.getPrefixesCount()));
-    }
+    // It must keep neither content nor the names that are to leave the disks.
     String text =
-        request.getSerializedSize() > REQUEST_BYTES_MAX
-            ? request.getSerializedSize() + " bytes"
-            : TextFormat.printer().emittingSingleLine(true).printToString(request).strip();
+        switch (request) {
+          case EraseRequest erase ->
+              "timelines: %d prefixes: %d"
+                  .formatted(erase.getTimelinesCount(), erase.getPrefixesCount());
+          case RemoveCursorsRequest remove ->
+              remove.getAllTimelines()
+                  ? "all_timelines: true"
+                  : "timelines: " + remove.getTimelinesCount();
+          case LoadTimelinesRequest load -> "pieces: " + load.getPiecesCount();
+          default ->
+              request.getSerializedSize() > REQUEST_BYTES_MAX
+                  ? request.getSerializedSize() + " bytes"
+                  : TextFormat.printer().emittingSingleLine(true).printToString(request).strip();
+        };
     return put("request", Graphemes.truncate(text, REQUEST_CHARS_MAX, "..."));
   }
 

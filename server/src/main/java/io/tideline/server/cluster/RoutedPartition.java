@@ -239,6 +239,12 @@ public final class RoutedPartition implements Partition {
   }
 
   @Override
+  public CompletableFuture<WriteOutcome<CommandResult.CursorsRemoved>> removeCursors(
+      Command.RemoveCursors remove) {
+    return write(remove, CommandResult.CursorsRemoved.class);
+  }
+
+  @Override
   public CompletableFuture<WriteOutcome<List<PutMetaResult>>> putMetas(List<Command.PutMeta> puts) {
     return write(
         List.copyOf(puts),

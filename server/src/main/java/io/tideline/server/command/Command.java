@@ -375,6 +375,21 @@ public sealed interface Command {
     }
   }
 
+  /**
+   * Removes what timelines have under a reader's name. It is an entry of its own. Answers {@link
+   * CommandResult.CursorsRemoved}.
+   *
+   * @param withDevices also of the readers whose names go on with a slash
+   * @param timelines encoded identifiers, no two equal
+   */
+  record RemoveCursors(byte[] reader, boolean withDevices, List<byte[]> timelines)
+      implements Command {
+    public RemoveCursors {
+      Objects.requireNonNull(reader, "reader");
+      timelines = List.copyOf(timelines);
+    }
+  }
+
   /** Writes timelines as another store had them. Answers a {@link LoadResult}. */
   record Load(List<LoadedPiece> pieces) implements Command {
 

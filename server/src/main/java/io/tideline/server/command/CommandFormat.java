@@ -44,6 +44,7 @@ public final class CommandFormat {
   private static final int PUT_META_ONCE = 25;
   private static final int COMMIT_CURSORS_AGAIN = 26;
   private static final int SET_CURSORS = 27;
+  private static final int REMOVE_CURSORS = 28;
 
   // Flags of APPEND: which optional fields follow.
   private static final int HAS_MESSAGE_KEY = 1;
@@ -133,6 +134,8 @@ public final class CommandFormat {
                   + timelineBytes(c)
                   + (long) LENGTH_BYTES_MAX * c.timelines().size());
       case Command.CommitCursors c -> fixed + movesBound(c.moves());
+      case Command.RemoveCursors c ->
+          fixed + c.reader().length + c.timelines().stream().mapToInt(BinaryWriter::size).sum();
       case Command.SetCursors c -> fixed + movesBound(c.moves()) + c.requestId().length;
       case Command.Append c ->
           fixed + c.timeline().length + c.messageKey().length + c.value().length;
@@ -257,6 +260,13 @@ public final class CommandFormat {
           writeMoves(out.putByte(COMMIT_CURSORS_AGAIN), c.moves()).putLong(c.retryAgeMillis());
       case Command.SetCursors c ->
           writeMoves(out.putByte(SET_CURSORS), c.moves()).putBytes(c.requestId());
+      case Command.RemoveCursors c -> {
+        out.putByte(REMOVE_CURSORS)
+            .putBytes(c.reader())
+            .putByte(c.withDevices() ? 1 : 0)
+            .putLength(c.timelines().size());
+        c.timelines().forEach(out::putBytes);
+      }
       case Command.Put c ->
           out.putByte(PUT)
               .putBytes(c.timeline())
@@ -413,6 +423,7 @@ public final class CommandFormat {
       case COMMIT_CURSORS -> new Command.CommitCursors(readMoves(in));
       case COMMIT_CURSORS_AGAIN -> new Command.CommitCursors(readMoves(in), in.readLong());
       case SET_CURSORS -> new Command.SetCursors(readMoves(in), in.readBytes());
+      case REMOVE_CURSORS -> readRemoveCursors(in);
       case PUT ->
           new Command.Put(
               in.readBytes(), in.readLong(), readBoolean(in), in.readByte(), in.readBytes());
@@ -494,6 +505,16 @@ public final class CommandFormat {
       moves.add(new Command.CursorMove(in.readBytes(), in.readBytes(), in.readLong()));
     }
     return moves;
+  }
+
+  private static Command readRemoveCursors(BinaryReader in) throws FormatException {
+    byte[] reader = in.readBytes();
+    boolean withDevices = readBoolean(in);
+    List<byte[]> timelines = new ArrayList<>();
+    for (int left = in.readLength(); left > 0; left--) {
+      timelines.add(in.readBytes());
+    }
+    return new Command.RemoveCursors(reader, withDevices, timelines);
   }
 
   private static Command readLoad(BinaryReader in) throws FormatException {

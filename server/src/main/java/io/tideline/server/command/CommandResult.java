@@ -16,6 +16,7 @@ public sealed interface CommandResult
         LoadResult,
         CommandResult.Done,
         CommandResult.FieldsUpdated,
+        CommandResult.CursorsRemoved,
         CommandResult.NotSealed,
         CommandResult.CatalogChanged {
 
@@ -23,6 +24,13 @@ public sealed interface CommandResult
   record Done() implements CommandResult {
     public static final Done INSTANCE = new Done();
   }
+
+  /**
+   * What a {@link Command.RemoveCursors} gave.
+   *
+   * @param hasMore whether it has stopped early, and is to be repeated
+   */
+  record CursorsRemoved(int count, boolean hasMore) implements CommandResult {}
 
   /** What a {@link Command.UpdateFields} gave. */
   record FieldsUpdated(FieldUpdateOutcome outcome) implements CommandResult {}

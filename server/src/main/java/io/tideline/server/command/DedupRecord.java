@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import com.google.common.hash.Hashing;
+import com.google.common.primitives.Bytes;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -58,11 +59,30 @@ record DedupRecord(
   /** When a cursor was set last, by whatever request. */
   static final int CURSOR_LAST_SET = 7;
 
+  /** Cursors of the timeline were removed. */
+  static final int CURSORS_REMOVED = 8;
+
   /** Instead of an id: an entry was put where one was deleted. The fingerprint is its revision. */
   static final long PUT_SINCE = -1;
 
   /** No UTF-8 text, and so no message key, begins with this byte. */
   private static final byte NO_MESSAGE_KEY = (byte) 0xFE;
+
+  /** What the keys of one kind of edit in a timeline begin with. The entry's id follows. */
+  static byte[] editPrefix(byte[] timeline, int edit) {
+    return Bytes.concat(timeline, new byte[] {NO_MESSAGE_KEY, (byte) edit});
+  }
+
+  /** Of the timeline that a {@link #key} begins with. */
+  static int timelineLength(byte[] key) {
+    return key.length - 2 - ByteBuffer.wrap(key).getChar(key.length - 2);
+  }
+
+  /** Which edit a key is of; 0 if it has a message key. */
+  static int editOf(byte[] key) {
+    int at = timelineLength(key);
+    return key[at] == NO_MESSAGE_KEY ? key[at + 1] : 0;
+  }
 
   /** The {@link #key} of what is remembered of an edit, whoever asked for it. */
   static byte[] editKey(byte[] timeline, int edit, long sequenceId) {

@@ -9,7 +9,11 @@ public final class Removals {
   /** Whether it removes data, and writes no more than small marks. */
   public static boolean isRemoval(Command command) {
     return switch (command) {
-      case Command.Trim _, Command.DeleteEntry _, Command.DeleteTimeline _, Command.DeleteMeta _ ->
+      case Command.Trim _,
+          Command.DeleteEntry _,
+          Command.DeleteTimeline _,
+          Command.DeleteMeta _,
+          Command.RemoveCursors _ ->
           true;
       case Command.ReplaceEntry replace -> isRecall(replace);
       default -> false;

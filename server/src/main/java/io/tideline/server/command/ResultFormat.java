@@ -51,6 +51,7 @@ public final class ResultFormat {
   private static final int EDIT_DONE_WITH_EFFECT = 34;
   private static final int TIMELINE_DELETED_WITH_EFFECT = 35;
   private static final int META_REQUEST_ID_REUSED = 36;
+  private static final int CURSORS_REMOVED = 37;
 
   private ResultFormat() {}
 
@@ -104,6 +105,8 @@ public final class ResultFormat {
       case CommandResult.FieldsUpdated r ->
           out.putByte(FIELDS_UPDATED).putBytes(r.outcome().toByteArray());
       case CursorsResult r -> writeCursors(out, r);
+      case CommandResult.CursorsRemoved r ->
+          out.putByte(CURSORS_REMOVED).putLength(r.count()).putByte(r.hasMore() ? 1 : 0);
       case LoadResult r ->
           out.putByte(LOADED)
               .putLength(r.written())
@@ -240,6 +243,7 @@ public final class ResultFormat {
           new AppendResult.TooManyEntries(in.readLong(), in.readLong(), in.readLong());
       case FANNED_OUT -> readFanOut(in);
       case CURSORS_COMMITTED -> readCursors(in);
+      case CURSORS_REMOVED -> new CommandResult.CursorsRemoved(in.readLength(), readBoolean(in));
       case LOADED -> new LoadResult(in.readLength(), in.readLength(), in.readLength());
       case PUT_DONE -> new PutResult.Done(in.readLong(), readBoolean(in), in.readLong());
       case SEQUENCE_ID_EXISTS -> new PutResult.SequenceIdExists(in.readLong());

@@ -269,6 +269,7 @@ public final class TimelineStateMachine implements StateMachine {
       case Command.DeleteMeta delete -> deleteMeta(context, delete);
       case Command.CommitCursors commit -> Cursors.commit(context, commit);
       case Command.SetCursors set -> Cursors.set(context, set);
+      case Command.RemoveCursors remove -> ReaderRecords.remove(context, remove);
       case Command.Load load -> Loader.apply(context, load);
       case Command.AdvanceTime advance -> CommandResult.Done.INSTANCE;
       case Command.Flush flush -> CommandResult.Done.INSTANCE;

@@ -62,6 +62,7 @@
  * 25 PUT_META_ONCE        := the body of PUT_META | requestId bytes
  * 26 COMMIT_CURSORS_AGAIN := the body of COMMIT_CURSORS | retryAge i64
  * 27 SET_CURSORS          := the body of COMMIT_CURSORS | requestId bytes
+ * 28 REMOVE_CURSORS       := reader bytes | withDevices u8 | count varint | timeline bytes * count
  * </pre>
  *
  * <p><b>Fields.</b> {@code options}: {@code StoreOptions} of store.proto. {@code announcement}: an
@@ -103,6 +104,7 @@
  *                  instead, and the value has that fingerprint
  *            of a SET_CURSORS: FE | 6 | sequenceId i64 | reader | 00 | requestId; and, with the time
  *                  of the cursor's last one, FE | 7 | 0 i64 | reader
+ *            of the last REMOVE_CURSORS: FE | 8 | 0 i64; the id rises with each
  *            of UPDATE_FIELDS: key as of an edit, with 3 for an entry, or 4 and the id 0 for meta
  *                  value RememberedUpdate of field_update.proto; from cluster version 0.5 on,
  *                  also of every other edit with a requestId

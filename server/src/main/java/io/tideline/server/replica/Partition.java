@@ -87,6 +87,9 @@ public interface Partition {
 
   CompletableFuture<WriteOutcome<CursorsResult>> setCursors(Command.SetCursors set);
 
+  CompletableFuture<WriteOutcome<CommandResult.CursorsRemoved>> removeCursors(
+      Command.RemoveCursors remove);
+
   /** Puts that become visible and durable together; one result for each, in their order. */
   CompletableFuture<WriteOutcome<List<PutMetaResult>>> putMetas(List<Command.PutMeta> puts);
 

@@ -93,6 +93,7 @@ public final class PartitionLoad {
         case Command.DeleteMeta c -> wrote(c.timeline(), 0);
         case Command.CommitCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));
         case Command.SetCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));
+        case Command.RemoveCursors c -> c.timelines().forEach(timeline -> wrote(timeline, 0));
         case Command.Load c -> {
           for (LoadedPiece piece : c.pieces()) {
             wrote(piece.timeline(), 0);

@@ -239,6 +239,12 @@ public final class TimelineWatchers implements ChangeListener {
         case Command.Load c -> c.pieces().forEach(piece -> loaded(partitionId, piece));
         case Command.CommitCursors c -> moved(partitionId, c.moves());
         case Command.SetCursors c -> moved(partitionId, c.moves());
+        case Command.RemoveCursors c ->
+            moved(
+                partitionId,
+                c.timelines().stream()
+                    .map(timeline -> new Command.CursorMove(timeline, c.reader(), 0))
+                    .toList());
         case Command.Erase c -> erased(partitionId);
         // Nothing that a tail would see.
         case Command.PutMeta c -> {}

@@ -83,6 +83,7 @@ import io.tideline.server.service.read.TimelineListing;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.records.CursorCalls;
 import io.tideline.server.service.records.CursorPages;
+import io.tideline.server.service.records.CursorRemovals;
 import io.tideline.server.service.records.CursorWrites;
 import io.tideline.server.service.records.MetaBatches;
 import io.tideline.server.service.records.MetaCalls;
@@ -554,6 +555,9 @@ public final class GrpcServices {
     return new ServiceTable(CursorServiceGrpc.getServiceDescriptor(), runner, true)
         .on(CursorServiceGrpc.getCommitCursorsMethod(), writes::commit, users::commit)
         .on(CursorServiceGrpc.getSetCursorsMethod(), writes::set, users::set)
+        .on(
+            CursorServiceGrpc.getRemoveCursorsMethod(),
+            new CursorRemovals(stores, forwarding, versions)::remove)
         .onStream(CursorServiceGrpc.getTailCursorsMethod(), cursorTails::open, userTails::open)
         .on(CursorServiceGrpc.getGetCursorsMethod(), cursors::get, users::get)
         .on(CursorServiceGrpc.getListCursorsMethod(), cursors::list, users::list)

@@ -8,6 +8,8 @@ import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.LoadTimelinesRequest;
+import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.clock.MonotonicClock;
@@ -89,5 +91,25 @@ class AuditRedactionTest {
     try (Stream<Path> files = Files.list(directory)) {
       assertThat(files).hasSize(2);
     }
+  }
+
+  @Test
+  void theLineOfARemovalOfCursorsLacksTheReader() {
+    var request = RemoveCursorsRequest.newBuilder().setReader("ana").setAllTimelines(true).build();
+    AuditLine line =
+        new AuditLine("ops", "127.0.0.1", "CursorService/RemoveCursors").withRequest(request);
+
+    assertThat(line.toJson(Instant.EPOCH)).contains("all_timelines").doesNotContain("ana");
+  }
+
+  @Test
+  void theLineOfALoadLacksWhatIsLoaded() {
+    LoadTimelinesRequest.Builder request = LoadTimelinesRequest.newBuilder();
+    request.addPiecesBuilder().addCursorsBuilder().setReader("ana");
+    AuditLine line =
+        new AuditLine("ops", "127.0.0.1", "HistoryService/LoadTimelines")
+            .withRequest(request.build());
+
+    assertThat(line.toJson(Instant.EPOCH)).contains("pieces: 1").doesNotContain("ana");
   }
 }

@@ -107,6 +107,7 @@ final class NoSecretsTest {
       SearchMeta {$S,"query":{"wildcard":{"field":"text","pattern":$W}}}
       Aggregate {$S,"query":{"terms":{"field":"text","values":[$V]}},"metrics":[{"function":"METRIC_FUNCTION_COUNT"}]}
       CommitCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}]}
+      RemoveCursors {$S,"reader":"bob","allTimelines":true}
       SetCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}],"requestId":"s"}
       TailCursors {$S,"timelines":[$I]}
       GetCursors {$S,"reader":"ana","timelines":[$I]}

@@ -142,6 +142,21 @@ final class CommandFormatTest {
   }
 
   @Test
+  void bytesOfARemovalOfCursorsAndOfItsResult() throws Exception {
+    CommandBatch batch =
+        new CommandBatch(
+            1, List.of(new Command.RemoveCursors(text("r"), true, List.of(text("a")))));
+    byte[] bytes = CommandFormat.encode(batch);
+    assertThat(HexFormat.of().formatHex(bytes, 10, bytes.length - Integer.BYTES))
+        .isEqualTo("1c" + "0172" + "01" + "010161");
+    assertThat(CommandFormat.decode(bytes)).usingRecursiveComparison().isEqualTo(batch);
+
+    List<CommandResult> results = List.of(new CommandResult.CursorsRemoved(3, true));
+    assertThat(HexFormat.of().formatHex(ResultFormat.encode(results))).isEqualTo("0101" + "250301");
+    assertThat(ResultFormat.decode(ResultFormat.encode(results))).isEqualTo(results);
+  }
+
+  @Test
   void bytesOfTheRepeatablePutAndMoves() throws Exception {
     List<Command.CursorMove> moves = List.of(new Command.CursorMove(text("a"), text("r"), 258));
     CommandBatch batch =

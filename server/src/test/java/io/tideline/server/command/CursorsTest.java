@@ -100,6 +100,31 @@ final class CursorsTest {
     }
   }
 
+  @Test
+  void aRemovalSparesSimilarNamesAndSaysIfThereIsMore() throws Exception {
+    try (MachineFixture fixture = withCursorAtThree()) {
+      fixture.apply(20, commit("t", "r-x", 1), commit("t", "r2", 1), commit("t", "r/", 1));
+      for (int from = 0; from < ReaderRecords.REMOVED_MAX; from += 1_000) {
+        fixture.apply(
+            20,
+            new Command.CommitCursors(
+                IntStream.range(from, from + 1_000)
+                    .mapToObj(i -> new Command.CursorMove(bytes("t"), bytes("r/" + i), 1))
+                    .toList()));
+      }
+      Command exact = new Command.RemoveCursors(bytes("r"), false, List.of(bytes("t")));
+      Command devices = new Command.RemoveCursors(bytes("r"), true, List.of(bytes("t")));
+
+      assertThat(fixture.applyOne(30, exact)).isEqualTo(new CommandResult.CursorsRemoved(1, false));
+      assertThat(fixture.applyOne(30, devices))
+          .isEqualTo(new CommandResult.CursorsRemoved(ReaderRecords.REMOVED_MAX, true));
+      assertThat(fixture.applyOne(30, devices))
+          .isEqualTo(new CommandResult.CursorsRemoved(1, false));
+      assertThat(count(fixture, "t")).isEqualTo(2);
+      assertThat(fixture.applyOne(40, commit("t", "r", 1))).isEqualTo(stored(1, 40));
+    }
+  }
+
   private static MachineFixture withCursorAtThree() throws Exception {
     MachineFixture fixture = new MachineFixture();
     fixture.apply(1, options(SequenceMode.SEQUENCE_MODE_DENSE, 0, DAY));

@@ -379,6 +379,7 @@ final class TimelineModelTest {
         }
         case Command.AdvanceTime advance -> assertThat(result).isEqualTo(new CommandResult.Done());
         case Command.RaiseIdFloor raise -> throw new AssertionError(raise);
+        case Command.RemoveCursors remove -> throw new AssertionError(remove);
         case Command.SetCursors set -> throw new AssertionError(set);
         case Command.Flush flush -> throw new AssertionError(flush);
         case Command.Split split -> throw new AssertionError(split);

@@ -228,6 +228,11 @@ final class ArchiveMaker {
     String bob = "store: 'dense' cursors { timeline ? reader: 'bob' sequence_id: ? } ";
     call("SetCursors", bob + "request_id: 'unread'", id(timeline), 2);
     call("CommitCursors", bob + "retry_age_ms: 1000", id(timeline), 5);
+    call("CommitCursors", bob.replace("bob", "eve/phone"), id(timeline), 3);
+    call(
+        "RemoveCursors",
+        "store: 'dense' reader: 'eve' with_devices: true timelines ?",
+        id(timeline));
     call(
         "BatchPutMeta",
         "store: 'dense' request_id: 'batch' items { timeline ? fields ? }",

@@ -104,6 +104,7 @@ final class SameAsGrpcTest {
       FanOut {"messageKey":"f","message":$M,"inboxStore":$N,"inboxes":[$I]}
       AlterStore {"name":$N,"options":{"ttlMs":86400000},"updateFields":["ttl_ms"]}
       CommitCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}]}
+      RemoveCursors {$S,"reader":"bob","allTimelines":true}
       SetCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}],"requestId":"s"}
       TailCursors {$S,"timelines":[$I]}
       GetCursors {$S,"reader":"ana","timelines":[$I]}

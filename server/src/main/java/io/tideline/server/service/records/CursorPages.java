@@ -14,6 +14,7 @@ import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.ListCursorsResponse;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.CursorRecord;
+import io.tideline.server.command.ReaderRecords;
 import io.tideline.server.command.RecordTables;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -105,6 +106,10 @@ public final class CursorPages {
         found.addCursors(CursorCalls.toProto(common, reader, cursor));
       }
     }
-    return CursorPage.newBuilder().setEpoch(epoch).setFound(found).build();
+    return CursorPage.newBuilder()
+        .setEpoch(epoch)
+        .setRemoval(ReaderRecords.lastRemoval(view, key))
+        .setFound(found)
+        .build();
   }
 }

@@ -188,12 +188,11 @@ final class CursorFeed implements Feed {
       CursorPage page = response.getPages(index);
       CursorPage last = timeline.last;
       List<Cursor> cursors = page.getFound().getCursorsList();
-      boolean isDeleted =
-          last != null
-              && last.hasEpoch()
-              && (!page.hasEpoch() || page.getEpoch() != last.getEpoch());
+      boolean isDeleted = last != null && hasLostCursors(last, page);
       boolean isReset = last == null || isDeleted;
-      if (isReset || (!cursors.isEmpty() && !page.equals(last))) {
+      if (last == null
+          || isDeleted
+          || (!cursors.isEmpty() && !page.getFound().equals(last.getFound()))) {
         out.accept(
             TailCursorsResponse.newBuilder()
                 .setMoved(event(index).addAllCursors(cursors).setReset(isReset))
@@ -211,6 +210,16 @@ final class CursorFeed implements Feed {
       boolean hasMore = timeline.listing != null || timeline.isStale || !timeline.waiting.isEmpty();
       return hasMore ? Left.MORE : Left.NOTHING;
     }
+  }
+
+  /** Whether the timeline was deleted between two reads, or followed cursors were removed. */
+  private boolean hasLostCursors(CursorPage last, CursorPage page) {
+    if (last.hasEpoch() && (!page.hasEpoch() || page.getEpoch() != last.getEpoch())) {
+      return true;
+    }
+    return isOfAll
+        ? page.getRemoval() != 0 && page.getRemoval() != last.getRemoval()
+        : page.getFound().getCursorsCount() < last.getFound().getCursorsCount();
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.tideline.proto.v1.CountUnreadRequest;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
+import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.SetCursorsRequest;
 import io.tideline.proto.v1.TailCursorsRequest;
 import io.tideline.server.service.error.Check;
@@ -38,6 +39,17 @@ public final class CursorValidator {
   public static void validate(SetCursorsRequest request) {
     validateMoves(request.getCursorsList());
     StoreValidator.validateRequestId(request.getRequestId());
+  }
+
+  public static void validate(RemoveCursorsRequest request) {
+    reader(READER, request.getReader());
+    int count = request.getTimelinesCount();
+    if (request.getAllTimelines()) {
+      Check.range(TIMELINES, count, 0, 0, "name none beside all_timelines");
+    } else {
+      Check.required(count > 0, TIMELINES, "name some, or set all_timelines");
+      Check.countAtMost(TIMELINES, count, Limits.TIMELINES_MAX, "remove them in several calls");
+    }
   }
 
   private static void validateMoves(List<Cursor> cursors) {

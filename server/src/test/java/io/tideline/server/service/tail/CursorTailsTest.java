@@ -14,6 +14,7 @@ import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.CursorResult;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DeleteTimelineRequest;
+import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SetCursorsRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
@@ -73,6 +74,35 @@ final class CursorTailsTest {
         assertThat(follower.atFirstHeartbeat()).isEqualTo(expected);
         // A node without a replica lists the group again whenever it begins to hear of it.
         await().atMost(PATIENCE).until(() -> countSentForOneMove(follower, expected) == 1);
+      }
+    }
+  }
+
+  @Test
+  void tailsForgetAReaderThatIsRemovedThroughAnyNode() {
+    create("leaving", "group");
+    RemoveCursorsRequest removal =
+        RemoveCursorsRequest.newBuilder()
+            .setStore("leaving")
+            .setReader("ana")
+            .setWithDevices(true)
+            .setAllTimelines(true)
+            .build();
+    for (TestNode node : cluster.nodes()) {
+      move(
+          "leaving",
+          Stream.of("ana", "ana/phone", "bob").map(reader -> cursor("group", reader, 1)).toList(),
+          false);
+      try (Follower ofAll = new Follower(node, "leaving", "", "group");
+          Follower ofAna = new Follower(node, "leaving", "ana", "group")) {
+        ofAll.awaitState(Map.of("group ana", 1L, "group ana/phone", 1L, "group bob", 1L));
+        ofAna.awaitState(Map.of("group ana", 1L));
+
+        var _ =
+            retried(() -> CursorServiceGrpc.newBlockingStub(node.channel()).removeCursors(removal));
+
+        ofAll.awaitState(Map.of("group bob", 1L));
+        ofAna.awaitState(Map.of());
       }
     }
   }

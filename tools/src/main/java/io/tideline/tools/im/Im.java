@@ -274,7 +274,7 @@ public final class Im {
    */
   public void react(
       String conversation, long id, String user, String reaction, boolean isOn, String key) {
-    if (!REACTION.matcher(reaction).matches()) {
+    if (!REACTION.matcher(Reactions.bare(reaction)).matches()) {
       throw new IllegalArgumentException(
           "the reaction '" + reaction + "' is not 1 to 16 characters without spaces");
     }
@@ -283,10 +283,16 @@ public final class Im {
     }
     EntryUpdate.Builder update =
         EntryUpdate.builder().increment(ImMessage.REACTION_UPDATES, 1).requestId(key).announced();
+    String field = ImMessage.REACTION + Reactions.canonical(reaction);
     if (isOn) {
-      update.addToSet(ImMessage.REACTION + reaction, user);
+      update.addToSet(field, user);
     } else {
-      update.removeFromSet(ImMessage.REACTION + reaction, user);
+      update.removeFromSet(field, user);
+      // Older programs store a reaction as it was typed.
+      client.get(ImStores.conversation(conversation), id).stream()
+          .flatMap(entry -> entry.message().fields().keySet().stream())
+          .filter(name -> !name.equals(field) && Reactions.canonical(name).equals(field))
+          .forEach(name -> update.removeFromSet(name, user));
     }
     client
         .update(ImStores.conversation(conversation), id, update.build())

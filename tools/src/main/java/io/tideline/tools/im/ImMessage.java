@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A message as people see it.
@@ -115,7 +116,11 @@ public record ImMessage(
               if (name.startsWith(REACTION)
                   && value instanceof Value.TextList users
                   && !users.values().isEmpty()) {
-                reactions.put(name.substring(REACTION.length()), users.values());
+                reactions.merge(
+                    Reactions.canonical(name.substring(REACTION.length())),
+                    users.values(),
+                    (some, more) ->
+                        Stream.concat(some.stream(), more.stream()).distinct().toList());
               }
             });
     return Collections.unmodifiableSortedMap(reactions);

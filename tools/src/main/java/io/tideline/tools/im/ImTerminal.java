@@ -306,7 +306,8 @@ final class ImTerminal {
         im.message(conversation, id)
             .filter(found -> !found.isRecalled())
             .orElseThrow(() -> new IllegalArgumentException("there is no message #" + id));
-    boolean hasReacted = message.reactions().getOrDefault(reaction, List.of()).contains(user);
+    boolean hasReacted =
+        message.reactions().getOrDefault(Reactions.canonical(reaction), List.of()).contains(user);
     im.react(conversation, id, user, reaction, !hasReacted, Im.newKey());
   }
 

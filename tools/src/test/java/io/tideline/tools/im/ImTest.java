@@ -17,9 +17,11 @@ import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.search.IndexKind;
 import java.nio.file.Path;
+import java.text.Normalizer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -468,6 +470,31 @@ class ImTest {
     assertThat(phone.pull().messages.get(group).get(id).reactions().get("🎉"))
         .containsExactlyInAnyOrderElementsOf(fans.subList(1, fans.size()));
     assertThat(node.client.head(ImStores.conversation(group)).lastSequenceId()).isEqualTo(12);
+  }
+
+  @Test
+  void allEncodingsOfAnEmojiAreOneReaction() {
+    String group = im.group("hearts", List.of("enc1", "enc2", "enc3"));
+    for (String shown :
+        List.of("❤\uFE0F", "👍", "1\uFE0F\u20E3", "☝🏽", "🏳\uFE0F\u200D🌈", "olé")) {
+      String typed = Normalizer.normalize(shown.replace("\uFE0F", ""), Normalizer.Form.NFD);
+      long id = im.send(group, "enc1", "look", Im.newKey());
+      im.react(group, id, "enc1", typed, true, Im.newKey());
+      im.react(group, id, "enc2", shown + "\uFE0F", true, Im.newKey());
+      var _ =
+          node.client.update(
+              ImStores.conversation(group),
+              id,
+              EntryUpdate.builder().addToSet(ImMessage.REACTION + typed, "enc3").build());
+      assertThat(im.message(group, id).orElseThrow().reactions().get(shown))
+          .containsExactlyInAnyOrder("enc1", "enc2", "enc3");
+
+      im.react(group, id, "enc2", typed, false, Im.newKey());
+      im.react(group, id, "enc3", shown, false, Im.newKey());
+
+      assertThat(im.message(group, id).orElseThrow().reactions())
+          .isEqualTo(Map.of(shown, List.of("enc1")));
+    }
   }
 
   @Test

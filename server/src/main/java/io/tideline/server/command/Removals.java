@@ -1,12 +1,18 @@
 package io.tideline.server.command;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tideline.proto.internal.v1.FieldUpdate;
 import java.util.List;
 
 /** Tells the commands that only remove data, and so are the way out of a full disk. */
 public final class Removals {
+
+  /** An update with operations begins with their tag, and need not be parsed. */
+  private static final int OPERATIONS_TAG = FieldUpdate.OPERATIONS_FIELD_NUMBER << 3 | 2;
+
   private Removals() {}
 
-  /** Whether it removes data, and writes no more than small marks. */
+  /** Whether it removes data, and writes no more than small marks, or what a recall keeps. */
   public static boolean isRemoval(Command command) {
     return switch (command) {
       case Command.Trim _,
@@ -16,6 +22,7 @@ public final class Removals {
           Command.RemoveCursors _ ->
           true;
       case Command.ReplaceEntry replace -> isRecall(replace);
+      case Command.UpdateFields update -> isRecall(update);
       default -> false;
     };
   }
@@ -31,9 +38,20 @@ public final class Removals {
     return false;
   }
 
+  private static boolean isRecall(Command.UpdateFields command) {
+    byte[] update = command.update();
+    try {
+      return update.length > 0
+          && update[0] != OPERATIONS_TAG
+          && FieldUpdate.parseFrom(update).getRecallExceptCount() > 0;
+    } catch (InvalidProtocolBufferException _) {
+      return false; // Applying it tells.
+    }
+  }
+
   private static boolean isRecall(Command.ReplaceEntry replace) {
     try {
-      return Revision.isRecalled(replace.value());
+      return Revision.isWhollyRecalled(replace.value());
     } catch (FormatException _) {
       return false; // A command's value may be any bytes, but a recall's is an entry.
     }

@@ -258,6 +258,25 @@ final class FieldUpdatesTest {
         .isEqualTo(hex("0101 21 11 0a0f 0803 1a0b 0a09 0a036a2e6e 12021002"));
   }
 
+  @Test
+  void aRecallThatKeepsAFieldIsARemovalWithTheseBytes() throws IOException {
+    var recall = (Command.UpdateFields) update(ENTRY, "recall_except: 'n'");
+    assertThat(HEX.formatHex(recall.update())).isEqualTo(hex("38e807 4a016e"));
+    assertThat(Removals.isRemoval(recall)).isTrue();
+    assertThat(Removals.isRemoval(update(ENTRY, ADD_ONE))).isFalse();
+
+    assertThat(apply(2, recall, recall))
+        .extracting(o -> o.getDone().getChanged())
+        .containsExactly(true, false);
+
+    try (ReadView view = fixture.engine.view();
+        RowCursor row = view.scan(TIMELINE, 1, 2, Direction.FORWARD)) {
+      assertThat(row.next()).isTrue();
+      assertThat(HEX.formatHex(row.value()))
+          .isEqualTo(hex("1801 2209 0a07 0a016e 12021000 2801 3001"));
+    }
+  }
+
   private static String hex(String spaced) {
     return spaced.replace(" ", "");
   }

@@ -202,6 +202,7 @@ final class ArchiveMaker {
     update(timeline);
     call("Recall", "? sequence_id: 3 announce: true", dense);
     call("Delete", "? sequence_id: 4", dense);
+    remove(timeline);
     fanOut(timeline);
     shareReceipts(timeline);
     String old = timeline + "-old";
@@ -312,6 +313,7 @@ final class ArchiveMaker {
     for (String timeline : TIMELINES) {
       assertThat(append("dense", timeline, 7).getDuplicate()).isTrue();
       assertThat(append("monotonic", timeline, 7).getDuplicate()).isTrue();
+      remove(timeline);
       update(timeline);
       operate(timeline);
       fanOut(timeline);
@@ -342,6 +344,13 @@ final class ArchiveMaker {
   private AppendResponse append(String store, String timeline, int n) throws IOException {
     return (AppendResponse)
         call("Append", "? message ? message_key: 'key-?'", at(store, timeline), message(n), n);
+  }
+
+  private void remove(String timeline) throws IOException {
+    String manual = at("manual", timeline);
+    call("Recall", "? sequence_id: 20 keep_fields: 'text' request_id: 'keep'", manual);
+    call("Delete", "? sequence_id: 30 request_id: 'first'", manual);
+    call("Delete", "? sequence_id: 30 request_id: 'second'", manual);
   }
 
   private void update(String timeline) throws IOException {

@@ -371,6 +371,12 @@ final class ArchiveMaker {
             + " operations { key: 'pinned' value { set { bool_value: true } } }"
             + " operations { key: 'raw' value { remove: true } }";
     call("Update", "? sequence_id: 7 announce: true ?", at("dense", timeline), operations);
+    call(
+        "Update",
+        "? sequence_id: 7 request_id: 'paths' ?",
+        at("dense", timeline),
+        "operations { key: 'call.usage.cost' value { increment { double_value: 0.5 } } }"
+            + " operations { key: 'views' value { increment { double_value: 0.25 } } }");
     call("UpdateMeta", "? condition { exists: 'raw' } ?", at("dense", timeline), operations);
     call("UpdateMeta", "? create_if_absent: true ?", at("monotonic", timeline), operations);
     String mode = "mode { effect: EFFECT_%s existence: EXISTENCE_OPTIONAL }";

@@ -152,6 +152,11 @@ class Driver:
                 return await done(store.cursors.commit(timeline, r["reader"], r["id"]))
             case "setCursor":
                 return await done(store.cursors.set(timeline, r["reader"], r["id"]))
+            case "removeCursors" if "timelines" in r:
+                where = timelines(r)
+                return await done(store.cursors.remove(r["reader"], where, with_devices=True))
+            case "removeCursors":
+                return await done(store.cursors.remove_everywhere(r["reader"], with_devices=True))
             case "conversations":
                 return await self.conversations(store, r, paged)
             case "search":

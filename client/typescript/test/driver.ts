@@ -121,6 +121,10 @@ async function run(request: Request): Promise<unknown> {
       return (await store.cursors.commit(timeline, reader, id)).id;
     case "setCursor":
       return (await store.cursors.set(timeline, reader, id)).id;
+    case "removeCursors": {
+      const where = Object.hasOwn(request, "timelines") ? timelines : { all: true as const };
+      return BigInt(await store.cursors.remove(where, reader, { withDevices: true }));
+    }
     case "conversations":
       return conversations(request);
     case "search": {

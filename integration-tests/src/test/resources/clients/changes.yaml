@@ -75,12 +75,14 @@ a cursor goes back only when it is set:
 a reader is removed from named timelines, or from all:
   - parallel: {$each: {op: append, timeline: [~room<n>], message: {text: hi}}, to: 130}
     by: java
-  - parallel: {$each: {op: commit, timeline: [~room<n>], reader: ~gone/phone, id: 1}, to: 130}
+  - parallel: {$each: {op: commit, timeline: [~room<n>], reader: ~gone, id: 1}, to: 130}
     by: java
-  - removeCursors: {timelines: [[~room1]], reader: ~gone}
+  - parallel: {$each: {op: commit, timeline: [~room<n>], reader: ana/phone, id: 1}, to: 2}
+    by: java
+  - removeCursors: {timelines: [[~room1]], reader: ana}
     gives: 1
   - removeCursors: {reader: ~gone}
-    gives: 129
+    gives: 130
 
 meta that does not fit one reply is read in further calls:
   - parallel: {$each: {op: putMeta, store: sessions, timeline: [~group, <n>], fields: {number: <n>, text: {$letters: 900000}}}, to: 5}

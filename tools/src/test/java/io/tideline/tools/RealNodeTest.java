@@ -95,6 +95,23 @@ class RealNodeTest {
   }
 
   @Test
+  void cursorRemoveTakesTimelinesOrAll() {
+    run(ExitCode.OK, "store", "create", "left", "--id=room");
+    for (String room : List.of("a", "b")) {
+      run(ExitCode.OK, "timeline", "append", "left", room, "--field=text=hi");
+      run(ExitCode.OK, "cursor", "commit", "left", room, "1", "--reader=ana");
+      run(ExitCode.OK, "cursor", "commit", "left", room, "1", "--reader=ana/phone");
+    }
+
+    run(ExitCode.USAGE, "cursor", "remove", "left", "--reader=ana");
+    assertThat(run(ExitCode.OK, "cursor", "remove", "left", "a", "--reader=ana"))
+        .contains("Removed 1 cursor.");
+    assertThat(
+            run(ExitCode.OK, "cursor", "remove", "left", "--all", "--reader=ana", "--with-devices"))
+        .contains("Removed 3 cursors.");
+  }
+
+  @Test
   void scriptsFor01KeepTheirFlagAndTheirField() {
     assertThat(run(ExitCode.OK, "store", "create", "old", "--id=user", "--storage=ssd", "-o=json"))
         .contains("\"storage_type\":\"ssd\"");

@@ -21,6 +21,7 @@ import io.tideline.client.AppendOutcome;
 import io.tideline.client.AppendResult;
 import io.tideline.client.Conversation;
 import io.tideline.client.ConversationListSpec;
+import io.tideline.client.CursorRemoval;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.EntryUpdateResult;
 import io.tideline.client.FanOut;
@@ -103,6 +104,13 @@ final class JavaCalls {
           LongNode.valueOf(client.cursors().commit(timeline(request), reader, id).sequenceId());
       case "setCursor" ->
           LongNode.valueOf(client.cursors().set(timeline(request), reader, id).sequenceId());
+      case "removeCursors" -> {
+        CursorRemoval removal =
+            request.has("timelines")
+                ? CursorRemoval.of(store(request), reader, identifiers(request.get("timelines")))
+                : CursorRemoval.everywhere(store(request), reader);
+        yield LongNode.valueOf(client.cursors().remove(removal.withDevices()));
+      }
       case "conversations" -> conversations(request);
       case "search" -> search(request);
       default -> throw new UnsupportedOperationException("no call " + op);

@@ -19,6 +19,9 @@
  * <h2>Compatibility</h2>
  *
  * Readers check the checksum, magic and type, the version, and for tables both ids, in this order.
+ *
+ * <p>The engine refuses a table that has the wrong name, belongs to another engine, or is an older
+ * file of the same name. Tables without a manifest are an error, not an empty engine.
  */
 @NullMarked
 package io.tideline.lsm.file;

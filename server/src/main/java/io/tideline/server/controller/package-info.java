@@ -6,6 +6,19 @@
  * start it, nor the handlers of calls. Start reading at {@link
  * io.tideline.server.controller.Controller} for what callers ask for, and at {@link
  * io.tideline.server.controller.ControlLoop} for what a node does by itself.
+ *
+ * <h2>Renewals</h2>
+ *
+ * <p>The catalog knows the id of each node's disk. When a node reports a new disk, one catalog
+ * entry raises the incarnation of each of its replicas. {@code CopyRenewals} gives each the old
+ * incarnation's vote, in one membership change. This is safe because each name is used on only one
+ * disk, and only the group's log can give a name a vote. If the new disk is lost too, the
+ * incarnation rises again.
+ *
+ * <p>A notice of a new disk names the disk that it replaces, so a delayed or duplicated notice has
+ * no effect. A replica that opens the partition for the first time counts the lost incarnation as
+ * the voter, so two empty replicas cannot elect each other. A dropped store's partitions run only
+ * during a renewal.
  */
 @NullMarked
 package io.tideline.server.controller;

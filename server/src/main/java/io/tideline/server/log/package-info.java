@@ -78,6 +78,27 @@
  * Magic, version, header length and the place of the header's crc stay in all versions, so a reader
  * can distinguish a newer version from damage. A reader refuses unknown versions. Type codes are
  * never reused. The golden files {@code segment-v1-*.bin} pin version 1.
+ *
+ * <h2>Design</h2>
+ *
+ * <p>Truncating a prefix is synced with the next batch. Truncated entries stay readable until their
+ * segment is deleted, because a slow follower may be reading them. Memory holds the position of
+ * each entry (12 bytes), and a cache of recent entries from which leaders serve slow followers.
+ *
+ * <p>Linux reserves a segment's space with {@code fallocate}, so a busy log writes each byte once.
+ * Where that call is missing, the node writes zeros. After eight batches in a row below 64 KiB,
+ * {@code ZeroFill} fills the next 256 KiB. A request never spans two segments. Reclaiming copies a
+ * mebibyte after each batch.
+ *
+ * <p>To free the oldest segment, the log copies its live entries to the end if they fill at most an
+ * eighth of it. Otherwise the node flushes the groups that need it. A flush cannot help a group
+ * without a running replica or without a majority. Such entries are copied however many they are,
+ * provided that a quarter of the log is garbage.
+ *
+ * <p>Once everything is verified, recovery writes and syncs the last batch again, because after a
+ * failed sync the page cache may show bytes that the disk lacks. It then cuts the file after the
+ * last record and continues in a new segment. A crash during recovery leaves a log that recovers to
+ * the same state.
  */
 @NullMarked
 package io.tideline.server.log;

@@ -10,6 +10,15 @@
  * transport} and {@code storage}, then {@code jraft}; none of them uses a package above it.
  *
  * <p>Start reading at {@link io.tideline.server.raft.JRaftGroups}, then {@code JRaftGroup}.
+ *
+ * <h2>Stuck groups</h2>
+ *
+ * <p>A JRaft node that is in {@code STATE_ERROR}, although log and engine are healthy, is recreated
+ * on the same log and state, with growing pauses. After five failures the replica is FAILED.
+ *
+ * <p>A leader hands over if its log grows, but its commit index has not moved for two election
+ * timeouts, and no entries are in transit. So does one that has sent a connected member nothing for
+ * that long. If that does not help within two more timeouts, its JRaft node is recreated.
  */
 @NullMarked
 package io.tideline.server.raft;

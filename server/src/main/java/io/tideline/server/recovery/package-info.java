@@ -8,6 +8,29 @@
  * io.tideline.server.recovery.GenerationWatch} for its place in the catalog's group.
  *
  * <p>This package knows nothing of clients or of the data directory.
+ *
+ * <h2>Steps</h2>
+ *
+ * <ol>
+ *   <li>Plan. Every survivor reports each copy's last term and index, and its newest membership.
+ *       Entries that are not known to be committed count, because they may have been acknowledged.
+ *       A group with a majority is never forced. A replica splits by its own log, and may be ahead
+ *       of its node's catalog. So survivors also report the splits in their logs, and the recovery
+ *       plans again those that the catalog lacks. Merges need no such step, because a node merges
+ *       only by its own catalog.
+ *   <li>Decide. One catalog entry records the recovery. If the catalog has no majority, its most
+ *       advanced copy appends that entry itself, followed by a membership with only itself. The ids
+ *       of stores and partitions then skip ahead.
+ *   <li>Force. When the chosen node opens a partition, it appends an id floor and a membership with
+ *       only itself, in a much higher term. A crash before the second entry repeats this step.
+ *   <li>Refill. Other survivors become new members, and the balancer adds the missing replicas.
+ * </ol>
+ *
+ * <p>All members of a forced group get new incarnations, so Raft messages of old members reach
+ * nobody. Each recovery also raises the cluster's <em>generation</em>. A node asks all others for
+ * it before it serves, and one of them each second afterwards. That tells a survivor its new name,
+ * and stops a fenced node. Clients send the highest generation that they know, and older nodes
+ * refuse them.
  */
 @NullMarked
 package io.tideline.server.recovery;

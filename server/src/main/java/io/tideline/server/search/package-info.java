@@ -9,6 +9,17 @@
  * </ul>
  *
  * <p>None of them knows Raft, gRPC or other nodes.
+ *
+ * <h2>Rejected alternatives</h2>
+ *
+ * <ul>
+ *   <li>Elasticsearch or OpenSearch is a second system, and lags behind writes by design.
+ *   <li>One index per node or store would be rewritten by every split, move and repair.
+ *   <li>If only the leader indexed, followers could not answer for acknowledged writes.
+ *   <li>Postings in the LSM engine would need phrases, scoring and segment merging reimplemented.
+ *   <li>Paging from a pinned reader holds files and dies with its node. Sort values in the page
+ *       token do not.
+ * </ul>
  */
 @NullMarked
 package io.tideline.server.search;

@@ -1,4 +1,12 @@
-/** A gateway that speaks the protocol of Alibaba Cloud's Tablestore. Start with {@code Gateway}. */
+/**
+ * A gateway that speaks the protocol of Alibaba Cloud's Tablestore. Start with {@code Gateway}.
+ *
+ * <p>The gateway has a port of its own. Its calls pass the usual checks of permissions, limits and
+ * memory, without a socket. A table is a store, and its definition is one of that store's
+ * annotations: named bytes that the catalog keeps and does not read. {@code AlterStore} changes
+ * them with a compare-and-set. What the gateway needs of the node is a general feature of the API,
+ * so no other package knows Tablestore.
+ */
 @NullMarked
 package io.tideline.server.tablestore;
 

@@ -4,6 +4,21 @@
  *
  * <p>This package knows neither how a group stores its log nor how it elects its leader. Start
  * reading at {@link io.tideline.server.raft.transport.SharedClient}, then {@code PeerLink}.
+ *
+ * <h2>Slow links</h2>
+ *
+ * <ul>
+ *   <li>A link that makes progress is alive. While a long message arrives, its receiver sends a
+ *       sign of life every half second. The timeout for entries begins when they have arrived, so
+ *       they are not sent twice. Other timeouts, and the leader's check of its majority, grow by
+ *       two measured round trips.
+ *   <li>Memory is bounded. Requests are encoded only while less than 1 MiB waits for the socket;
+ *       the others wait on the heap. A group has at most nine unanswered requests per member.
+ *       Beyond 64 MiB per link, or an eighth of the heap, it gets one. Beyond twice that it gets
+ *       only a small one.
+ *   <li>Groups take turns. Small requests of other groups overtake a busy bulk connection by the
+ *       control connection, up to 64 KiB at a time.
+ * </ul>
  */
 @NullMarked
 package io.tideline.server.raft.transport;

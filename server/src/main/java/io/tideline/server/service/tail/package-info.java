@@ -5,6 +5,25 @@
  *
  * <p>Start reading at {@link io.tideline.server.service.tail.Tails}, then {@link
  * io.tideline.server.service.tail.TailStream}.
+ *
+ * <h2>Failures and limits</h2>
+ *
+ * <ul>
+ *   <li>Failures. Each partition is read separately, so a missing one does not delay the others.
+ *       Every tail is read once a minute even without changes. It ends within a second after its
+ *       node learns that the store was dropped.
+ *   <li>Stalled replicas. If a replica has applied nothing for ten seconds while another node
+ *       serves its partition, its tails are ended, and their clients resume elsewhere.
+ *   <li>Cursors. A tail of cursors lists a timeline's readers once. After that, a change names the
+ *       readers that moved, and the tail reads only those, at most ten times a second. If more than
+ *       256 wait, it lists them all again.
+ *   <li>Remote timelines. A node without a replica subscribes to changes on a node that has one,
+ *       over one stream per pair of nodes. It switches to another node after two seconds of
+ *       silence.
+ * </ul>
+ *
+ * <p>Each read serves the timeline with the newest entry first. Timelines that did not fit go first
+ * the next time, so one backlog does not hold up the rest.
  */
 @NullMarked
 package io.tideline.server.service.tail;

@@ -28,6 +28,9 @@ final class UnreadCheck {
   /** Of one timeline, however few of them count: one full page. */
   private static final int READ_MAX = 1_000;
 
+  /** Of one timeline, the CHANGE entries that are read on the way. */
+  private static final int CHANGES_MAX = 2_000;
+
   private final Sync sync;
   private final LongSupplier nanosLeft;
   private final String store;
@@ -45,6 +48,7 @@ final class UnreadCheck {
     private long passed;
 
     private int read;
+    private int changes;
     private long counted;
     private @Nullable TidelineException error;
 
@@ -64,7 +68,11 @@ final class UnreadCheck {
     }
 
     boolean goesOn() {
-      return error == null && unchecked() > 0 && counted < COUNTED_MAX && read < READ_MAX;
+      return error == null
+          && unchecked() > 0
+          && counted < COUNTED_MAX
+          && read < READ_MAX
+          && changes < CHANGES_MAX;
     }
 
     long unchecked() {
@@ -84,6 +92,7 @@ final class UnreadCheck {
       }
       for (Entry entry : page.entries()) {
         if (entry.kind() != EntryKind.MESSAGE) {
+          changes++;
           continue;
         }
         read++;

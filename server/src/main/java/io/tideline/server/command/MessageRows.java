@@ -18,6 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MessageRows implements RowCursor {
 
+  /**
+   * Hears of each CHANGE entry or stretch that is passed. It may wait, or throw to end the scan.
+   */
+  public interface Pacer {
+    void passRow() throws IOException;
+  }
+
   private final ReadView view;
   private final ChangeIndex index;
   private final Direction direction;
@@ -27,6 +34,7 @@ public final class MessageRows implements RowCursor {
   private long high;
 
   private @Nullable RowCursor rows;
+  private Pacer pacer = () -> {};
   private int expectedRows;
   private long passedChanges;
 
@@ -42,6 +50,12 @@ public final class MessageRows implements RowCursor {
   public static MessageRows scan(
       ReadView view, byte[] timeline, long low, long high, Direction direction) throws IOException {
     return new MessageRows(view, ChangeIndex.read(view, timeline), low, high, direction);
+  }
+
+  /** For a call, which may meet any number of CHANGE entries that no index has. */
+  public MessageRows pacedBy(Pacer newPacer) {
+    pacer = newPacer;
+    return this;
   }
 
   static boolean isChange(int kind) {
@@ -108,7 +122,8 @@ public final class MessageRows implements RowCursor {
     }
   }
 
-  private void pass(int changes) {
+  private void pass(int changes) throws IOException {
+    pacer.passRow();
     passedChanges += changes;
     MemoryOnly.skipsRow();
   }

@@ -31,7 +31,7 @@ public final class RestoredPartition {
       Optional<byte[]> stored = view.record(RecordTables.PARTITION, PartitionState.RECORD_KEY);
       PartitionState state =
           stored.isPresent()
-              ? PartitionState.decode(stored.get()).with(options, then, then, reset.index())
+              ? restored(PartitionState.decode(stored.get()), options, then, nowMillis, reset)
               : PartitionState.initial(options, reset.index());
       put(batch, PartitionState.RECORD_KEY, state.encode());
       put(batch, SealRecord.RECORD_KEY, SealRecord.NONE.encode());
@@ -39,6 +39,13 @@ public final class RestoredPartition {
     engine.apply(batch);
     CommandBatch floor = new CommandBatch(then, List.of(new Command.RaiseIdFloor(nowMillis)));
     var _ = TimelineStateMachine.open(engine).apply(next(engine), floor, null);
+  }
+
+  /** Rows may bear later times than the engine's, but none is as late as the restore. */
+  private static PartitionState restored(
+      PartitionState old, PartitionOptions options, long then, long nowMillis, LogPosition reset) {
+    return old.with(options, then, then, reset.index())
+        .with(old.changeIndexing().after(old.options(), options, Math.max(then, nowMillis)));
   }
 
   /** A group that the log knows has a term of at least 1. */

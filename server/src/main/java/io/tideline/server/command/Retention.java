@@ -159,13 +159,27 @@ final class Retention {
     context.countedBytes += (1 + look.rows() + changes) * ROW_BYTES + look.valueBytes();
     // One row alone may be larger than the limit; it goes with the next.
     long excess = Math.max(0, look.valueBytes() - rule.valueBytes());
-    put(context, timeline, new RetentionRecord(state.retentionSince(), 0, excess));
+    long through = look.trimThrough().orElse(TimelineHead.NOTHING_TRIMMED);
     if (look.trimThrough().isEmpty()
         && changes > 2 * SupersededChanges.KEPT
         && !Edits.isManual(context)) {
-      return markBelowMessages(context.view, timeline);
+      through = markBelowMessages(context.view, timeline);
     }
-    return look.trimThrough().orElse(TimelineHead.NOTHING_TRIMMED);
+    long delay = through == TimelineHead.NOTHING_TRIMMED ? delayRows(look.rows(), changes) : 0;
+    put(
+        context,
+        timeline,
+        new RetentionRecord(state.retentionSince(), -delay, excess - delay * ROW_BYTES));
+    return through;
+  }
+
+  /**
+   * How many more rows must be written before the next look. No cap bounds the announcements of
+   * deleted messages, so writes pay for reading those.
+   */
+  private static long delayRows(long messages, long changes) {
+    long usual = 2 * SupersededChanges.KEPT + (messages + 1) * ChangePage.Stretch.LONG_ENTRIES;
+    return Math.max(0, changes - usual) / COUNTED_PER_WRITTEN;
   }
 
   /**

@@ -6,7 +6,7 @@ package io.tideline.server.command;
  *
  * @param since the {@link PartitionState#retentionSince} of that look; under another one the
  *     numbers mean nothing
- * @param rows written since
+ * @param rows written since; below 0 while the next look is put off
  * @param valueBytes of the values written since
  */
 record RetentionRecord(long since, long rows, long valueBytes) {

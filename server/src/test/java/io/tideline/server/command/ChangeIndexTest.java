@@ -177,6 +177,23 @@ final class ChangeIndexTest {
   }
 
   @Test
+  void announcedDeletionsAfterALastingMessageAreNotReadAtEachWrite() throws Exception {
+    options.setSequenceMode(SEQUENCE_MODE_MONOTONIC).setRetentionMaxEntries(8);
+    configure(ClusterVersion.V0_5);
+    List<Long> lasting = say(1);
+    for (int i = 0; i < 300; i++) {
+      apply(say(7).stream().map(ChangeIndexTest::delete).toList());
+    }
+
+    long rows = 0;
+    for (int i = 0; i < 7; i++) {
+      rows += rowsExamined(() -> say(1));
+    }
+    assertThat(rows).as("one look at most").isLessThan(4_300);
+    assertThat(messages()).containsAll(lasting);
+  }
+
+  @Test
   void idsThatWereSupersededInTheSourceOfALoadLeaveRoom() throws IOException {
     options.setRetentionMaxEntries(10);
     configure(ClusterVersion.V0_5);

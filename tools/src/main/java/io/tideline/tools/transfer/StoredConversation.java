@@ -79,10 +79,9 @@ final class StoredConversation {
     long nextId = head.lastSequenceId();
     long laterMillis = head.lastAppendTime().toEpochMilli();
     long missing = 0;
+    MissingMessages deleted = new MissingMessages(head);
     for (Entry entry : newestFirst) {
-      missing +=
-          GivenIds.among(Math.max(0, nextId - entry.sequenceId()), head)
-              + (entry.recalled() ? 1 : 0);
+      missing += deleted.above(entry, nextId) + (entry.recalled() ? 1 : 0);
       nextId = entry.sequenceId() - 1;
       ChatMessage chat = chatOf(name, entry, times);
       if (chat == null) {

@@ -55,7 +55,8 @@ final class TimelineSurvey {
     long top = 0;
     long bytes = 0;
     Row lowestRead = new Row(high, 0);
-    try (RowCursor rows = MessageRows.scan(view, timeline, low, high, Direction.BACKWARD)) {
+    try (RowCursor rows =
+        MessageRows.scan(view, timeline, low, high, Direction.BACKWARD).pacedBy(pace::passRow)) {
       for (int read = 0; read < ROWS_PER_RANGE; read++) {
         if (!rows.next()) {
           return;
@@ -69,7 +70,8 @@ final class TimelineSurvey {
     }
     Row oldest;
     try (RowCursor rows =
-        MessageRows.scan(view, timeline, low, lowestRead.sequenceId, Direction.FORWARD)) {
+        MessageRows.scan(view, timeline, low, lowestRead.sequenceId, Direction.FORWARD)
+            .pacedBy(pace::passRow)) {
       if (!rows.next()) {
         return;
       }

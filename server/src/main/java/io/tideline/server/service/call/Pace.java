@@ -2,6 +2,7 @@ package io.tideline.server.service.call;
 
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.server.access.UserPermit;
+import java.io.InterruptedIOException;
 import java.util.concurrent.Semaphore;
 
 /**
@@ -34,6 +35,9 @@ public final class Pace implements AutoCloseable {
   /** To look up a timeline's head takes as long as so many bytes. */
   public static final long TIMELINE_BYTES = 4 << 10;
 
+  /** To step to a row takes as long as so many bytes. */
+  private static final int ROW_BYTES = 64;
+
   /** Hundreds of slices: who waits for so long waits for no work. */
   static final long WAIT_MILLIS_MAX = 1_000;
 
@@ -65,6 +69,18 @@ public final class Pace implements AutoCloseable {
     // If no other heavy work waits, there may still be light work behind this thread.
     Thread.yield();
     hasTurn = context.awaitTurn(TURNS, WAIT_MILLIS_MAX);
+  }
+
+  /** As {@link #work}, of a row that a cursor steps over by itself. */
+  public void passRow() throws InterruptedIOException {
+    try {
+      work(ROW_BYTES);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      InterruptedIOException ended = new InterruptedIOException("interrupted between two rows");
+      ended.initCause(e);
+      throw ended;
+    }
   }
 
   @Override

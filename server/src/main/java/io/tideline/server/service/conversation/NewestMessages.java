@@ -72,7 +72,8 @@ final class NewestMessages {
         return;
       }
       try (RowCursor rows =
-          MessageRows.scan(view, timeline, range.start(), range.end(), Direction.BACKWARD)) {
+          MessageRows.scan(view, timeline, range.start(), range.end(), Direction.BACKWARD)
+              .pacedBy(pace::passRow)) {
         while (rows.next()) {
           if (!take(rows)) {
             return;

@@ -83,6 +83,7 @@ public final class PageReader {
       try (RowCursor rows =
           page.messagesOnly()
               ? MessageRows.scan(view, timeline, page.low(), page.high(), page.direction())
+                  .pacedBy(pace::passRow)
               : view.scan(timeline, page.low(), page.high(), page.direction())) {
         // The row after the page tells whether there is more.
         rows.expect(page.entriesMax() + 1);

@@ -104,6 +104,7 @@ record ReaderPosition(
     try (RowCursor rows =
         messagesOnly
             ? MessageRows.scan(view, timeline, from, Long.MAX_VALUE, Direction.FORWARD)
+                .pacedBy(pace::passRow)
             : view.scan(timeline, from, Long.MAX_VALUE, Direction.FORWARD)) {
       while (rows.next()) {
         long id = rows.sequenceId();

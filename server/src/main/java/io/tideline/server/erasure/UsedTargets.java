@@ -7,6 +7,8 @@ import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.UsedTarget;
 import io.tideline.server.catalog.Catalog;
+import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Members;
 import io.tideline.server.text.Graphemes;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -51,15 +53,12 @@ public final class UsedTargets {
 
   private final Catalog catalog;
   private final Writer writer;
-  private final String self;
+  private final Members members;
 
-  /**
-   * @param self this node's id
-   */
-  public UsedTargets(Catalog catalog, Writer writer, String self) {
+  public UsedTargets(Catalog catalog, Writer writer, Members members) {
     this.catalog = catalog;
     this.writer = writer;
-    this.self = self;
+    this.members = members;
   }
 
   /** The change that lists a target; empty before cluster version 0.5. */
@@ -71,12 +70,20 @@ public final class UsedTargets {
         : Optional.empty();
   }
 
-  /** Copies all erasures, so that a target which has missed one catches up. */
+  /**
+   * Updates the targets of this node, and of nodes that have left. It copies all erasures, so that
+   * a target which has missed one catches up.
+   */
   Outcome updateAllBut(String configured) throws IOException, InterruptedException {
+    String self = members.self().nodeId();
+    List<String> others = members.others().stream().map(Member::nodeId).toList();
     List<String> locations =
         catalog.image().erasures().settings().getUsedTargetsList().reversed().stream()
-            .filter(used -> used.getNodeId().equals(self) && !used.getLocation().equals(configured))
+            .filter(
+                used ->
+                    !others.contains(used.getNodeId()) && !used.getLocation().equals(configured))
             .map(UsedTarget::getLocation)
+            .distinct()
             .toList();
     if (locations.isEmpty()) {
       return Outcome.NONE;
@@ -138,7 +145,7 @@ public final class UsedTargets {
       if (!updated.contains(target.getLocation())) {
         missed.putIfAbsent(
             target.getLocation(),
-            target.getNodeId() + " has left the cluster, or first used it during the erasure");
+            target.getNodeId() + " first used it, or left, during the erasure");
       }
     }
     updated.removeAll(missed.keySet());

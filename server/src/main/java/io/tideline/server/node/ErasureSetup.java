@@ -43,7 +43,7 @@ final class ErasureSetup {
                 host.catalog(),
                 (target, erasures) ->
                     update(target, erasures, live.current(), host.members().clusterId()),
-                host.members().self().nodeId()),
+                host.members()),
             host.members().self().nodeId());
     return new Eraser(
         new ErasureRounds.Cluster(
@@ -74,7 +74,10 @@ final class ErasureSetup {
       String target, List<Erasure> erasures, NodeConfig config, String clusterId)
       throws IOException {
     try (Repository repository = Repository.open(target, config.targetSettings())) {
-      repository.requireOf(clusterId);
+      if (!repository.clusterId().equals(clusterId)) {
+        throw new IOException(
+            "it belongs to cluster " + repository.clusterId() + "; erase there too, or delete it");
+      }
       ErasureCopies.copy(erasures, repository);
     }
   }

@@ -33,6 +33,7 @@ import picocli.CommandLine.Parameters;
       "It returns when all nodes are done, and fails if one is away. Once it has begun, the cluster",
       "completes it even without this command. It may be repeated.",
       "It updates every backup target that the cluster has used, and warns of those it cannot reach.",
+      "A user's cursors in other timelines stay: use `tideline cursor remove`, and again after a restore.",
       "",
       "Examples:",
       "  tideline erase inbox ana ben --yes",
@@ -145,27 +146,31 @@ public final class EraseCommand implements Callable<Integer> {
                     + String.join(" and ", result.backupTargets())
                     + " obey this erasure. Any other target learns of it with the next backup to it."),
         json);
-    report
-        .missedBackupTargets()
-        .forEach(
-            (name, why) ->
-                output.warn(
-                    "backup target %s was not updated (%s). A restore from it into another cluster brings the timelines back; make it reachable and erase again, or delete it"
-                        .formatted(name, why)));
-    report
-        .unlistedBackupsUntil()
-        .ifPresent(
-            time ->
-                output.warn(
-                    "backups until "
-                        + time
-                        + " may be in targets that the cluster does not remember; back up once more to any that is not named here"));
+    warnOfBackups(report, output);
     for (String related : result.relatedStores()) {
       output.warn(
           "store "
               + related
               + " may hold the same timelines because of a restore; erase them there too");
     }
+  }
+
+  private static void warnOfBackups(ErasureReport report, Output output) {
+    report
+        .missedBackupTargets()
+        .forEach((name, why) -> output.warn("backup target " + name + " was not updated: " + why));
+    if (!report.missedBackupTargets().isEmpty()) {
+      output.warn(
+          "unless such a target was deleted, a restore from it into another cluster brings the timelines back; the next erasure tries it again");
+    }
+    report
+        .unlistedBackupsUntil()
+        .ifPresent(
+            time ->
+                output.warn(
+                    "the cluster does not remember the targets of its backups until "
+                        + time
+                        + "; if you keep one that is not named here, back up to it once more"));
   }
 
   private String what() {

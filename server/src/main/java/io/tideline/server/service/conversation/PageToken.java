@@ -90,17 +90,21 @@ record PageToken(Position start, long orderMillis, List<Long> listed) {
     return new PageToken(
         next,
         Math.min(below.timeMillis(), begunMillis.getAsLong()),
-        rows.stream().limit(LISTED_MAX).map(PageToken::fingerprint).toList());
+        rows.stream().limit(LISTED_MAX).map(row -> fingerprint(row.key())).toList());
   }
 
   /** Whether a timeline at this position belongs to an earlier page. */
   boolean hasPassed(Position position) {
-    return position.compareTo(start) < 0
-        || (!listed.isEmpty() && listed.contains(fingerprint(position)));
+    return position.compareTo(start) < 0 || isListed(position.key());
   }
 
-  private static long fingerprint(Position position) {
-    return Hashing.farmHashFingerprint64().hashBytes(position.key()).asLong();
+  /** Whether a timeline was on the first page, whatever its position is now. */
+  boolean isListed(byte[] key) {
+    return !listed.isEmpty() && listed.contains(fingerprint(key));
+  }
+
+  private static long fingerprint(byte[] key) {
+    return Hashing.farmHashFingerprint64().hashBytes(key).asLong();
   }
 
   ByteString encode() {

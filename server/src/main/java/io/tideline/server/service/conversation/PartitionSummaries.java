@@ -114,7 +114,7 @@ final class PartitionSummaries {
   private long orderTime(NewestMessages present, Candidate candidate, Pace pace)
       throws IOException, InterruptedException {
     long orderMillis = query.token().orderMillis();
-    if (present.timeMillis() <= orderMillis) {
+    if (present.timeMillis() <= orderMillis || query.token().isListed(candidate.key())) {
       return present.timeMillis();
     }
     NewestMessages earlier = new NewestMessages(query, NewestMessages.ALL_READ, parser, pace);

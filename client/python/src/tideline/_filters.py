@@ -97,7 +97,7 @@ class Field:
         return Filter(types_pb2.Filter(exists=self._name))
 
     def _compare(self, operator: types_pb2.ComparisonOperator, value: object) -> Filter:
-        """A node compares within one type, so a number gets conditions for the other type too."""
+        """A node before 0.5 compares within one type, so a number gets conditions for both."""
         condition = self._comparison(operator, value)
         if isinstance(value, bool) or not isinstance(value, int | float):
             return condition

@@ -15,7 +15,7 @@ function comparing(operator: ComparisonOperator) {
   };
 }
 
-/** Numbers are stored as int64 or as double, and a node compares within one type. So a number is compared as both. */
+/** Numbers are stored as int64 or as double, and a node before 0.5 compares within one type. So both are sent. */
 function comparingNumbers(operator: ComparisonOperator) {
   return (field: string, operand: unknown): Filter => {
     if (typeof operand !== "number") return comparing(operator)(field, operand);
@@ -40,7 +40,7 @@ function ofIntegers(field: string, operator: ComparisonOperator, operand: number
 
 /**
  * Conditions on the fields of a message or of meta. A field that is absent or of another type does not match. A number
- * compares with both int64 and double, and counts as up to four conditions on two levels; a bigint only with int64.
+ * compares with both int64 and double, and counts as up to four conditions on two levels.
  */
 export const filter = {
   eq: comparingNumbers(EQUAL),

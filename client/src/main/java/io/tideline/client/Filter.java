@@ -12,7 +12,7 @@ import java.util.List;
  *
  * <p>Operands are given as a {@link Value} or as a String, integer, double, boolean, byte[] or
  * {@link GeoPoint}. A comparison does not match if the field is absent or of another kind than the
- * value. The server allows 10 levels of nesting.
+ * value; integers and doubles are of one kind. The server allows 10 levels of nesting.
  *
  * <p>A name may go on with dots into a JSON value, as in {@code equal("call.name", "weather")}. A
  * comparison then matches if one of the values there does, or one element of an array.

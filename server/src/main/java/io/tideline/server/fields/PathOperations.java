@@ -132,6 +132,13 @@ final class PathOperations {
     StringBuilder out = new StringBuilder(text.length());
     int copied = 0;
     for (Place place : places) {
+      if (place.equals(JsonPlaces.POSITION)) {
+        throw new Refused(
+            ERROR_REASON_FIELD_TYPE,
+            name,
+            "JSON array, in which a path cannot pick a position",
+            "JSON object");
+      }
       if (operation.hasRemove() && place.hasValue()) {
         Place member = place.member(text);
         out.append(text, copied, member.start());

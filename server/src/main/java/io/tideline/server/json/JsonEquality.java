@@ -29,11 +29,6 @@ public final class JsonEquality {
     this.text = JsonValues.text(json).strip();
   }
 
-  /** Whether it is a number. */
-  public boolean isNumber() {
-    return kind(text) == '0';
-  }
-
   /** A plain value counts as the JSON that {@link JsonTexts#of} makes of it. */
   public boolean isEqualTo(Value value) {
     String other = JsonTexts.of(value).orElse(null);

@@ -46,6 +46,11 @@ public final class JsonPlaces {
     }
   }
 
+  /**
+   * Stands for an array that has no value of a path which goes on with digits, as "calls.0" does.
+   */
+  public static final Place POSITION = new Place(-1, -1, -1, 0, "", "");
+
   private final String name;
   private final JsonParser in;
   private final int countMax;
@@ -92,7 +97,7 @@ public final class JsonPlaces {
         while (in.nextToken() != JsonToken.END_ARRAY) {
           places.addAll(inValue(spelled, depth + 1, true));
         }
-        yield places;
+        yield isPosition(spelled) && !haveValue(places) ? counted(POSITION) : places;
       }
       case VALUE_NULL ->
           isElement ? List.of() : vacant(spelled, start(), end(), depth + 1, "{", "}");

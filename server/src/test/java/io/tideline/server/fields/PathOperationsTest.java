@@ -42,6 +42,7 @@ final class PathOperationsTest {
           {"a":{"b":1},"a.b":2} | j.a.b | remove: true | {"a":{}}
           {"a":1 , "b":2} | j.a | remove: true | { "b":2}
           {"b":1, "a":{}, "c":3} | j.a | remove: true | {"b":1, "c":3}
+          [{"7":1},{}] | j.7 | remove: true | [{},{}]
           {"a":1} | j.a.b | remove: true | {"a":1}
           {} | j.a.b | remove_from_set { values: "x" } | {}
           [{"a":null},{}] | j.a | set_if_absent { int64_value: 7 } | [{"a":null},{"a":7}]
@@ -63,6 +64,8 @@ final class PathOperationsTest {
           {"a":1} | j.a.b | set { int64_value: 7 } | FIELD_TYPE
           [] | j.a | set { int64_value: 7 } | FIELD_TYPE
           [{"a":1}] | j.0.a | set { int64_value: 7 } | FIELD_TYPE
+          [{"a":1}] | j.0.a | remove: true | FIELD_TYPE
+          {"a":[1,2]} | j.a.1 | remove: true | FIELD_TYPE
           {} | j.a | set { bytes_value: "x" } | FIELD_TYPE
           {"a":"1"} | j.a | increment { int64_value: 1 } | FIELD_TYPE
           {"a":18446744073709551617} | j.a | increment { int64_value: 1 } | FIELD_TYPE

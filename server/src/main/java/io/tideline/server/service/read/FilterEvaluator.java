@@ -95,15 +95,10 @@ public final class FilterEvaluator {
     pace.work(length(operand));
     JsonEquality json = new JsonEquality(operand);
     boolean isEqual = operator == ComparisonOperator.COMPARISON_OPERATOR_EQUAL;
-    boolean isOrder = !isEqual && operator != ComparisonOperator.COMPARISON_OPERATOR_NOT_EQUAL;
-    if (isOrder && !json.isNumber()) {
+    if (!isEqual && operator != ComparisonOperator.COMPARISON_OPERATOR_NOT_EQUAL) {
       return false;
     }
     Predicate<Value> test = found -> json.isEqualTo(found) == isEqual;
-    if (isOrder) {
-      Value number = new JsonPath(name).values(Map.of(name, operand), Reach.ELEMENTS, 1).getFirst();
-      test = found -> matchesElement(found, operator, number);
-    }
     Value plain = fields.get(name);
     if (plain != null && !JsonValues.isJson(plain)) {
       pace.work(plain.getSerializedSize());
@@ -111,7 +106,7 @@ public final class FilterEvaluator {
         return true;
       }
     }
-    return anyInJson(name, fields, isOrder ? Reach.ELEMENTS : Reach.WHOLE, test, pace);
+    return anyInJson(name, fields, Reach.WHOLE, test, pace);
   }
 
   private static boolean anyInJson(
@@ -143,10 +138,6 @@ public final class FilterEvaluator {
     if (operator == ComparisonOperator.COMPARISON_OPERATOR_CONTAINS) {
       return element.equals(operand);
     }
-    // JSON has one kind of number. Neither an int64 nor a double holds all values of the other.
-    if (element.getKindCase() != operand.getKindCase() && isNumber(element) && isNumber(operand)) {
-      return holds(int64(exactly(element).compareTo(exactly(operand))), operator, int64(0));
-    }
     return holds(element, operator, operand);
   }
 
@@ -166,7 +157,11 @@ public final class FilterEvaluator {
 
   private static boolean holds(Value found, ComparisonOperator operator, Value operand) {
     if (found.getKindCase() != operand.getKindCase()) {
-      return false;
+      // JSON has one kind of number, and a counter may change its kind. Neither an int64 nor a
+      // double holds all values of the other.
+      return isNumber(found)
+          && isNumber(operand)
+          && holds(int64(exactly(found).compareTo(exactly(operand))), operator, int64(0));
     }
     return switch (operator) {
       case COMPARISON_OPERATOR_EQUAL -> areEqual(found, operand);

@@ -182,8 +182,8 @@ final class FilterEvaluatorTest {
           j.x | NOT_EQUAL | json_value: "null"             | false
           j.e | EQUAL     | string_value: "[]" is_json: true | true
           n   | EQUAL     | json_value: "5.0"              | true
-          n   | LESS      | json_value: "5.25"             | true
-          d   | GREATER   | json_value: "-1"               | true
+          n   | LESS      | double_value: 5.25             | true
+          d   | GREATER   | int64_value: -1                | true
           d   | EQUAL     | json_value: "0"                | true
           j.n | LESS      | json_value: "2"                | false
           s   | NOT_EQUAL | json_value: "null"             | true
@@ -191,7 +191,7 @@ final class FilterEvaluatorTest {
           s   | EQUAL     | json_value: '"banana"'         | true
           tags | EQUAL    | json_value: '["red", "blue"]'  | true
           j.n | EQUAL     | json_value: "[2.0,25e-1,9007199254740993]" | true
-          n   | EQUAL     | double_value: 5                | false
+          n   | EQUAL     | double_value: 5                | true
           """)
   void pathsCompareTheValuesInJson(String name, String operator, String operand, boolean matches)
       throws Exception {

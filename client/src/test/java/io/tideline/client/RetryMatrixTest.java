@@ -11,6 +11,7 @@ import static io.grpc.Status.Code.RESOURCE_EXHAUSTED;
 import static io.grpc.Status.Code.UNAVAILABLE;
 import static io.grpc.Status.Code.UNKNOWN;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.Status;
@@ -368,6 +369,13 @@ class RetryMatrixTest {
     assertThat(ids.stream().distinct()).hasSize(3);
     assertThat(ids.get(0)).isEqualTo(ids.get(1));
     assertThat(ids.get(2)).isEqualTo(ids.get(3));
+  }
+
+  @Test
+  void aRecallFailsIfAnOlderNodeHasIgnoredTheFieldsToKeep() {
+    assertThatThrownBy(() -> client.tryRecall(TIMELINE, 1, false, "replies"))
+        .isInstanceOf(TidelineException.class)
+        .hasMessageContaining("has removed them too");
   }
 
   @Test

@@ -135,6 +135,19 @@ final class RemovalsTest {
   }
 
   @Test
+  void aJsonFieldIsKeptWholeOrTheRecallIsRefused() {
+    TimelineKey room = TimelineKey.of("chat", "json");
+    var _ = client.append(room, TEXT.toBuilder().putJson("thread", "{\"replies\":1}").build());
+
+    assertFails(ErrorCode.FIELD_TYPE, () -> client.tryRecall(room, 1, false, "thread.replies"));
+    var _ = client.tryRecall(room, 1, false, "thread");
+    var _ = client.update(room, 1, EntryUpdate.builder().increment("thread.replies", 1).build());
+
+    assertThat(client.get(room, 1).orElseThrow().message())
+        .isEqualTo(Message.builder().putJson("thread", "{\"replies\":2}").build());
+  }
+
+  @Test
   void copiesFollowTheKeptFields() {
     cluster.node(0).createStore("source", SequenceMode.SEQUENCE_MODE_DENSE);
     TimelineKey room = withRoot("source", "room");

@@ -90,6 +90,11 @@ public final class FieldUpdates {
       return recall(present);
     }
     UpdateMode mode = update.getMode();
+    if (update.hasMode() && present.getRecalled() && present.hasMessage()) {
+      // Taken for absent, its kept fields would outlive a delete, or be lost in a merge.
+      boolean mayExist = mode.getExistence() == UpdateMode.Existence.EXISTENCE_OPTIONAL;
+      return mayExist && UpdateModes.deletes(mode) ? delete() : CONFLICT;
+    }
     boolean exists = row == null ? meta != null : hasFields(present);
     if (exists && UpdateModes.needsAbsent(mode)) {
       return refused(
@@ -227,7 +232,9 @@ public final class FieldUpdates {
   }
 
   private FieldUpdateOutcome recall(Entry present) throws IOException {
-    if (row == null || present.getKind() != EntryKind.ENTRY_KIND_MESSAGE) {
+    if (row == null
+        || present.getKind() != EntryKind.ENTRY_KIND_MESSAGE
+        || Recalls.lostPath(present, update.getRecallExceptList()).isPresent()) {
       return CONFLICT;
     }
     long id = command.sequenceId().orElseThrow();

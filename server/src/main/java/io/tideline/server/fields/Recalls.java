@@ -3,6 +3,8 @@ package io.tideline.server.fields;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Message;
 import java.util.Collection;
+import java.util.Optional;
+import java.util.Set;
 
 /** What a recall leaves of an entry, and what may be changed afterwards. */
 public final class Recalls {
@@ -27,6 +29,18 @@ public final class Recalls {
             .setRevision(present.getRevision() + 1)
             .setRecalled(true);
     return (kept.getFieldsCount() == 0 ? recalled : recalled.setMessage(kept)).build();
+  }
+
+  /** A name that leads into a JSON field which is not kept whole, and would be lost with it. */
+  public static Optional<String> lostPath(Entry present, Collection<String> keptNames) {
+    Set<String> kept = Set.copyOf(keptNames);
+    return keptNames.stream()
+        .filter(name -> !present.getMessage().containsFields(name))
+        .filter(
+            name ->
+                !kept.containsAll(
+                    PathOperations.holders(present.getMessage().getFieldsMap(), name)))
+        .findFirst();
   }
 
   /** Whether a recalled entry has all these fields, so that their update brings back no other. */

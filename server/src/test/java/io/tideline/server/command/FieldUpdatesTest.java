@@ -277,6 +277,21 @@ final class FieldUpdatesTest {
     }
   }
 
+  @Test
+  void aModeDoesNotTakeKeptFieldsForAbsent() throws IOException {
+    String remove =
+        "mode { existence: EXISTENCE_OPTIONAL } operations { key: 'n' value { remove: true } }";
+    assertThat(
+            apply(
+                2,
+                update(ENTRY, "recall_except: 'n'"),
+                update(ENTRY, remove),
+                update(ENTRY, DELETE_ANY),
+                update(ENTRY, ADD_ONE)))
+        .extracting(FieldUpdateOutcome::hasDone)
+        .containsExactly(true, false, true, false);
+  }
+
   private static String hex(String spaced) {
     return spaced.replace(" ", "");
   }

@@ -89,8 +89,8 @@ public record ImMessage(
   }
 
   /**
-   * Releases before 0.5 mark no edit. The revision tells of theirs, unless replies or the reactions
-   * of other programs have raised it too.
+   * Releases before 0.5 mark no edit. The revision tells of theirs, unless counters or the
+   * reactions of other programs have raised it too.
    */
   private static boolean hasUnmarkedEdit(Entry entry) {
     Message message = entry.message();
@@ -103,8 +103,12 @@ public record ImMessage(
                 : 1;
       }
     }
+    boolean hasOtherCounter =
+        message.fields().keySet().stream()
+            .anyMatch(
+                name -> !name.equals(REACTION_UPDATES) && message.get(name) instanceof Value.Int64);
     long counted = message.getLong(REACTION_UPDATES).orElse(0);
-    return message.get(REPLIES) == null && reactions <= counted && counted < entry.revision();
+    return !hasOtherCounter && reactions <= counted && counted < entry.revision();
   }
 
   private static SortedMap<String, List<String>> reactionsOf(Message message) {

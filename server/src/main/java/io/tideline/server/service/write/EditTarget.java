@@ -1,6 +1,7 @@
 package io.tideline.server.service.write;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_TYPE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
 
 import com.google.protobuf.ByteString;
@@ -22,6 +23,7 @@ import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.RequestIds;
 import io.tideline.server.service.read.FilterEvaluator;
+import java.util.List;
 import java.util.OptionalLong;
 
 /** The entry that an edit is about: where it is, and what it must be like. */
@@ -119,6 +121,24 @@ record EditTarget(
         && Recalls.keeps(present, request.getOperationsMap().keySet())
         && Recalls.keeps(present, request.getSetFieldsMap().keySet())
         && Recalls.keeps(present, request.getRemoveFieldsList());
+  }
+
+  /** Throws unless a recall can keep all that it names. */
+  void requireKeepable(Entry present, List<String> names) {
+    requireMessage(present, "recalled");
+    String path = Recalls.lostPath(present, names).orElse(null);
+    if (path != null) {
+      throw about(
+              Failure.of(
+                      ERROR_REASON_FIELD_TYPE,
+                      "keep_fields has "
+                          + path
+                          + ", a path into a JSON value; name the whole field")
+                  .withField("keep_fields")
+                  .withValue(path)
+                  .withLimit("top-level fields"))
+          .toException();
+    }
   }
 
   void requireMessage(Entry present, String edited) {

@@ -299,7 +299,7 @@ public final class TimelineEdits {
             false,
             view -> {
               Present present = present(view, target, context);
-              target.requireMessage(present.entry(), "recalled");
+              target.requireKeepable(present.entry(), request.getKeepFieldsList());
               return Command.ReplaceEntry.fingerprint(present.kind(), present.value());
             });
     OperationWrites.Updated updated = operations.apply(subject, update, locks, context);

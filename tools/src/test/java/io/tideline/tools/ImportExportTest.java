@@ -242,6 +242,24 @@ class ImportExportTest {
   }
 
   @Test
+  void aRestoredStoreTellsADeletedConversationFromATrimmedOne() throws Exception {
+    run(ExitCode.OK, "import", log("a 1 one", "b 2 two"));
+    client.deleteTimeline(TimelineKey.of("conversations", "a"));
+    run(ExitCode.OK, "import", log("a 3 three", "b 4 four"));
+    var _ = client.trim(TimelineKey.of("conversations", "b"), 1);
+    String target = directory.resolve("backups").toString();
+    var _ = client.backups().create(target);
+    var _ = client.stores().drop("conversations");
+    client.stores().purge("conversations");
+    run(ExitCode.OK, "restore", "--from", target, "--store", "conversations");
+
+    run(ExitCode.OK, "import", log("a 1 one", "b 2 two"));
+
+    assertThat(texts("conversations", "a")).containsExactly("three", "one");
+    assertThat(texts("conversations", "b")).containsExactly("four");
+  }
+
+  @Test
   void whatAnApplicationWroteIsExportedWithoutMetaAndNotImportedAgain() throws Exception {
     run(ExitCode.OK, "store", "create", "conversations", "--id", "name");
     run(ExitCode.OK, "store", "create", "inbox", "--id", "user");

@@ -14,6 +14,7 @@ import io.tideline.proto.v1.CancelJobRequest;
 import io.tideline.proto.v1.ListJobsRequest;
 import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.proto.v1.RestoreServiceGrpc;
+import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.backup.create.TestBackups;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Files;
@@ -42,8 +43,10 @@ final class JobRightsTest {
           AdminServiceGrpc.newBlockingStub(
               callers.bearer(
                   node, service(node, "night-shift", on("", RIGHT_MONITOR, RIGHT_OPERATE))));
+      node.createStore("chat", SequenceMode.SEQUENCE_MODE_DENSE);
       var _ = TestBackups.create(node.channel(), target);
-      RestoreRequest restore = RestoreRequest.newBuilder().setTarget(target).build();
+      RestoreRequest restore =
+          RestoreRequest.newBuilder().setTarget(target).setBeside(true).build();
       id =
           Iterators.getLast(RestoreServiceGrpc.newBlockingStub(node.channel()).restore(restore))
               .getJobId();

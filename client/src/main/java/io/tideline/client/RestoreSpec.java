@@ -77,6 +77,14 @@ public final class RestoreSpec {
     return new RestoreSpec(request.toBuilder().setBeside(true));
   }
 
+  /**
+   * As {@link #besideExisting}, but only beside live stores that were created, and not restored,
+   * after the restored time. Applications make those on a rebuilt cluster.
+   */
+  public RestoreSpec besideRecreated() {
+    return new RestoreSpec(request.toBuilder().setBesideRecreated(true));
+  }
+
   /** Leaves out accounts and issuers. */
   public RestoreSpec withoutAccounts() {
     return new RestoreSpec(request.toBuilder().setWithoutAccounts(true));

@@ -85,6 +85,7 @@ final class RebuiltClusterTest {
         assertThat(run(cluster, USAGE, "restore --replace")).contains("would purge chat with");
 
         assertThat(run(cluster, OK, "restore --replace --yes")).contains("Restored 2 stores");
+        assertThat(run(cluster, FAILED, "restore --replace --yes")).contains("not restored");
 
         assertThat(Content.of(client, "chat")).isEqualTo(chat);
         assertThat(Content.of(client, "notes")).isEqualTo(notes);

@@ -88,7 +88,7 @@ final class RestorePointTest {
       createChat(client);
       createAccount(client);
       time = client.backups().create().time();
-      assertThat(run(node, FAILED, "restore --replace --yes")).contains("Nothing was changed");
+      assertThat(run(node, FAILED, "restore --replace --yes")).contains("Nothing was restored");
     }
     try (TestNode node = start("new");
         TidelineClient client = connect(node)) {
@@ -101,6 +101,13 @@ final class RestorePointTest {
           .contains("accounts: app");
       assertThat(run(node, OK, "restore"))
           .contains("Restored 1 store", "accounts: app", "also has backups of another cluster");
+
+      var _ = client.stores().drop("chat");
+      client.stores().purge("chat");
+      createChat(client);
+      var _ = client.backups().create(empty.toString());
+      addAsOf04(empty);
+      assertThat(run(node, FAILED, "restore --beside")).contains("--time", time.toString());
     }
   }
 

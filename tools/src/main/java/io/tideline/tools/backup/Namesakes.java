@@ -4,7 +4,6 @@ import io.tideline.client.RestorePlan;
 import io.tideline.client.RestoreSpec;
 import io.tideline.client.RestoredStore;
 import io.tideline.client.StoreClient;
-import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Output;
@@ -16,26 +15,12 @@ record Namesakes(StoreClient stores, List<String> names) {
 
   /** Fails unless the restore can be planned, and all that holds its names is such a store. */
   static Namesakes find(TidelineClient client, RestoreSpec spec) {
-    RestorePlan plan = client.restores().plan(spec.besideExisting());
-    List<String> younger =
-        client.stores().list().stream()
-            .filter(store -> store.createTime().isAfter(plan.time()))
-            .map(StoreInfo::name)
-            .toList();
+    RestorePlan plan = client.restores().plan(spec.besideRecreated());
     List<String> taken =
         plan.stores().stream()
             .filter(one -> !one.store().name().equals(one.sourceName()))
             .map(RestoredStore::sourceName)
             .toList();
-    for (String name : taken) {
-      if (!younger.contains(name)) {
-        throw new ToolException(
-            ExitCode.FAILED,
-            "--replace purges only live stores that were created after %s, and %s is none"
-                .formatted(plan.time(), name),
-            "Nothing was changed. Use --beside, or drop and purge the store yourself.");
-      }
-    }
     return new Namesakes(client.stores(), taken);
   }
 

@@ -219,7 +219,7 @@ public final class RestoreCommand implements Callable<Integer> {
           case STORE_NOT_FOUND, TIMELINE_NOT_FOUND ->
               "Nothing was restored. 'tideline backup list' shows which times --time can name.";
           case STORE_ALREADY_EXISTS ->
-              "Nothing was restored. --store STORE --as NAME restores one beside the live one, and --beside all. On a rebuilt cluster, see --replace.";
+              "Nothing was restored. --store STORE --as NAME restores one beside the live one, and --beside all. --replace purges only stores that were created, not restored, after the restored time.";
           case BACKUP_FAILED ->
               refused.field().equals("job_id")
                   ? "Run the restore again if it is still wanted."

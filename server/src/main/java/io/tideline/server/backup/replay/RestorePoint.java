@@ -6,6 +6,7 @@ import io.tideline.server.backup.repository.Repository;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
@@ -44,18 +45,49 @@ public record RestorePoint(Replay replay, List<StoreDescriptor> stores) implemen
       Repository repository, String name, Replays replays, Consumer<String> warnings)
       throws IOException {
     List<History> histories = History.all(repository);
-    for (History history : histories.reversed()) {
-      RestorePoint point = at(history.newestMillis(), name, replays);
-      if (!point.stores.isEmpty()) {
-        histories.stream()
-            .filter(other -> !other.equals(history))
-            .map(RestorePoint::describeOther)
-            .forEach(warnings);
-        return point.covered(history, name, replays, warnings);
+    History history =
+        histories.size() == 1 ? histories.getFirst() : choose(histories, name, replays);
+    histories.stream()
+        .filter(other -> !other.equals(history))
+        .map(RestorePoint::describeOther)
+        .forEach(warnings);
+    RestorePoint newest = at(history.newestMillis(), name, replays);
+    RestorePoint covered = newest.covered(history, name, replays, warnings);
+    for (StoreDescriptor store : newest.stores) {
+      if (covered.stores.stream().noneMatch(kept -> kept.storeId() == store.storeId())) {
+        warnings.accept(
+            "store %s is LEFT OUT, because %s"
+                .formatted(
+                    store.name(),
+                    history.hasNothingOf(store.storeId())
+                        ? "the newest backup lacks it: " + history.coverage(store.storeId()).gap()
+                        : "it was not live at that time; restore it by itself"));
       }
-      point.close();
     }
-    return at(histories.getLast().newestMillis(), name, replays);
+    return covered;
+  }
+
+  /** The only one with a wanted store. One that has restored stores supersedes those before it. */
+  private static History choose(List<History> histories, String name, Replays replays)
+      throws IOException {
+    List<History> candidates = new ArrayList<>();
+    for (History history : histories.reversed()) {
+      try (RestorePoint point = at(history.newestMillis(), name, replays)) {
+        if (!point.stores.isEmpty()) {
+          candidates.addFirst(history);
+        }
+        if (point.stores.stream().anyMatch(store -> store.facts().hasRestore())) {
+          break;
+        }
+      }
+    }
+    if (candidates.size() > 1) {
+      throw new NotCoveredException(
+          "the target has stores of several clusters with the same id, as after a loss of all disks."
+              + " Choose one with --time; their newest times are "
+              + candidates.stream().map(one -> Instant.ofEpochMilli(one.newestMillis())).toList());
+    }
+    return candidates.isEmpty() ? histories.getLast() : candidates.getFirst();
   }
 
   private static String describeOther(History other) {
@@ -88,13 +120,6 @@ public record RestorePoint(Replay replay, List<StoreDescriptor> stores) implemen
                   Instant.ofEpochMilli(replay.timeMillis())));
       close();
       return at(timeMillis, name, replays).covered(history, name, replays, warnings);
-    }
-    for (StoreDescriptor store : stores) {
-      if (history.hasNothingOf(store.storeId())) {
-        warnings.accept(
-            "store %s is LEFT OUT, because the newest backup lacks it: %s"
-                .formatted(store.name(), history.coverage(store.storeId()).gap()));
-      }
     }
     return new RestorePoint(replay, kept);
   }

@@ -28,6 +28,7 @@ import io.tideline.server.backup.replay.RestorePoint;
 import io.tideline.server.backup.repository.ErasureCopies;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.restore.PlannedStore.Piece;
+import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.controller.StoreRestores;
 import io.tideline.server.erasure.Erasures;
@@ -178,6 +179,17 @@ final class RestoreJob {
     if (!request.getStore().isEmpty() || request.getWithoutAccounts()) {
       return RestoredAccess.NONE;
     }
+    try {
+      return newestAccess(replay);
+    } catch (TargetException e) {
+      throw new TargetException(
+          e.kind(),
+          e.getMessage() + ". Accounts come from the newest state; --no-accounts does without it",
+          e);
+    }
+  }
+
+  private RestoredAccess newestAccess(Replay replay) throws IOException {
     long newestMillis = History.at(repository, replay.timeMillis()).newestMillis();
     if (newestMillis == replay.timeMillis()) {
       return accessOf(replay);

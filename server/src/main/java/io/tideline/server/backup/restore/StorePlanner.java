@@ -64,7 +64,7 @@ final class StorePlanner {
       String name = request.getStore().isEmpty() ? source.name() : request.getNewName();
       Optional<StoreDescriptor> holder = live.image().find(name);
       if (holder.isPresent()) {
-        if (!request.getBeside() || holder.get().state() == StoreState.RESTORING) {
+        if (!goesBeside(holder.get())) {
           throw nameTaken(name, holder.get().state());
         }
         name = freeName(name, stores);
@@ -79,6 +79,15 @@ final class StorePlanner {
           new PlannedStore(source, name, options, nodes(options.getStorageType()), pieces(source)));
     }
     return stores;
+  }
+
+  private boolean goesBeside(StoreDescriptor holder) {
+    if (request.getBesideRecreated()) {
+      return holder.state() == StoreState.LIVE
+          && !holder.facts().hasRestore()
+          && holder.createTimeMillis() > replay.timeMillis();
+    }
+    return request.getBeside() && holder.state() != StoreState.RESTORING;
   }
 
   private String freeName(String taken, List<PlannedStore> planned) {

@@ -169,7 +169,7 @@ public final class BackupCommands {
 
     @Override
     public Integer call() throws IOException {
-      return target.with(context, this::verify);
+      return target.withJob(context, this::verify);
     }
 
     private int verify(Repository repository) throws IOException {
@@ -320,7 +320,7 @@ public final class BackupCommands {
       if (!yes && !isDryRun && (keepLast != null || keepWithin != null || !ids.isEmpty())) {
         throw wrong("deleting backups needs --yes; --dry-run tells which would go");
       }
-      return target.with(context, repository -> prune(repository, choice));
+      return target.withJob(context, repository -> prune(repository, choice));
     }
 
     private long keepSinceMillis() {

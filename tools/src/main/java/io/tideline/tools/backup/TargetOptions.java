@@ -2,6 +2,7 @@ package io.tideline.tools.backup;
 
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.backup.storage.TargetSettings;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -51,6 +53,16 @@ final class TargetOptions {
 
   /** Opens the repository, and returns the exit code of the work. */
   int with(ToolContext context, Work work) throws IOException {
+    return with(context, UnaryOperator.identity(), work);
+  }
+
+  /** The same for long work, which waits for a failing server. */
+  int withJob(ToolContext context, Work work) throws IOException {
+    return with(context, TargetSettings::forJob, work);
+  }
+
+  private int with(ToolContext context, UnaryOperator<TargetSettings> access, Work work)
+      throws IOException {
     List<String> all = new ArrayList<>(settings);
     if (target != null) {
       all.add("backup.target=" + target);
@@ -69,7 +81,7 @@ final class TargetOptions {
                         ExitCode.USAGE,
                         "no backup target is named",
                         "Give --from TARGET, or --config with a file that sets backup.target."));
-    try (Repository repository = Repository.open(chosen, node.targetSettings().forJob())) {
+    try (Repository repository = Repository.open(chosen, access.apply(node.targetSettings()))) {
       return work.run(repository);
     } catch (TargetException e) {
       throw told(e);

@@ -122,7 +122,7 @@ final class BackupJob {
           new ReplicaChoice(
               cluster.members().self(),
               Backups.newestIn(repository).orElse(BackupManifest.getDefaultInstance()));
-      TableUploads uploads = new TableUploads(repository.tables(), throttle, progress);
+      TableUploads uploads = new TableUploads(repository.tables(), lease, throttle, progress);
       BackupManifest manifest;
       try (LogCopier log =
           LogCopier.start(cluster.logs(), cluster.catalog(), repository, cluster.clock())) {

@@ -191,7 +191,7 @@ public final class BackupSchedule {
   private void check(String target) throws IOException {
     long clusterMillis = backups.lastMillis();
     checked = null;
-    try (Repository repository = backups.open(target)) {
+    try (Repository repository = backups.open(target, settings.get().access())) {
       newestMillis = Backups.newestIn(repository).map(BackupManifest::getTimeMs).orElse(0L);
     } catch (IOException e) {
       // After a restart only the catalog can tell how old the last backup is.
@@ -226,7 +226,7 @@ public final class BackupSchedule {
 
   private void prune(BackupSettings now, String target) throws IOException {
     long since = now.keepMillis() == 0 ? 0 : newestMillis - now.keepMillis();
-    try (Repository repository = backups.open(target)) {
+    try (Repository repository = backups.open(target, now.access().forJob())) {
       Prune.Result pruned =
           Prune.run(
               repository,

@@ -8,6 +8,7 @@ import io.tideline.proto.v1.JobKind;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.backup.storage.TargetName;
+import io.tideline.server.backup.storage.TargetSettings;
 import io.tideline.server.job.Job;
 import io.tideline.server.job.Jobs;
 import io.tideline.server.metrics.NodeMetrics;
@@ -162,7 +163,7 @@ public final class Backups {
     long beganMillis = cluster.monotonic().millis();
     LOG.info("starting a backup to {}", target);
     BackupManifest backup;
-    try (Repository repository = open(target)) {
+    try (Repository repository = open(target, settings.get().access().forJob())) {
       RateLimit throttle =
           BackupRate.limit(
               () -> settings.get().bytesPerSecond(), cluster.logSyncs(), cluster.monotonic());
@@ -208,9 +209,9 @@ public final class Backups {
         .build();
   }
 
-  Repository open(String target) throws IOException {
+  Repository open(String target, TargetSettings access) throws IOException {
     requireOutsideData(target);
-    return Repository.openOwn(target, settings.get().access().forJob(), cluster.owner());
+    return Repository.openOwn(target, access, cluster.owner());
   }
 
   /** The backup is good even if the catalog does not hear of it. */

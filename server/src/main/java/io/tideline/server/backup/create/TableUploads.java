@@ -2,6 +2,7 @@ package io.tideline.server.backup.create;
 
 import io.tideline.lsm.EngineSnapshot.FileInfo;
 import io.tideline.proto.internal.v1.SnapshotFile;
+import io.tideline.server.backup.repository.Lease;
 import io.tideline.server.backup.repository.Tables;
 import io.tideline.server.job.TaskGroup;
 import io.tideline.server.transfer.OfferedSnapshot;
@@ -33,6 +34,7 @@ final class TableUploads {
   private static final int BURST_BYTES = 256 << 10;
 
   private final Tables tables;
+  private final Lease lease;
   private final Predicate<SnapshotFile> wasPresent;
   private final RateLimit throttle;
   private final BackupProgress progress;
@@ -44,9 +46,11 @@ final class TableUploads {
   /** The successors of a split share files, and only one of them should send each. */
   private final Map<SnapshotFile, Lock> sending = new ConcurrentHashMap<>();
 
-  /** The caller holds a lease, so what the target has now stays. */
-  TableUploads(Tables tables, RateLimit throttle, BackupProgress progress) throws IOException {
+  /** Under the lease, what the target has now stays. Once it is lost, no further file is sent. */
+  TableUploads(Tables tables, Lease lease, RateLimit throttle, BackupProgress progress)
+      throws IOException {
     this.tables = tables;
+    this.lease = lease;
     this.wasPresent = tables.present();
     this.throttle = throttle;
     this.progress = progress;
@@ -78,7 +82,7 @@ final class TableUploads {
       }
       streams.acquire();
       try (InputStream in = new Paced(partitionId, snapshot.read(file), file.size())) {
-        tables.put(described, in);
+        lease.whileHeld(() -> tables.put(described, in));
       } finally {
         streams.release();
       }

@@ -117,7 +117,7 @@ public final class Lease implements Closeable {
   }
 
   /** Makes a change that is safe only under the lease. Its retries end when the lease does. */
-  void whileHeld(Retries.Requests change) throws IOException {
+  public void whileHeld(Retries.Requests change) throws IOException {
     requireHeld();
     Retries.onlyWhile(this::isHeld, change);
   }

@@ -5,7 +5,7 @@ import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.util.SplittableRandom;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -82,7 +82,6 @@ public final class Retries {
     private final Timeout timeout = scheduler.after(timeoutMillis, TimeUnit.MILLISECONDS);
     private final Backoff backoff =
         Backoff.exponential(scheduler, FIRST_PAUSE_MILLIS, PAUSE_MILLIS_MAX);
-    private final SplittableRandom jitter = new SplittableRandom(Thread.currentThread().threadId());
     private int failures;
 
     /** Waits until the next attempt is due, or throws the failure if there is none. */
@@ -95,7 +94,7 @@ public final class Retries {
       long millis = backoff.nextMillis();
       try {
         // With jitter, so that requests that were throttled together do not return together.
-        scheduler.sleep(jitter.nextLong(millis / 2, millis));
+        scheduler.sleep(ThreadLocalRandom.current().nextLong(millis / 2, millis));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted before a retry: " + failure.getMessage());

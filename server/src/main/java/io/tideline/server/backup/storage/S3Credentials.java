@@ -18,6 +18,7 @@ import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
+import software.amazon.awssdk.core.exception.SdkServiceException;
 import software.amazon.awssdk.profiles.Profile;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.services.sts.StsClient;
@@ -65,7 +66,8 @@ final class S3Credentials implements AutoCloseable {
   }
 
   /**
-   * @throws UncheckedIOException with a {@link TargetException}, which passes through the SDK
+   * @throws UncheckedIOException with a {@link TargetException}, which passes through the SDK; it
+   *     is UNAVAILABLE only if the source says that it is busy
    */
   AwsCredentials current() {
     try {
@@ -79,10 +81,14 @@ final class S3Credentials implements AutoCloseable {
       throw new UncheckedIOException(e);
     } catch (RuntimeException e) {
       // The providers throw many types, for example for a missing file or an incomplete answer.
-      String reason = quote(Throwables.getRootCause(e).toString());
+      Throwable root = Throwables.getRootCause(e);
+      // The JSON parser quotes the answer, with its secrets.
+      String reason = quote(root.toString().replaceFirst("(?s)\\[Source:.*", "…"));
+      boolean isBusy = root instanceof SdkServiceException refusal && S3Requests.isBusy(refusal);
       throw new UncheckedIOException(
           new TargetException(
-              Kind.DENIED, "cannot get credentials for S3 from " + origin + ": " + reason));
+              isBusy ? Kind.UNAVAILABLE : Kind.DENIED,
+              "cannot get credentials for S3 from " + origin + ": " + reason));
     }
   }
 

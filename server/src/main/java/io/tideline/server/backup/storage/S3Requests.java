@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.exception.SdkServiceException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
@@ -69,18 +70,20 @@ final class S3Requests {
         }
         attempts.awaitNext(failure);
       } catch (SdkException | UncheckedIOException e) {
-        attempts.awaitNext(failure(verb, name, e));
+        if (e.getCause() instanceof TargetException ofCredentials) {
+          if (ofCredentials.kind() == Kind.UNAVAILABLE) {
+            retries.noteReached();
+          }
+          attempts.awaitNext(ofCredentials);
+        } else {
+          attempts.awaitNext(failure(verb, name, e));
+        }
       }
     }
   }
 
   /** Of a request that got no usable answer. */
   TargetException failure(String verb, String name, Exception cause) {
-    for (Throwable link : Throwables.getCausalChain(cause)) {
-      if (link instanceof TargetException ofCredentials) {
-        return ofCredentials;
-      }
-    }
     String reason = credentials.quote(Throwables.getRootCause(cause).toString());
     return new TargetException(
         Kind.UNAVAILABLE,
@@ -88,10 +91,10 @@ final class S3Requests {
         cause);
   }
 
-  private static boolean isBusy(S3Exception refusal) {
+  static boolean isBusy(SdkServiceException refusal) {
     return BUSY_STATUSES.contains(refusal.statusCode())
         || refusal.isThrottlingException()
-        || BUSY.contains(codeOf(refusal));
+        || (refusal instanceof S3Exception ofS3 && BUSY.contains(codeOf(ofS3)));
   }
 
   static String codeOf(S3Exception refusal) {

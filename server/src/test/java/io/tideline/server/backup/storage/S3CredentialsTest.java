@@ -106,6 +106,14 @@ final class S3CredentialsTest {
   }
 
   @Test
+  void aJobWaitsForABusyIssuer() throws Exception {
+    Answer busy = new Answer(503, "", 0);
+    issuer.answer(busy, busy, busy, busy, ofSts("first", LONG));
+
+    assertThat(keyIdOf(s3.store(s3.settings(pod, WEB_IDENTITY, sts).forJob()))).isEqualTo("first");
+  }
+
+  @Test
   void aChangedFileIsUsedAtOnce() throws Exception {
     String keys = "[default]\naws_secret_access_key = hidden\naws_access_key_id = ";
     Path file = Files.writeString(directory.resolve("credentials"), keys + "first");

@@ -373,10 +373,10 @@ class RealNodeTest {
     run(ExitCode.USAGE, "timeline", "drop", "edited", "a");
     assertThat(run(ExitCode.OK, "timeline", "drop", "edited", "a", "--yes", "-o", "json"))
         .contains("\"last_sequence_id\":5", "\"changed\":true");
-    assertThat(run(ExitCode.OK, "timeline", "drop", "edited", "a", "--yes"))
-        .contains("Nothing was left");
     assertThat(run(ExitCode.OK, "timeline", "heads", "edited", "a", "-o", "json"))
         .contains("\"epoch\":1", "\"first_retained_sequence_id\":6");
+    assertThat(run(ExitCode.OK, "timeline", "drop", "edited", "a", "--yes"))
+        .contains("Nothing was left");
   }
 
   @Test

@@ -28,6 +28,10 @@ final class NodeProblems {
               TOPIC_BACKUP,
               "see that this node can write to backup.target, then run 'tideline backup create'"),
           new Remedy(
+              "(scheduled backups fail|the log is not archived): .* holds the backups of",
+              TOPIC_BACKUP,
+              "restore what is missing, then set a new backup.target (docs/operating/restore.md)"),
+          new Remedy(
               "scheduled backups fail|the log is not archived|the archive of the log is",
               TOPIC_BACKUP,
               "see that backup.target has room and that this node can write to it; the node tries"

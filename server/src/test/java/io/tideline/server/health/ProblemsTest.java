@@ -40,6 +40,7 @@ class ProblemsTest {
   @CsvSource({
     "a backup is overdue: the newest is of 2026, TOPIC_BACKUP, tideline backup create",
     "scheduled backups fail: no space, TOPIC_BACKUP, backup.target",
+    "scheduled backups fail: /b holds the backups of cluster c, TOPIC_BACKUP, restore what",
     "has a CA that expires at 2026, TOPIC_CERTIFICATE, tls.directory",
     "refuses writes: the disk is full, TOPIC_NODE, free space",
     "refuses writes to partition 7, TOPIC_NODE, tideline top",

@@ -230,10 +230,10 @@ public final class BackupCommands {
     }
 
     private Path newWorkDirectory() throws IOException {
-      if (!Files.isDirectory(workParent)) {
+      if (!Files.isDirectory(workParent) || !Files.isWritable(workParent)) {
         throw new ToolException(
             ExitCode.USAGE,
-            "--work-dir " + workParent + " is no directory",
+            "--work-dir " + workParent + " is no directory that can be written",
             "Name one with room for a few partitions.");
       }
       return Files.createTempDirectory(workParent, "tideline-drill-");

@@ -70,6 +70,7 @@ public final class BackupSchedule {
   // Confined to the task that makes backups.
   private @Nullable Checked checked;
   private @Nullable BackupSettings ownerCheckedWith;
+  private @Nullable Timeout ownerValidity;
   private boolean isPruneDue;
   private final Backoff backoff;
   private @Nullable Timeout pause;
@@ -161,7 +162,7 @@ public final class BackupSchedule {
    * Also without a timetable, health tells a rebuilt cluster that there is something to restore.
    */
   private void checkOwner(BackupSettings now, String target) throws IOException {
-    if (now.equals(ownerCheckedWith)) {
+    if (now.equals(ownerCheckedWith) && ownerValidity != null && !ownerValidity.isExpired()) {
       return;
     }
     try (Repository repository = Repository.open(target, now.access())) {
@@ -173,6 +174,7 @@ public final class BackupSchedule {
       LOG.debug("no backup is due, so the target need not be readable", e);
     }
     ownerCheckedWith = now;
+    ownerValidity = cluster.monotonic().after(CHECK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private boolean isDue(BackupSettings now) {

@@ -1,28 +1,36 @@
 package io.tideline.server.model;
 
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REQUIRED;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.DeleteRequest;
-import io.tideline.proto.v1.Entry;
-import io.tideline.proto.v1.EntryKind;
-import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.DeleteResponse;
+import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.proto.v1.UpdateResponse;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.model.Node.Answer;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Gatherers;
 
 /** Random changes of entries that are there, were there, or never were. */
 final class ModelEdits {
+
+  /** Calls of a storm that are under way together. */
+  private static final int CALLERS = 32;
+
+  private static final Map<String, FieldOperation> LIKE =
+      Map.of(
+          "likes",
+          FieldOperation.newBuilder().setIncrement(Value.newBuilder().setInt64Value(1)).build());
 
   private final Consumer<String> tell;
   private final LongSupplier now;
@@ -35,149 +43,86 @@ final class ModelEdits {
     this.now = now;
   }
 
-  /** An edit of one entry: some are refused whatever it is that is to be done. */
-  private boolean isRefused(
-      Answer<?> answer, ModelStore store, ModelTimeline timeline, long id, boolean announce) {
-    if (announce && store.isManual()) {
-      answer.refused(ERROR_REASON_SEQUENCE_MODE);
-      return true;
+  void update(Node node, ModelStore store, ModelTimeline timeline, long id, Random random) {
+    Contents contents = new Contents(random);
+    UpdateRequest.Builder request =
+        UpdateRequest.newBuilder()
+            .setSequenceId(id)
+            .setAnnounce(announce(store, random))
+            .setRequestId(requestId(random));
+    boolean plain = random.nextInt(3) == 0;
+    Map<String, FieldOperation> operations = plain ? contents.assignments() : contents.operations();
+    if (plain) {
+      ModelUpdate.assign(operations, request::putSetFields, request::addRemoveFields);
+    } else {
+      request.putAllOperations(operations);
     }
-    if (!timeline.entries.containsKey(id)) {
-      timeline.missing(answer, id);
-      return true;
+    if (random.nextInt(6) == 0) {
+      request.setCondition(contents.filter());
     }
-    return false;
+    if (random.nextInt(4) == 0) {
+      int revision = entry(store, timeline, id).present().getRevision();
+      request.setExpectedRevision(Math.max(0, revision - random.nextInt(2)));
+    }
+    String what = "update " + request;
+    UpdateRequest sent = request.setStore(store.name()).setTimeline(timeline.id).build();
+    send(
+        node,
+        store,
+        timeline,
+        what,
+        any ->
+            entry(store, timeline, id)
+                .checkUpdate(sent, operations, Answer.of(() -> any.timelines().update(sent))));
   }
 
-  void update(Node node, ModelStore store, ModelTimeline timeline, Random random) {
-    long id = timeline.anId(random);
-    boolean announce = random.nextInt(4) == 0;
-    UpdateRequest.Builder request =
+  /** Concurrent likes of one entry, announced where the store allows it. */
+  void storm(Node node, ModelStore store, ModelTimeline timeline, long id, int likes) {
+    tell.accept(likes + " likes of " + id);
+    UpdateRequest request =
         UpdateRequest.newBuilder()
             .setStore(store.name())
             .setTimeline(timeline.id)
             .setSequenceId(id)
-            .setAnnounce(announce)
-            .setRequestId(requestId(random));
-    if (random.nextInt(5) > 0) {
-      String text = "u" + random.nextInt(3);
-      request.putSetFields("text", Value.newBuilder().setStringValue(text).build());
-    } else {
-      request.addRemoveFields("text");
-    }
-    Entry present = timeline.entries.getOrDefault(id, Entry.getDefaultInstance());
-    if (random.nextInt(3) == 0) {
-      request.setExpectedRevision(random.nextInt(present.getRevision() + 1));
-    }
-    tell.accept(
-        "update %d, announce %s, expected %s"
-            .formatted(
-                id, announce, request.hasExpectedRevision() ? request.getExpectedRevision() : "-"));
-    UpdateRequest sent = request.build();
-    var answer = Answer.of(() -> node.timelines().update(sent));
-    note(timeline, sent.getRequestId(), answer, any -> any.timelines().update(sent));
-    if (isRefused(answer, store, timeline, id, announce)) {
-      return;
-    }
-    if (present.getKind() != EntryKind.ENTRY_KIND_MESSAGE
-        || present.getRecalled()
-        || (request.hasExpectedRevision()
-            && request.getExpectedRevision() != present.getRevision())) {
-      answer.refused(ERROR_REASON_CONDITION_FAILED);
-      return;
-    }
-    Message.Builder changed = present.getMessage().toBuilder();
-    request.getRemoveFieldsList().forEach(changed::removeFields);
-    changed.putAllFields(request.getSetFieldsMap());
-    if (changed.getFieldsCount() == 0) {
-      answer.refused(ERROR_REASON_REQUIRED);
-      return;
-    }
-    Entry updated =
-        present.toBuilder().setMessage(changed).setRevision(present.getRevision() + 1).build();
-    timeline.entries.put(id, updated);
-    assertThat(answer.due().getRevision()).isEqualTo(updated.getRevision());
-    long changeId = answer.due().getChangeSequenceId();
-    announced(store, timeline, id, announce, ChangeType.CHANGE_TYPE_UPDATED, changeId);
-    store.keepNewest(node, timeline);
-  }
-
-  /** The CHANGE entry that tells of an edit. */
-  private void announced(
-      ModelStore store,
-      ModelTimeline timeline,
-      long target,
-      boolean announce,
-      ChangeType type,
-      long changeId) {
-    if (announce) {
-      store.addNext(
-          timeline,
-          Entry.newBuilder()
-              .setSequenceId(changeId)
-              .setKind(EntryKind.ENTRY_KIND_CHANGE)
-              .setTargetSequenceId(target)
-              .setChangeType(type),
-          now.getAsLong());
-    } else {
-      assertThat(changeId).as("change_sequence_id").isZero();
-    }
-  }
-
-  void recall(Node node, ModelStore store, ModelTimeline timeline, Random random) {
-    long id = timeline.anId(random);
-    boolean announce = random.nextInt(3) == 0;
-    tell.accept("recall " + id + (announce ? ", announce" : ""));
-    RecallRequest request =
-        RecallRequest.newBuilder()
-            .setStore(store.name())
-            .setTimeline(timeline.id)
-            .setSequenceId(id)
-            .setAnnounce(announce)
-            .setRequestId(requestId(random))
+            .setAnnounce(!store.isManual())
+            .putAllOperations(LIKE)
             .build();
-    var answer = Answer.of(() -> node.timelines().recall(request));
-    note(timeline, request.getRequestId(), answer, any -> any.timelines().recall(request));
-    if (isRefused(answer, store, timeline, id, announce)) {
-      return;
-    }
-    Entry present = Objects.requireNonNull(timeline.entries.get(id));
-    if (present.getKind() != EntryKind.ENTRY_KIND_MESSAGE) {
-      answer.refused(ERROR_REASON_CONDITION_FAILED);
-      return;
-    }
-    boolean changes = announce || !present.getRecalled();
-    if (!present.getRecalled()) {
-      Entry recalled =
-          present.toBuilder()
-              .clearMessage()
-              .setRecalled(true)
-              .setRevision(present.getRevision() + 1)
-              .build();
-      timeline.entries.put(id, recalled);
-    }
-    long changeId = answer.due().getChangeSequenceId();
-    ModelTimeline.Edited first = timeline.recalled.get(id);
-    if (announce && first != null && isRemembered(first)) {
-      assertThat(changeId).isEqualTo(first.change());
-      return;
-    }
-    announced(store, timeline, id, announce, ChangeType.CHANGE_TYPE_RECALLED, changeId);
-    if (announce) {
-      timeline.recalled.put(id, new ModelTimeline.Edited(changeId, now.getAsLong(), 0));
-    }
-    if (changes) {
-      store.keepNewest(node, timeline);
-    }
+    ModelEntry entry = entry(store, timeline, id);
+    race(
+        node,
+        entry,
+        likes,
+        () -> node.timelines().update(request),
+        Comparator.comparingInt(UpdateResponse::getRevision),
+        answer -> entry.checkUpdate(request, LIKE, answer));
   }
 
-  void delete(Node node, ModelStore store, ModelTimeline timeline, Random random) {
-    delete(node, store, timeline, timeline.anId(random), random.nextInt(3) == 0, random);
+  void recall(Node node, ModelStore store, ModelTimeline timeline, long id, Random random) {
+    RecallRequest.Builder request =
+        RecallRequest.newBuilder()
+            .setSequenceId(id)
+            .setAnnounce(announce(store, random))
+            .addAllKeepFields(new Contents(random).kept())
+            .setRequestId(requestId(random));
+    String what = "recall " + request;
+    RecallRequest sent = request.setStore(store.name()).setTimeline(timeline.id).build();
+    send(
+        node,
+        store,
+        timeline,
+        what,
+        any ->
+            entry(store, timeline, id)
+                .checkRecall(sent, Answer.of(() -> any.timelines().recall(sent))));
   }
 
-  /** Leaves the timeline empty, though nothing is trimmed or has expired. */
+  void delete(Node node, ModelStore store, ModelTimeline timeline, long id, Random random) {
+    delete(node, store, timeline, id, announce(store, random), random);
+  }
+
+  /** Leaves the timeline empty, though nothing is trimmed or has expired; not after a storm. */
   void deleteEach(Node node, ModelStore store, ModelTimeline timeline, Random random) {
-    for (long id : List.copyOf(timeline.entries.keySet())) {
+    for (long id : timeline.entries.keySet().stream().limit(100).toList()) {
       delete(node, store, timeline, id, false, random);
     }
   }
@@ -189,78 +134,113 @@ final class ModelEdits {
       long id,
       boolean announce,
       Random random) {
-    tell.accept("delete " + id + (announce ? ", announce" : ""));
+    DeleteRequest.Builder request =
+        DeleteRequest.newBuilder()
+            .setSequenceId(id)
+            .setAnnounce(announce)
+            .setRequestId(requestId(random));
+    String what = "delete " + request;
+    DeleteRequest sent = request.setStore(store.name()).setTimeline(timeline.id).build();
+    send(
+        node,
+        store,
+        timeline,
+        what,
+        any ->
+            entry(store, timeline, id)
+                .checkDelete(sent, Answer.of(() -> any.timelines().delete(sent))));
+  }
+
+  /** Concurrent deletes of one entry, as by the workers of a queue. At most one wins. */
+  void pop(Node node, ModelStore store, ModelTimeline timeline, long id, Random random) {
     DeleteRequest request =
         DeleteRequest.newBuilder()
             .setStore(store.name())
             .setTimeline(timeline.id)
             .setSequenceId(id)
-            .setAnnounce(announce)
-            .setRequestId(requestId(random))
+            .setAnnounce(announce(store, random))
             .build();
-    var answer = Answer.of(() -> node.timelines().delete(request));
-    note(timeline, request.getRequestId(), answer, any -> any.timelines().delete(request));
-    ModelTimeline.Edited first = timeline.deleted.get(id);
-    boolean again = first != null && isRemembered(first) && !(announce && store.isManual());
-    if (!timeline.entries.containsKey(id) && again) {
-      assertThat(answer.due().getChangeSequenceId()).isEqualTo(first.change());
-      return;
-    }
-    if (isRefused(answer, store, timeline, id, announce)) {
-      return;
-    }
-    int revision = Objects.requireNonNull(timeline.entries.remove(id)).getRevision();
-    long changeId = answer.due().getChangeSequenceId();
-    timeline.deleted.put(id, new ModelTimeline.Edited(changeId, now.getAsLong(), revision));
-    announced(store, timeline, id, announce, ChangeType.CHANGE_TYPE_DELETED, changeId);
-    if (announce) {
-      store.keepNewest(node, timeline); // The deletion alone makes room.
-    }
-  }
-
-  /** Half of the requests have an id of their own. */
-  private String requestId(Random random) {
-    if (random.nextBoolean()) {
-      return "";
-    }
-    String id = Long.toHexString(random.nextLong());
-    tell.accept("request " + id);
-    return id;
-  }
-
-  private void note(
-      ModelTimeline timeline,
-      String requestId,
-      Answer<? extends com.google.protobuf.Message> answer,
-      Function<Node, com.google.protobuf.Message> call) {
-    if (answer.reply() != null && !requestId.isEmpty()) {
-      timeline.answered.add(
-          new ModelTimeline.Answered(requestId, now.getAsLong(), call, withoutToken(answer.due())));
-    }
-  }
-
-  private static com.google.protobuf.Message withoutToken(com.google.protobuf.Message reply) {
-    return reply.toBuilder()
-        .clearField(reply.getDescriptorForType().findFieldByName("session_token"))
-        .build();
+    tell.accept("pop " + id + (request.getAnnounce() ? ", announce" : ""));
+    ModelEntry entry = entry(store, timeline, id);
+    race(
+        node,
+        entry,
+        2 + random.nextInt(3),
+        () -> node.timelines().delete(request),
+        Comparator.comparing(DeleteResponse::getChanged).reversed(),
+        answer -> entry.checkDelete(request, answer));
   }
 
   /** Whoever missed the answer to an edit asks again, whatever others have done meanwhile. */
   void repeat(Node node, ModelTimeline timeline, Random random) {
-    timeline.answered.removeIf(one -> !isRemembered(one.time()));
-    if (!timeline.answered.isEmpty()) {
-      var one = timeline.answered.get(random.nextInt(timeline.answered.size()));
-      tell.accept("repeat request " + one.requestId());
-      assertThat(withoutToken(Answer.of(() -> one.call().apply(node)).due()))
-          .isEqualTo(one.answer());
+    int count = timeline.edits.size();
+    if (count > 0) {
+      tell.accept("again");
+      int back = random.nextInt(random.nextBoolean() ? count : Math.min(count, 3));
+      timeline.edits.get(count - 1 - back).accept(node);
     }
   }
 
-  private boolean isRemembered(ModelTimeline.Edited edit) {
-    return isRemembered(edit.time());
+  /**
+   * Makes an edit, and keeps it for {@link #repeat}.
+   *
+   * @param writes makes the call and checks it, as {@link ModelEntry} does
+   */
+  private void send(
+      Node node, ModelStore store, ModelTimeline timeline, String what, Predicate<Node> writes) {
+    Consumer<Node> edit =
+        any -> {
+          tell.accept(what);
+          if (writes.test(any)) {
+            store.keepNewest(any, timeline);
+          }
+        };
+    timeline.edits.add(edit);
+    edit.accept(node);
   }
 
-  private boolean isRemembered(long time) {
-    return time >= now.getAsLong() - ModelStore.WINDOW_MILLIS;
+  /**
+   * Makes a call many times at once, and checks the answers in the order that the replies state.
+   */
+  private static <T> void race(
+      Node node,
+      ModelEntry entry,
+      int count,
+      Supplier<T> call,
+      Comparator<T> order,
+      Predicate<Answer<T>> writes) {
+    List<Answer<T>> answers =
+        Collections.nCopies(count, call).stream()
+            .gather(Gatherers.mapConcurrent(CALLERS, one -> Answer.of(one)))
+            .sorted(Comparator.comparing(Answer::reply, Comparator.nullsLast(order)))
+            .toList();
+    int replies = (int) answers.stream().filter(answer -> answer.reply() != null).count();
+    boolean written = false;
+    for (Answer<T> answer : answers.subList(0, replies)) {
+      written |= writes.test(answer);
+    }
+    if (written) {
+      entry.store().keepNewest(node, entry.timeline());
+    }
+    // Refusals come last, because a cap may have trimmed the entry meanwhile.
+    assertThat(answers.subList(replies, count)).noneMatch(writes);
+  }
+
+  private ModelEntry entry(ModelStore store, ModelTimeline timeline, long id) {
+    return new ModelEntry(store, timeline, id, now.getAsLong());
+  }
+
+  /** Rarely in a MANUAL store, which refuses it. */
+  private static boolean announce(ModelStore store, Random random) {
+    return random.nextInt(store.isManual() ? 10 : 2) == 0;
+  }
+
+  /** None, one of its own, or one that other requests have too. */
+  private static String requestId(Random random) {
+    return switch (random.nextInt(4)) {
+      case 0 -> "";
+      case 1 -> "shared";
+      default -> Long.toHexString(random.nextLong());
+    };
   }
 }

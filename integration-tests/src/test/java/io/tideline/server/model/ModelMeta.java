@@ -3,10 +3,10 @@ package io.tideline.server.model;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_META_ALREADY_EXISTS;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_META_NOT_FOUND;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REQUIRED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.proto.v1.DeleteMetaRequest;
+import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.GetMetaRequest;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.ListMetaResponse;
@@ -17,6 +17,7 @@ import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.server.model.Node.Answer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.function.Consumer;
@@ -43,7 +44,7 @@ final class ModelMeta {
     for (int i = random.nextInt(5); i >= 0; i--) {
       switch (random.nextInt(4)) {
         case 0 -> put(node, store, timeline, message, random.nextInt(3) == 0);
-        case 1 -> update(node, store, timeline, message, random);
+        case 1 -> update(node, store, timeline, random);
         case 2 -> delete(node, store, timeline);
         default -> list(node, store, 1 + random.nextInt(10));
       }
@@ -98,21 +99,23 @@ final class ModelMeta {
             .build();
   }
 
-  private void update(
-      Node node, ModelStore store, ModelTimeline timeline, Message message, Random random) {
+  private void update(Node node, ModelStore store, ModelTimeline timeline, Random random) {
     UpdateMetaRequest.Builder request =
         UpdateMetaRequest.newBuilder().setStore(store.name()).setTimeline(timeline.id);
-    if (random.nextBoolean()) {
-      request.putAllSetFields(message.getFieldsMap());
+    Contents contents = new Contents(random);
+    boolean plain = random.nextBoolean();
+    Map<String, FieldOperation> operations = plain ? contents.assignments() : contents.operations();
+    if (plain) {
+      ModelUpdate.assign(operations, request::putSetFields, request::addRemoveFields);
     } else {
-      request.addRemoveFields("text");
+      request.putAllOperations(operations);
     }
     Meta present = timeline.meta;
     long revision = present == null ? 1 : present.getRevision();
     if (random.nextInt(3) == 0) {
       request.setExpectedRevision(revision - random.nextInt(2));
     }
-    tell.accept("update meta");
+    tell.accept("update meta " + operations);
     var answer = Answer.of(() -> node.metas().updateMeta(request.build()));
     if (present == null) {
       answer.refused(ERROR_REASON_META_NOT_FOUND);
@@ -122,15 +125,13 @@ final class ModelMeta {
       answer.refused(ERROR_REASON_CONDITION_FAILED);
       return;
     }
-    Message.Builder fields = present.getFields().toBuilder();
-    request.getRemoveFieldsList().forEach(fields::removeFields);
-    fields.putAllFields(request.getSetFieldsMap());
-    if (fields.getFieldsCount() == 0) {
-      answer.refused(ERROR_REASON_REQUIRED);
+    ModelUpdate update = new ModelUpdate(present.getFields(), operations);
+    if (update.isRefused(answer)) {
       return;
     }
+    assertThat(answer.due().getValues()).as("values").isEqualTo(update.values());
     assertThat(answer.due().getRevision()).isEqualTo(revision + 1);
-    changed(timeline, fields.build(), revision + 1);
+    changed(timeline, update.fields(), revision + 1);
   }
 
   private void delete(Node node, ModelStore store, ModelTimeline timeline) {

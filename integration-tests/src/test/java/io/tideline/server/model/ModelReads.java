@@ -6,8 +6,6 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tideline.proto.v1.CommitCursorsRequest;
-import io.tideline.proto.v1.Comparison;
-import io.tideline.proto.v1.ComparisonOperator;
 import io.tideline.proto.v1.CountUnreadRequest;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
@@ -22,6 +20,7 @@ import io.tideline.proto.v1.GetResponse;
 import io.tideline.proto.v1.HeadResult;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.LatestResult;
+import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.ScanDirection;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
@@ -31,8 +30,8 @@ import io.tideline.proto.v1.SyncResult;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineHead;
+import io.tideline.proto.v1.Unread;
 import io.tideline.proto.v1.UnreadResult;
-import io.tideline.proto.v1.Value;
 import io.tideline.server.model.Node.Answer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,6 +39,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Random;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
@@ -50,6 +50,9 @@ final class ModelReads {
 
   /** The largest page there is: more than fits into a reply, were it taken literally. */
   private static final int BYTES_MAX = 4 << 20;
+
+  /** Pages grow with a timeline, so that a storm does not multiply the calls of later reads. */
+  private static final int PAGES_MAX = 10;
 
   private final Consumer<String> tell;
 
@@ -68,15 +71,14 @@ final class ModelReads {
     return Answer.of(() -> node.timelines().get(request));
   }
 
-  void get(Node node, ModelStore store, ModelTimeline timeline, Random random) {
-    long id = timeline.anId(random);
+  void get(Node node, ModelStore store, ModelTimeline timeline, long id) {
     tell.accept("get " + id);
     Answer<GetResponse> answer = entry(node, store, timeline, id);
     Entry present = timeline.entries.get(id);
     if (present == null) {
       timeline.missing(answer, id);
     } else {
-      assertThat(answer.due().getEntry()).isEqualTo(present);
+      assertThat(answer.due().getEntry()).as("entry %d", id).isEqualTo(present);
       timeline.checkHead(answer.due().getCoverage());
     }
   }
@@ -88,9 +90,11 @@ final class ModelReads {
     boolean backward = random.nextBoolean();
     @Nullable Long from = random.nextInt(4) == 0 ? null : (Long) Math.min(a, b);
     @Nullable Long to = random.nextInt(2) == 0 ? null : (Long) Math.max(a, b);
-    int limit = 1 + random.nextInt(random.nextBoolean() ? 2 : 30);
+    boolean messagesOnly = messagesOnly(random);
+    NavigableMap<Long, Entry> shown = timeline.shown(messagesOnly);
+    int limit = 1 + random.nextInt(random.nextBoolean() ? 2 : 30) + shown.size() / PAGES_MAX;
     tell.accept("scan [%s, %s)%s by %d".formatted(from, to, backward ? " backward" : "", limit));
-    int pagesMax = timeline.entries.size() + 1;
+    int pagesMax = shown.size() + 1;
     while (true) {
       assertThat(pagesMax--).as("pages left, at %s to %s", from, to).isPositive();
       ScanRequest.Builder request =
@@ -98,6 +102,7 @@ final class ModelReads {
               .setStore(store.name())
               .setTimeline(timeline.id)
               .setLimit(limit)
+              .setMessagesOnly(messagesOnly)
               .setDirection(
                   backward
                       ? ScanDirection.SCAN_DIRECTION_BACKWARD
@@ -112,8 +117,10 @@ final class ModelReads {
       long end = to == null ? Long.MAX_VALUE : to;
       Long next =
           backward
-              ? timeline.checkBackward(from, end, page.getEntriesList(), page.getCoverage(), limit)
-              : timeline.checkForward(from, end, page.getEntriesList(), page.getCoverage(), limit);
+              ? timeline.checkBackward(
+                  shown, from, end, page.getEntriesList(), page.getCoverage(), limit)
+              : timeline.checkForward(
+                  shown, from, end, page.getEntriesList(), page.getCoverage(), limit);
       if (next == null) {
         return;
       } else if (backward) {
@@ -122,6 +129,12 @@ final class ModelReads {
         from = next;
       }
     }
+  }
+
+  private boolean messagesOnly(Random random) {
+    boolean only = random.nextBoolean();
+    tell.accept(only ? "messages only" : "all entries");
+    return only;
   }
 
   /** The first page from the time of an entry that is there or gone, or from just beside it. */
@@ -140,26 +153,20 @@ final class ModelReads {
     }
   }
 
-  /** The entries with some text, or all others. */
+  /** The entries that match a random filter. */
   void filter(Node node, ModelStore store, ModelTimeline timeline, Random random) {
-    Value text = Value.newBuilder().setStringValue("v" + random.nextInt(3)).build();
-    Filter equal =
-        Filter.newBuilder()
-            .setComparison(
-                Comparison.newBuilder()
-                    .setFieldName("text")
-                    .setOperator(ComparisonOperator.COMPARISON_OPERATOR_EQUAL)
-                    .setValue(text))
-            .build();
-    boolean others = random.nextBoolean();
-    int limit = 1 + random.nextInt(5);
-    tell.accept("scan for %s%s by %d".formatted(others ? "not " : "", text, limit));
+    Filter filter = new Contents(random).filter();
+    boolean messagesOnly = messagesOnly(random);
+    NavigableMap<Long, Entry> shown = timeline.shown(messagesOnly);
+    int limit = 1 + random.nextInt(5) + shown.size() / PAGES_MAX;
+    tell.accept("scan for %s by %d".formatted(filter, limit));
     ScanRequest.Builder page =
         ScanRequest.newBuilder()
             .setStore(store.name())
             .setTimeline(timeline.id)
             .setLimit(limit)
-            .setFilter(others ? Filter.newBuilder().setNot(equal).build() : equal);
+            .setMessagesOnly(messagesOnly)
+            .setFilter(filter);
     List<Entry> found = new ArrayList<>();
     Coverage coverage;
     do {
@@ -174,20 +181,22 @@ final class ModelReads {
       page.setFromSequenceId(coverage.getNextSequenceId());
     } while (coverage.getHasMore());
     assertThat(found)
+        .as("matches")
         .isEqualTo(
-            timeline.entries.values().stream()
-                .filter(
-                    entry -> text.equals(entry.getMessage().getFieldsMap().get("text")) != others)
+            shown.values().stream()
+                .filter(entry -> ModelFilter.holds(filter, entry.getMessage()))
                 .toList());
   }
 
   /** All that is new in some timelines, until nothing is. */
   void sync(Node node, ModelStore store, Random random) {
     Map<ModelTimeline, @Nullable Long> positions = positions(store, random);
-    int limit = 1 + random.nextInt(random.nextBoolean() ? 3 : 100) + positions.size() / 10;
-    int perTimeline = 1 + random.nextInt(random.nextBoolean() ? 2 : 50);
+    int entries = positions.keySet().stream().mapToInt(t -> t.entries.size()).sum();
+    int least = 1 + Math.min(entries / PAGES_MAX / 2, 500);
+    int limit = least + random.nextInt(random.nextBoolean() ? 3 : 100) + positions.size() / 10;
+    int perTimeline = least + random.nextInt(random.nextBoolean() ? 2 : 50);
     tell.accept("sync %s by %d and %d".formatted(ids(positions), limit, perTimeline));
-    int roundsMax = 2 + positions.keySet().stream().mapToInt(t -> t.entries.size()).sum();
+    int roundsMax = 2 + entries;
     boolean more = true;
     while (more) {
       assertThat(roundsMax--).as("rounds left, at %s", ids(positions)).isPositive();
@@ -223,7 +232,8 @@ final class ModelReads {
     Long after = positions.get(timeline);
     long from = after == null ? Long.MIN_VALUE : after + 1;
     Coverage coverage = result.getCoverage();
-    timeline.checkForward(from, Long.MAX_VALUE, result.getEntriesList(), coverage, limit);
+    timeline.checkForward(
+        timeline.entries, from, Long.MAX_VALUE, result.getEntriesList(), coverage, limit);
     if (coverage.getTimelineExists()) {
       positions.put(timeline, coverage.getNextSequenceId() - 1);
     }
@@ -455,22 +465,56 @@ final class ModelReads {
     unread(node, store, reader);
   }
 
+  /** Removes a reader's cursor of one timeline, or those of all. */
+  void removeCursors(Node node, ModelStore store, ModelTimeline timeline, Random random) {
+    String reader = "r" + random.nextInt(2);
+    RemoveCursorsRequest.Builder request =
+        RemoveCursorsRequest.newBuilder().setStore(store.name()).setReader(reader);
+    if (random.nextBoolean()) {
+      request.setAllTimelines(true);
+      store.timelines().forEach(one -> one.cursors.remove(reader));
+    } else {
+      request.addTimelines(timeline.id);
+      timeline.cursors.remove(reader);
+    }
+    tell.accept(
+        "remove the cursor of " + reader + (request.getAllTimelines() ? " everywhere" : ""));
+    do {
+      request.setPageToken(
+          Answer.of(() -> node.cursors().removeCursors(request.build())).due().getNextPageToken());
+    } while (!request.getPageToken().isEmpty());
+    unread(node, store, reader);
+  }
+
   /** What a reader has left in each timeline, with or without a cursor there. */
   void unread(Node node, ModelStore store, String reader) {
-    tell.accept("unread of " + reader);
+    unread(node, store, reader, false);
+    unread(node, store, reader, true);
+  }
+
+  private void unread(Node node, ModelStore store, String reader, boolean messagesOnly) {
+    tell.accept((messagesOnly ? "unread messages of " : "unread of ") + reader);
     CountUnreadRequest count =
         CountUnreadRequest.newBuilder()
             .setStore(store.name())
             .setReader(reader)
+            .setMessagesOnly(messagesOnly)
             .addAllTimelines(store.timelines().stream().map(timeline -> timeline.id).toList())
             .build();
     Iterator<UnreadResult> results =
         Node.whole(() -> node.cursors().countUnread(count).getResultsList(), UnreadResult::getError)
             .iterator();
+    int cap = Math.min(1_000, 100_000 / store.timelines().size());
     for (ModelTimeline timeline : store.timelines()) {
-      assertThat(results.next().getUnread())
-          .as("unread of %s", timeline)
-          .isEqualTo(timeline.unread(reader));
+      Unread found = results.next().getUnread();
+      Unread due = timeline.unread(reader, messagesOnly);
+      if (found.getUncheckedCount() > 0 && timeline.shown(messagesOnly).size() >= cap) {
+        assertThat(found.getCount() - found.getUncheckedCount())
+            .as("certainly unread of %s", timeline)
+            .isLessThanOrEqualTo(due.getCount());
+      } else {
+        assertThat(found).as("unread of %s", timeline).isEqualTo(due);
+      }
     }
   }
 }

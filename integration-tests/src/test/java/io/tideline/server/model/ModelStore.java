@@ -107,6 +107,10 @@ final class ModelStore {
     return options.getSequenceMode() == SequenceMode.SEQUENCE_MODE_MANUAL;
   }
 
+  boolean isCapped() {
+    return options.getRetentionMaxEntries() > 0 || options.getRetentionMaxBytes() > 0;
+  }
+
   boolean isDense() {
     return options.getSequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE;
   }
@@ -155,15 +159,18 @@ final class ModelStore {
     long most = options.getRetentionMaxEntries();
     long mostBytes = options.getRetentionMaxBytes();
     if (isDense() && most > 0) {
-      if (timeline.last > most) {
-        timeline.wasCapped |= timeline.last - most > timeline.trimmedThrough;
-        timeline.trim(timeline.last - most);
+      int beyond = timeline.messageIds.size() - (int) most;
+      if (beyond > 0) {
+        long through = timeline.messageIds.get(beyond - 1);
+        timeline.wasCapped |= through > timeline.trimmedThrough;
+        timeline.trim(through);
       }
       most = 0;
     }
     if (most > 0 || mostBytes > 0) {
       keepCounted(node, timeline, most, mostBytes);
     }
+    timeline.changes.checkRemovals(node, this, timeline);
   }
 
   List<HeadResult> heads(Node node, List<ModelTimeline> of) {
@@ -175,31 +182,31 @@ final class ModelStore {
     return Node.whole(() -> node.timelines().heads(request).getResultsList(), HeadResult::getError);
   }
 
-  /** Where entries or bytes are counted up to an eighth more is kept; how much the store tells. */
+  /** Where messages or bytes are counted, up to an eighth more is kept. The head says how much. */
   private void keepCounted(Node node, ModelTimeline timeline, long most, long mostBytes) {
     TimelineHead head = heads(node, List.of(timeline)).getFirst().getHead();
     if (head.hasTrimmedThroughSequenceId()
         && head.getTrimmedThroughSequenceId() > timeline.trimmedThrough) {
       long through = head.getTrimmedThroughSequenceId();
-      Map.Entry<Long, Entry> newestGone = timeline.entries.floorEntry(through);
+      Map.Entry<Long, Entry> newestGone = timeline.messages().floorEntry(through);
       timeline.wasCapped = true;
       timeline.trim(through);
       if (newestGone != null) {
         long withIt = bytes(timeline) + bytes(newestGone.getValue());
-        boolean tooMany = most > 0 && timeline.entries.size() >= most;
+        boolean tooMany = most > 0 && timeline.messages().size() >= most;
         boolean tooMuch =
-            mostBytes > 0 && withIt + ENTRY_BYTES * (timeline.entries.size() + 1L) > mostBytes;
+            mostBytes > 0 && withIt + ENTRY_BYTES * (timeline.messages().size() + 1L) > mostBytes;
         assertThat(tooMany || tooMuch)
-            .as("%d entries of %d bytes are kept", timeline.entries.size(), bytes(timeline))
+            .as("%d messages of %d bytes are kept", timeline.messages().size(), bytes(timeline))
             .isTrue();
       }
     }
     if (most > 0) {
-      assertThat((long) timeline.entries.size())
-          .as("entries kept")
+      assertThat((long) timeline.messages().size())
+          .as("messages kept")
           .isLessThanOrEqualTo(eighthMore(most));
     }
-    if (mostBytes > 0 && timeline.entries.size() > 1) {
+    if (mostBytes > 0 && timeline.messages().size() > 1) {
       assertThat(bytes(timeline)).as("bytes kept").isLessThanOrEqualTo(eighthMore(mostBytes));
     }
   }

@@ -17,10 +17,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Function;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,16 +38,8 @@ final class ModelTimeline {
    */
   record Edited(long change, long time, int revision) {}
 
-  /**
-   * An edit that was carried out, and what it was answered.
-   *
-   * @param call makes it again, through any node
-   */
-  record Answered(
-      String requestId,
-      long time,
-      Function<Node, com.google.protobuf.Message> call,
-      com.google.protobuf.Message answer) {}
+  /** An edit that was carried out, and what it was answered. */
+  record Answered(List<?> content, long time, List<?> outcome) {}
 
   /** A reader's cursor. */
   record Consumed(long id, long time) {}
@@ -74,8 +67,16 @@ final class ModelTimeline {
   /** Every id that an entry ever had. */
   final TreeSet<Long> given = new TreeSet<>();
 
-  /** Edits whose requests had ids. */
-  final List<Answered> answered = new ArrayList<>();
+  /** Every id that a message ever had, in the order of the writes. */
+  final List<Long> messageIds = new ArrayList<>();
+
+  final ModelChanges changes = new ModelChanges();
+
+  /** Edits whose requests had ids, by the ids of entry and request. */
+  final Map<Map.Entry<Long, String>, Answered> answered = new HashMap<>();
+
+  /** Each makes an earlier edit again, through any node, and checks the answer. */
+  final List<Consumer<Node>> edits = new ArrayList<>();
 
   final Map<String, First> keys = new HashMap<>();
   final Map<String, Consumed> cursors = new HashMap<>();
@@ -114,6 +115,17 @@ final class ModelTimeline {
     return entries.isEmpty() ? last + 1 : entries.firstKey();
   }
 
+  /** The entries without the CHANGE entries. */
+  NavigableMap<Long, Entry> messages() {
+    NavigableMap<Long, Entry> messages = new TreeMap<>(entries);
+    messages.values().removeIf(entry -> entry.getKind() == EntryKind.ENTRY_KIND_CHANGE);
+    return messages;
+  }
+
+  NavigableMap<Long, Entry> shown(boolean messagesOnly) {
+    return messagesOnly ? messages() : entries;
+  }
+
   void add(Entry entry) {
     long at = entry.getSequenceId();
     if (entries.put(at, entry) == null) {
@@ -125,6 +137,11 @@ final class ModelTimeline {
     exists = true;
     lastTime = Math.max(lastTime, entry.getAppendTimeMs());
     given.add(at);
+    if (entry.getKind() == EntryKind.ENTRY_KIND_CHANGE) {
+      changes.add(entry);
+    } else {
+      messageIds.add(at);
+    }
   }
 
   void trim(long through) {
@@ -159,7 +176,7 @@ final class ModelTimeline {
       return MANUAL_IDS[random.nextInt(MANUAL_IDS.length - (random.nextInt(10) == 0 ? 0 : 2))];
     }
     if (!given.isEmpty() && random.nextInt(5) > 0) {
-      List<Long> ids = List.copyOf(given);
+      List<Long> ids = random.nextBoolean() ? messageIds : List.copyOf(given);
       return ids.get(random.nextInt(ids.size()));
     }
     return 1 + random.nextInt(20);
@@ -176,10 +193,11 @@ final class ModelTimeline {
 
   // --- Reads ---
 
-  Unread unread(String reader) {
+  Unread unread(String reader, boolean messagesOnly) {
+    NavigableMap<Long, Entry> shown = shown(messagesOnly);
     Consumed cursor = cursors.get(reader);
     List<Entry> left =
-        (cursor == null ? entries : entries.tailMap(cursor.id(), false))
+        (cursor == null ? shown : shown.tailMap(cursor.id(), false))
             .values().stream().filter(entry -> !entry.getRecalled()).toList();
     Unread.Builder unread =
         Unread.newBuilder()
@@ -199,22 +217,34 @@ final class ModelTimeline {
     checkHead(coverage);
     List<Entry> due = entries.values().stream().filter(e -> e.getAppendTimeMs() >= time).toList();
     assertThat(page).isEqualTo(due.stream().limit(1).toList());
+    // A deleted entry before the first one looks expired, and unused ids look trimmed.
+    boolean unsure =
+        (mayExpire && deleted.keySet().stream().anyMatch(at -> at < firstRetained()))
+            || (lost.isEmpty() && trimmedThrough > 0);
     boolean mayTell =
-        (wasCapped || time < expiredBefore) && time <= lastTime && due.size() == entries.size();
+        (wasCapped || unsure || time < expiredBefore)
+            && time <= lastTime
+            && due.size() == entries.size();
     checkStatus(coverage, !lost.isEmpty() && time <= lostTime, mayTell, due.size() > 1);
   }
 
   /**
    * A page of ids from {@code from} to {@code to}, exclusive.
    *
+   * @param shown the entries of the kinds that the reader asks for
    * @param from null if the reader asks for what there is
    * @return where the reader goes on, null if it is through
    */
   @Nullable Long checkForward(
-      @Nullable Long from, long to, List<Entry> page, Coverage coverage, int limit) {
+      NavigableMap<Long, Entry> shown,
+      @Nullable Long from,
+      long to,
+      List<Entry> page,
+      Coverage coverage,
+      int limit) {
     checkHead(coverage);
     long low = from == null ? Long.MIN_VALUE : from;
-    List<Entry> due = low >= to ? List.of() : List.copyOf(entries.subMap(low, to).values());
+    List<Entry> due = low >= to ? List.of() : List.copyOf(shown.subMap(low, to).values());
     assertThat(page.size()).as("entries in a page").isLessThanOrEqualTo(limit);
     assertThat(page).isEqualTo(due.subList(0, Math.min(page.size(), due.size())));
     boolean more = page.size() < due.size();
@@ -241,13 +271,18 @@ final class ModelTimeline {
 
   /** Likewise, from the end of the range. */
   @Nullable Long checkBackward(
-      @Nullable Long from, long to, List<Entry> page, Coverage coverage, int limit) {
+      NavigableMap<Long, Entry> shown,
+      @Nullable Long from,
+      long to,
+      List<Entry> page,
+      Coverage coverage,
+      int limit) {
     checkHead(coverage);
     long low = from == null ? Long.MIN_VALUE : from;
     List<Entry> due =
         low >= to
             ? List.of()
-            : new ArrayList<>(entries.subMap(low, true, to, false).descendingMap().values());
+            : new ArrayList<>(shown.subMap(low, true, to, false).descendingMap().values());
     assertThat(page.size()).as("entries in a page").isLessThanOrEqualTo(limit);
     assertThat(page).isEqualTo(due.subList(0, Math.min(page.size(), due.size())));
     boolean more = page.size() < due.size();

@@ -64,6 +64,10 @@ final class ModelWrites {
         BatchAppendItem.newBuilder().setTimeline(timeline.id).setMessage(message);
     if (random.nextInt(3) == 0) {
       item.setMessageKey("k" + random.nextInt(5));
+      ModelTimeline.First first = timeline.keys.get(item.getMessageKey());
+      if (random.nextBoolean() && first != null) {
+        item.setMessage(first.message());
+      }
       long ago = List.of(0L, 1L, 5_000L, 2 * ModelStore.WINDOW_MILLIS).get(random.nextInt(4));
       if (random.nextBoolean()) {
         item.setFirstAttemptTimeMs(now.getAsLong() - ago);
@@ -330,6 +334,9 @@ final class ModelWrites {
       return;
     }
     assertThat(answer.due().getLastSequenceId()).isEqualTo(timeline.last);
+    assertThat(answer.due().getChanged())
+        .as("changed")
+        .isEqualTo(timeline.meta != null || timeline.last > timeline.trimmedThrough);
     if (timeline.exists) {
       timeline.trim(timeline.last);
       timeline.epoch++;

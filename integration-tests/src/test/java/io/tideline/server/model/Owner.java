@@ -60,6 +60,9 @@ record Owner(World world, IdentifierType type) {
       ByteString data = ByteString.copyFrom(world.value(random));
       message.putFields("data", Value.newBuilder().setBytesValue(data).build());
     }
+    if (random.nextInt(3) == 0) {
+      message.putAllFields(new Contents(random).toolCall());
+    }
     return message.build();
   }
 }

@@ -11,6 +11,7 @@ import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.ListStoresRequest;
 import io.tideline.proto.v1.MergePartitionsRequest;
 import io.tideline.proto.v1.MergePartitionsResponse;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
@@ -24,6 +25,7 @@ import io.tideline.worlds.World.Retention;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.awaitility.Awaitility;
 
@@ -39,6 +41,12 @@ final class ServerWorld {
           SequenceMode.SEQUENCE_MODE_MONOTONIC,
           SequenceMode.SEQUENCE_MODE_MANUAL);
 
+  /**
+   * Steps that are storms, and their likes: more than an unread count looks at, and in long runs
+   * more than a conversation list does.
+   */
+  private static final Map<Integer, Integer> STORMS = Map.of(300, 1_100, 900, 10_100);
+
   private final Cluster cluster;
   private final long seed;
 
@@ -50,6 +58,7 @@ final class ServerWorld {
   private final ModelEdits edits;
   private final ModelMeta metas;
   private final ModelReads reads;
+  private final ModelLists lists;
   private final StringBuilder told = new StringBuilder();
 
   ServerWorld(Cluster cluster, long seed) {
@@ -59,6 +68,7 @@ final class ServerWorld {
     this.edits = new ModelEdits(this::tell, cluster::now);
     this.metas = new ModelMeta(this::tell, cluster::now);
     this.reads = new ModelReads(this::tell);
+    this.lists = new ModelLists(this::tell);
     Random random = new Random(seed);
     for (int place = 0; place < MODES.size(); place++) {
       owners.add(Owner.draw(seed * MODES.size() + place));
@@ -96,21 +106,24 @@ final class ServerWorld {
   }
 
   private void tell(String what) {
-    told.append(what).append("; ");
+    told.append(what.strip().replaceAll("\\s+", " ")).append("; ");
   }
 
   void step(int i) throws Exception {
     told.setLength(0);
     Random random = new Random(seed * 1_000_003 + i);
     random.nextInt(); // The first numbers of neighbouring seeds are alike.
-    int place = random.nextInt(stores.size());
+    // The last store is MANUAL, and announces nothing.
+    int place = random.nextInt(stores.size() - (STORMS.containsKey(i) ? 1 : 0));
     ModelStore store = stores.get(place);
     Owner owner = owners.get(place);
     ModelTimeline timeline = store.any(random);
     Node node = cluster.anyNode(random);
     tell(store.name() + "/" + timeline);
     int dice = random.nextInt(1_000);
-    if (dice < 20) {
+    if (STORMS.containsKey(i)) {
+      storm(node, place, timeline, STORMS.get(i), random);
+    } else if (dice < 20) {
       waitSome(1 + random.nextInt(random.nextBoolean() ? 10_000 : 400_000), random);
     } else if (dice < 40) {
       switch (random.nextInt(6)) {
@@ -131,13 +144,13 @@ final class ServerWorld {
       ModelStore inboxes = stores.get(conversations == stores.getFirst() ? 1 : 0);
       writes.fanOut(node, conversations, inboxes, owner.message(random), random);
     } else if (dice < 430) {
-      edits.update(node, store, timeline, random);
+      edits.update(node, store, timeline, timeline.anId(random), random);
     } else if (dice < 450) {
       edits.repeat(node, timeline, random);
     } else if (dice < 480) {
-      edits.recall(node, store, timeline, random);
+      edits.recall(node, store, timeline, timeline.anId(random), random);
     } else if (dice < 510) {
-      edits.delete(node, store, timeline, random);
+      edits.delete(node, store, timeline, timeline.anId(random), random);
     } else if (dice < 520) {
       edits.deleteEach(node, store, timeline, random);
       reads.latestAndHeads(node, store);
@@ -145,8 +158,7 @@ final class ServerWorld {
       if (random.nextBoolean()) {
         // So that entries of different times lie on both sides of the mark.
         write(node, place, timeline, random);
-        waitSome(2, random);
-        write(node, place, timeline, random);
+        writeLater(node, place, timeline, random);
       }
       writes.trim(node, store, timeline, random);
       countAndCover(node, store, timeline);
@@ -156,22 +168,72 @@ final class ServerWorld {
     } else if (dice < 580) {
       metas.some(node, store, timeline, owner.message(random), random);
     } else if (dice < 620) {
-      reads.get(node, store, timeline, random);
+      reads.get(node, store, timeline, timeline.anId(random));
     } else if (dice < 660) {
       countAndCover(node, store, timeline);
     } else if (dice < 730) {
       reads.scan(node, store, timeline, random);
     } else if (dice < 760) {
       reads.filter(node, store, timeline, random);
-    } else if (dice < 850) {
+    } else if (dice < 805) {
       reads.sync(node, store, random);
-    } else if (dice < 900) {
+    } else if (dice < 865) {
+      discuss(place, timeline, random);
+    } else if (dice < 875) {
+      storm(node, place, timeline, 5 + random.nextInt(25), random);
+    } else if (dice < 895) {
+      lists.list(node, store, one -> writeLater(node, place, one, random), random);
+    } else if (dice < 925) {
       reads.tail(node, store, random);
     } else if (dice < 950) {
       reads.latestAndHeads(node, store);
+    } else if (dice < 955) {
+      reads.removeCursors(node, store, timeline, random);
     } else {
       reads.cursors(node, store, timeline, random, cluster.now());
     }
+  }
+
+  /** Several edits of one new message. Edits that are drawn one by one rarely meet. */
+  private void discuss(int place, ModelTimeline timeline, Random random) {
+    ModelStore store = stores.get(place);
+    Message call =
+        owners.get(place).message(random).toBuilder()
+            .putAllFields(new Contents(random).toolCall())
+            .build();
+    write(cluster.anyNode(random), store, timeline, call, random);
+    long id = newest(timeline);
+    for (int left = 2 + random.nextInt(8); left > 0; left--) {
+      Node node = cluster.anyNode(random);
+      // Deletes come last, because little can follow them.
+      switch (random.nextInt(left > 2 ? 12 : 16)) {
+        case 0, 1 -> edits.repeat(node, timeline, random);
+        case 2, 3 -> reads.filter(node, store, timeline, random);
+        case 4 -> edits.storm(node, store, timeline, id, 2 + random.nextInt(4));
+        case 5, 12, 13 -> edits.recall(node, store, timeline, id, random);
+        case 14 -> edits.delete(node, store, timeline, id, random);
+        case 15 -> edits.pop(node, store, timeline, id, random);
+        default -> edits.update(node, store, timeline, id, random);
+      }
+      reads.get(node, store, timeline, id);
+    }
+    lists.preview(cluster.anyNode(random), store, timeline, random);
+  }
+
+  /** Likes of a new message, and then the reads that must not take them for messages. */
+  private void storm(Node node, int place, ModelTimeline timeline, int likes, Random random) {
+    ModelStore store = stores.get(place);
+    write(node, place, timeline, random);
+    write(node, place, timeline, random);
+    edits.storm(node, store, timeline, newest(timeline), likes);
+    lists.preview(node, store, timeline, random);
+    reads.unread(node, store, "r0");
+    reads.scan(node, store, timeline, random);
+  }
+
+  /** The id of the message that was written last, or 1 if all writes were refused. */
+  private static long newest(ModelTimeline timeline) {
+    return timeline.messageIds.isEmpty() ? 1 : timeline.messageIds.getLast();
   }
 
   private void countAndCover(Node node, ModelStore store, ModelTimeline timeline) {
@@ -182,12 +244,22 @@ final class ServerWorld {
   }
 
   private void write(Node node, int place, ModelTimeline timeline, Random random) {
-    ModelStore store = stores.get(place);
+    write(node, stores.get(place), timeline, owners.get(place).message(random), random);
+  }
+
+  private void write(
+      Node node, ModelStore store, ModelTimeline timeline, Message message, Random random) {
     if (store.isManual()) {
-      writes.put(node, store, timeline, owners.get(place).message(random), random);
+      writes.put(node, store, timeline, message, random);
     } else {
-      writes.append(node, store, timeline, owners.get(place).message(random), random);
+      writes.append(node, store, timeline, message, random);
     }
+  }
+
+  private void writeLater(Node node, int place, ModelTimeline timeline, Random random) {
+    waitSome(2, random);
+    tell("to " + timeline.name);
+    write(node, place, timeline, random);
   }
 
   private void waitSome(long millis, Random random) {
@@ -249,7 +321,7 @@ final class ServerWorld {
             .setLeftPartitionId(partitions.get(place).getPartitionId())
             .setRightPartitionId(partitions.get(place + 1).getPartitionId())
             .build();
-    tell("merge partitions " + request.toString().replace('\n', ' '));
+    tell("merge partitions " + request);
     Answer<MergePartitionsResponse> answer =
         Awaitility.await()
             .pollDelay(Duration.ZERO)
@@ -265,7 +337,7 @@ final class ServerWorld {
 
   private void alter(Node node, ModelStore store, Random random) {
     StoreOptions altered = options(store.options().getSequenceMode(), random);
-    tell("alter to " + altered.toString().replace('\n', ' '));
+    tell("alter to " + altered);
     var unused =
         node.stores()
             .alterStore(

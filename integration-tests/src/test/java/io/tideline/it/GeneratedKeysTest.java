@@ -15,7 +15,7 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.v1.FlushPartitionsRequest;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;

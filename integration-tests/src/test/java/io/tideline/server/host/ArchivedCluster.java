@@ -36,7 +36,7 @@ import io.tideline.server.backup.storage.TargetSettings;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Scheduler;
-import io.tideline.server.command.AppendResult;
+import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.ReadSettings;
 import io.tideline.server.replica.WriteOutcome;

@@ -16,7 +16,7 @@ import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.Changed;
-import io.tideline.server.command.AppendResult;
+import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.controller.Controller;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.Partition;

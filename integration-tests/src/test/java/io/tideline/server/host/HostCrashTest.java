@@ -10,7 +10,7 @@ import io.tideline.lsm.testing.FaultFileSystem;
 import io.tideline.lsm.testing.FaultRule;
 import io.tideline.lsm.testing.Seeds;
 import io.tideline.proto.internal.v1.StoreState;
-import io.tideline.server.command.AppendResult;
+import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.ReadOutcome;
 import io.tideline.server.replica.Refusal;

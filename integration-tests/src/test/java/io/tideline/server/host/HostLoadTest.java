@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.Seeds;
-import io.tideline.server.command.AppendResult;
+import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.replica.PartitionStatus;
 import io.tideline.server.replica.WriteOutcome;
 import java.lang.management.ManagementFactory;

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.EngineOptions;
 import io.tideline.lsm.fs.RealFileSystem;
-import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.replica.Replica;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,7 +8,7 @@ import io.tideline.lsm.testing.FaultFileSystem;
 import io.tideline.lsm.testing.FaultRule;
 import io.tideline.lsm.testing.FaultRule.Fault;
 import io.tideline.lsm.testing.FaultRule.Operation;
-import io.tideline.server.command.AppendResult;
+import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.PartitionStatus;
 import io.tideline.server.replica.Refusal;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.server.command.AppendResult;
+import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.ReadSettings;

@@ -17,7 +17,7 @@ import io.tideline.server.backup.replay.NotCoveredException;
 import io.tideline.server.backup.replay.Replay;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.controller.MergeSteps;
 import io.tideline.server.replica.ReadOutcome;
 import io.tideline.server.replica.WriteOutcome;

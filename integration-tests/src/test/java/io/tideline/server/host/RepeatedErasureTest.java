@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tideline.lsm.testing.CrashFileSystem;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.result.CommandResult;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

@@ -16,7 +16,7 @@ import io.tideline.lsm.testing.FaultRule;
 import io.tideline.lsm.testing.FaultRule.Fault;
 import io.tideline.lsm.testing.FaultRule.Operation;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.TrimResult;
+import io.tideline.server.command.result.TrimResult;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;

@@ -14,7 +14,7 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.catalog.LocalReplicas;
-import io.tideline.server.command.AppendResult;
+import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.ReadOutcome;

@@ -2,6 +2,9 @@ package io.tideline.server.command;
 
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.result.AppendResult;
+import io.tideline.server.command.result.FanOutResult;
 import io.tideline.server.receipt.Outcome;
 import io.tideline.server.receipt.Receipts;
 import java.io.IOException;

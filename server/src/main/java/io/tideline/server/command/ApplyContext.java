@@ -10,6 +10,8 @@ import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.format.ProtoFormat;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.receipt.Receipts;
 import java.io.IOException;
 import java.util.HashMap;

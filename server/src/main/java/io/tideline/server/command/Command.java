@@ -1,5 +1,17 @@
 package io.tideline.server.command;
 
+import io.tideline.server.command.result.AppendResult;
+import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.command.result.CursorsResult;
+import io.tideline.server.command.result.DeleteMetaResult;
+import io.tideline.server.command.result.DeleteTimelineResult;
+import io.tideline.server.command.result.EditResult;
+import io.tideline.server.command.result.Effect;
+import io.tideline.server.command.result.FanOutResult;
+import io.tideline.server.command.result.LoadResult;
+import io.tideline.server.command.result.PutMetaResult;
+import io.tideline.server.command.result.PutResult;
+import io.tideline.server.command.result.TrimResult;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;

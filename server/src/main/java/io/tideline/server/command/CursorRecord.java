@@ -1,5 +1,7 @@
 package io.tideline.server.command;
 
+import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.RecordTables;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

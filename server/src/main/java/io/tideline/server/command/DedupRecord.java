@@ -2,6 +2,8 @@ package io.tideline.server.command;
 
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Bytes;
+import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.RecordTables;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 

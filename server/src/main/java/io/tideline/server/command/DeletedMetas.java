@@ -1,5 +1,10 @@
 package io.tideline.server.command;
 
+import io.tideline.server.command.format.BinaryReader;
+import io.tideline.server.command.format.BinaryWriter;
+import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.RecordTables;
+
 /**
  * What a partition keeps of the metas that were deleted, so that no revision of a timeline's meta
  * ever comes back. One record in {@link RecordTables#PARTITION} for all its timelines: each new

@@ -1,6 +1,10 @@
 package io.tideline.server.command;
 
 import io.tideline.lsm.ReadView;
+import io.tideline.server.command.format.BinaryReader;
+import io.tideline.server.command.format.BinaryWriter;
+import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.RecordTables;
 import java.io.IOException;
 import java.util.Optional;
 

@@ -4,6 +4,8 @@ import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.result.LoadResult;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

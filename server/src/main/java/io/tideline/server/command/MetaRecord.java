@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.server.command.format.RecordTables;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 

@@ -3,6 +3,10 @@ package io.tideline.server.command;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.command.format.BinaryReader;
+import io.tideline.server.command.format.BinaryWriter;
+import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.ProtoFormat;
 
 /**
  * The options of a store as its partitions have them.

@@ -1,5 +1,10 @@
 package io.tideline.server.command;
 
+import io.tideline.server.command.format.BinaryReader;
+import io.tideline.server.command.format.BinaryWriter;
+import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.RecordTables;
+
 /**
  * What a partition knows of itself: its options, and how far back message keys are remembered after
  * the dedup window was changed. One record in {@link RecordTables#PARTITION}.

@@ -3,6 +3,8 @@ package io.tideline.server.command;
 import com.google.common.primitives.Bytes;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
+import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.result.CommandResult;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;

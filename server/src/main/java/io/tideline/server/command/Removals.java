@@ -2,6 +2,7 @@ package io.tideline.server.command;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.internal.v1.FieldUpdate;
+import io.tideline.server.command.format.FormatException;
 import java.util.List;
 
 /** Tells the commands that only remove data, and so are the way out of a full disk. */

@@ -4,6 +4,7 @@ import io.tideline.lsm.Engine;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.server.command.format.RecordTables;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -1,5 +1,10 @@
 package io.tideline.server.command;
 
+import io.tideline.server.command.format.BinaryReader;
+import io.tideline.server.command.format.BinaryWriter;
+import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.RecordTables;
+
 /**
  * What was written to a timeline since the last look at what it keeps. One record per timeline in
  * {@link RecordTables#RETENTION}.

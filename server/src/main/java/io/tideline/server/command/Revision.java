@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.server.command.format.FormatException;
 import java.util.Arrays;
 
 /**

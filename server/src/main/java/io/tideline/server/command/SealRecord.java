@@ -1,6 +1,10 @@
 package io.tideline.server.command;
 
 import io.tideline.lsm.LogPosition;
+import io.tideline.server.command.format.BinaryReader;
+import io.tideline.server.command.format.BinaryWriter;
+import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.RecordTables;
 
 /**
  * The newest merge of which a partition's log has told. While it seals the partition, nothing is

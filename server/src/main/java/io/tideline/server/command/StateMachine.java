@@ -2,6 +2,7 @@ package io.tideline.server.command;
 
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.LogPosition;
+import io.tideline.server.command.result.CommandResult;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

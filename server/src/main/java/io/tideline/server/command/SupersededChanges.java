@@ -6,6 +6,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Entry;
 import io.tideline.server.command.ChangePage.Stretch;
+import io.tideline.server.command.format.RecordTables;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;

@@ -5,7 +5,7 @@
  * only on the state and the log entry, so every replica reaches the same state.
  *
  * <p>Start reading at {@link io.tideline.server.command.Command} and {@link
- * io.tideline.server.command.CommandResult}. {@link
+ * io.tideline.server.command.result.CommandResult}. {@link
  * io.tideline.server.command.TimelineStateMachine} applies them.
  *
  * <h2>Format of a command batch, version 1</h2>
@@ -88,7 +88,7 @@
  * <h2>Formats of records</h2>
  *
  * <p><b>Files.</b> None of their own: values in the record tables of a partition's engine ({@link
- * io.tideline.server.command.RecordTables}), whose blocks carry checksums.
+ * io.tideline.server.command.format.RecordTables}), whose blocks carry checksums.
  *
  * <pre>
  * META       key timeline

@@ -10,7 +10,7 @@ import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.Refusal;

@@ -19,7 +19,7 @@ import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Peers;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionReplica;

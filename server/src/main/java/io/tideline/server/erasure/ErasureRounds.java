@@ -19,7 +19,7 @@ import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.controller.Controller;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.replica.Refusal;

@@ -1,10 +1,10 @@
 package io.tideline.server.metrics;
 
-import io.tideline.server.command.AppendResult;
-import io.tideline.server.command.CommandResult;
-import io.tideline.server.command.FanOutResult;
-import io.tideline.server.command.LoadResult;
-import io.tideline.server.command.PutResult;
+import io.tideline.server.command.result.AppendResult;
+import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.command.result.FanOutResult;
+import io.tideline.server.command.result.LoadResult;
+import io.tideline.server.command.result.PutResult;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 

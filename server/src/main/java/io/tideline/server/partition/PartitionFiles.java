@@ -5,7 +5,7 @@ import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineOptions;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.replica.EngineHome;
 import io.tideline.server.replica.PatientReads;

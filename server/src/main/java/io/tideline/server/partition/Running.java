@@ -2,9 +2,9 @@ package io.tideline.server.partition;
 
 import io.tideline.manager.PartitionMembers;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.PartitionOptions;
 import io.tideline.server.command.TimelineStateMachine;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.replica.ExpiryClock;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.WriteOutcome;

@@ -6,7 +6,7 @@ import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.LogPosition;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.replica.RaftGroup.FirstElection;
 import io.tideline.server.replica.Refusal;

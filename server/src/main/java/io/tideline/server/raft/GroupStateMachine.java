@@ -12,7 +12,7 @@ import com.alipay.sofa.jraft.error.RaftException;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import io.tideline.lsm.LogPosition;
-import io.tideline.server.command.FormatException;
+import io.tideline.server.command.format.FormatException;
 import io.tideline.server.log.LogGroup;
 import io.tideline.server.raft.storage.GroupLogStorage;
 import io.tideline.server.raft.storage.LogCut;

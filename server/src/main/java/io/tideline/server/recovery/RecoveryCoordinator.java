@@ -19,7 +19,7 @@ import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerRecovery;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
-import io.tideline.server.command.ProtoFormat;
+import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.log.LogGroup;
 import io.tideline.server.partition.PartitionHost;

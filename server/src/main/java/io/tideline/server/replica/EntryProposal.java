@@ -2,7 +2,7 @@ package io.tideline.server.replica;
 
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
-import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.receipt.Seed;
 import io.tideline.server.slowlog.Phase;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.tideline.server.replica;
 
-import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandResult;
-import io.tideline.server.command.FanOutResult;
+import io.tideline.server.command.result.AppendResult;
+import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.command.result.FanOutResult;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;

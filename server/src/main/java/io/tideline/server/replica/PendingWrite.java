@@ -2,8 +2,8 @@ package io.tideline.server.replica;
 
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandFormat;
-import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.Removals;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.slowlog.Phase;
 import java.util.List;

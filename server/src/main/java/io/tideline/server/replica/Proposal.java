@@ -1,7 +1,7 @@
 package io.tideline.server.replica;
 
 import io.tideline.server.command.CommandBatch;
-import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.result.CommandResult;
 import java.util.List;
 
 /**

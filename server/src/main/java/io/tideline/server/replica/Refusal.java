@@ -1,6 +1,6 @@
 package io.tideline.server.replica;
 
-import io.tideline.server.command.AppendResult;
+import io.tideline.server.command.result.AppendResult;
 import java.util.Objects;
 
 /**

@@ -9,7 +9,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.TimelineBounds;
 import io.tideline.lsm.TimelineCursor;
 import io.tideline.lsm.TimelineHead;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.SplittableRandom;

@@ -1,7 +1,7 @@
 package io.tideline.server.replica;
 
 import io.tideline.server.clock.MonotonicClock;
-import io.tideline.server.command.AppendResult;
+import io.tideline.server.command.result.AppendResult;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.tideline.server.replica;
 
 import io.tideline.server.clock.MonotonicClock;
-import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.FieldUpdates;
+import io.tideline.server.command.result.AppendResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;

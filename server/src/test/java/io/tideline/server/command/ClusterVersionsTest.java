@@ -9,6 +9,8 @@ import io.tideline.lsm.ReadView;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.RecordTables;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,11 +1,11 @@
 package io.tideline.server.command;
 
-import static io.tideline.server.command.Effect.CHANGED;
-import static io.tideline.server.command.Effect.UNCHANGED;
 import static io.tideline.server.command.MachineFixture.DAY;
 import static io.tideline.server.command.MachineFixture.append;
 import static io.tideline.server.command.MachineFixture.bytes;
 import static io.tideline.server.command.MachineFixture.options;
+import static io.tideline.server.command.result.Effect.CHANGED;
+import static io.tideline.server.command.result.Effect.UNCHANGED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.lsm.Direction;
@@ -14,6 +14,12 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.testing.Seeds;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.result.AppendResult;
+import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.command.result.DeleteTimelineResult;
+import io.tideline.server.command.result.EditResult;
+import io.tideline.server.command.result.TrimResult;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

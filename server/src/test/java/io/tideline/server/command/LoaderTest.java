@@ -8,6 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.TimelineHead;
+import io.tideline.server.command.result.AppendResult;
+import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.command.result.LoadResult;
+import io.tideline.server.command.result.ResultFormat;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.OptionalLong;

@@ -9,6 +9,7 @@ import io.tideline.lsm.fs.StorageFile;
 import io.tideline.lsm.testing.CrashFileSystem;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.command.result.CommandResult;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -10,6 +10,7 @@ import io.tideline.lsm.ReadView;
 import io.tideline.manager.ErasureHash;
 import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.proto.internal.v1.StoreRecord;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.erasure.Erasures;
 import java.util.List;
 import org.junit.jupiter.api.Test;

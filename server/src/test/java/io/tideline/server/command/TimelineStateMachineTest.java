@@ -9,6 +9,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.lsm.ReadView;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.result.AppendResult;
+import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.command.result.DeleteMetaResult;
+import io.tideline.server.command.result.PutMetaResult;
+import io.tideline.server.command.result.PutResult;
+import io.tideline.server.command.result.TrimResult;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.util.Arrays;

@@ -14,7 +14,7 @@ import io.tideline.proto.internal.v1.DropStore;
 import io.tideline.proto.internal.v1.PlannedMerge;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.replica.WriteOutcome;
 import java.util.List;

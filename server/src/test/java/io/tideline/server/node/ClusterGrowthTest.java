@@ -35,7 +35,7 @@ import io.tideline.server.FreePorts;
 import io.tideline.server.Transient;
 import io.tideline.server.cluster.JoinCall;
 import io.tideline.server.cluster.Member;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.host.NotAMemberException;

@@ -15,7 +15,7 @@ import io.tideline.server.FreePorts;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
-import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.GroupLogListener;
 import io.tideline.server.log.GroupLogOptions;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.Pressure;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.slowlog.CallWatch;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -10,7 +10,7 @@ import io.tideline.server.backup.repository.ArchivedLog;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandFormat;
-import io.tideline.server.command.FormatException;
+import io.tideline.server.command.format.FormatException;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

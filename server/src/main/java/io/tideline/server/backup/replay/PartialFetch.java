@@ -9,7 +9,7 @@ import io.tideline.lsm.fs.FileSystem;
 import io.tideline.proto.internal.v1.PartitionBackup;
 import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.repository.Tables;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

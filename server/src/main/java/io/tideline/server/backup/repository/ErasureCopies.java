@@ -2,7 +2,7 @@ package io.tideline.server.backup.repository;
 
 import com.google.common.hash.Hashing;
 import io.tideline.proto.internal.v1.Erasure;
-import io.tideline.server.command.ProtoFormat;
+import io.tideline.server.command.format.ProtoFormat;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;

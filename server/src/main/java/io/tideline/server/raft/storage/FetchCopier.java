@@ -3,7 +3,7 @@ package io.tideline.server.raft.storage;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
-import io.tideline.server.command.FormatException;
+import io.tideline.server.command.format.FormatException;
 import io.tideline.server.transfer.ArrivedSnapshot;
 import io.tideline.server.transfer.FetchResult;
 import io.tideline.server.transfer.SnapshotFetch;

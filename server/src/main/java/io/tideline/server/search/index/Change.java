@@ -3,7 +3,7 @@ package io.tideline.server.search.index;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.IndexKind;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import org.jspecify.annotations.Nullable;
 
 /**

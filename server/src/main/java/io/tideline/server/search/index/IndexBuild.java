@@ -6,7 +6,7 @@ import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.TimelineCursor;
 import io.tideline.proto.v1.IndexKind;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.function.Supplier;

@@ -13,7 +13,7 @@ import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.CursorRecord;
 import io.tideline.server.command.MetaRecord;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.WireFields;

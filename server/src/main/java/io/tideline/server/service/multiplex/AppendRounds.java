@@ -1,8 +1,8 @@
 package io.tideline.server.service.multiplex;
 
 import io.tideline.lsm.MemoryOnly;
-import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;

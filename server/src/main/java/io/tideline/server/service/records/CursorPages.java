@@ -15,7 +15,7 @@ import io.tideline.proto.v1.ListCursorsResponse;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.CursorRecord;
 import io.tideline.server.command.ReaderRecords;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;

@@ -11,7 +11,7 @@ import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.CursorResult;
 import io.tideline.proto.v1.SetCursorsRequest;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CursorsResult;
+import io.tideline.server.command.result.CursorsResult;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;

@@ -17,7 +17,7 @@ import static io.tideline.proto.v1.BatchAppendResponse.RESULTS_FIELD_NUMBER;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import io.tideline.proto.v1.BatchAppendResult;
-import io.tideline.server.command.AppendResult.Appended;
+import io.tideline.server.command.result.AppendResult.Appended;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;

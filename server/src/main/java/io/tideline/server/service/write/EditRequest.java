@@ -4,8 +4,8 @@ import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.UpdateRequest;
-import io.tideline.server.command.ProtoFormat;
 import io.tideline.server.command.RememberedEdit;
+import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.json.JsonValues;
 import java.util.TreeSet;
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.tideline.server.command.FormatException;
+import io.tideline.server.command.format.FormatException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;

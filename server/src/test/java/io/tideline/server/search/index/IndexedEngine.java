@@ -30,7 +30,7 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.MetaRecord;
 import io.tideline.server.command.PartitionOptions;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.search.query.CompiledSearch;
 import java.io.IOException;

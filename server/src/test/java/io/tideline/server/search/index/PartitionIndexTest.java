@@ -24,7 +24,7 @@ import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexState;
-import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.search.index.NodeIndexes.Event;
 import java.io.IOException;
 import java.io.UncheckedIOException;

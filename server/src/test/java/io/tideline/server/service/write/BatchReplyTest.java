@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.BatchAppendResponse;
-import io.tideline.server.command.AppendResult.Appended;
+import io.tideline.server.command.result.AppendResult.Appended;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Outcomes;

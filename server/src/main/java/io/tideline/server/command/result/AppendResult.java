@@ -1,4 +1,4 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
 /** What an append gave. Everything but {@link Appended} wrote nothing. */
 public sealed interface AppendResult extends CommandResult {
@@ -43,7 +43,7 @@ public sealed interface AppendResult extends CommandResult {
    */
   record TimeExpired(long appendTimeMillis, long expireBeforeMillis) implements AppendResult {}
 
-  /** A MANUAL store takes entries with {@link Command.Put} only. */
+  /** A MANUAL store takes entries with {@code Command.Put} only. */
   record IdRequired() implements AppendResult {}
 
   /**

@@ -1,4 +1,4 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
 import java.util.List;
 

@@ -1,4 +1,4 @@
-package io.tideline.server.command;
+package io.tideline.server.command.format;
 
 import java.io.IOException;
 

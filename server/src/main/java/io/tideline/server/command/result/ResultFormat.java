@@ -1,6 +1,10 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
+import io.tideline.server.command.format.BinaryReader;
+import io.tideline.server.command.format.BinaryWriter;
+import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.ProtoFormat;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -9,7 +13,7 @@ import java.util.List;
  * passed it on. Never stored.
  *
  * <p>Layout, version 1: {@code version u8 | count varint | result * count}, a result being a type
- * code and the fields of its record in their order, as in {@link CommandFormat}.
+ * code and the fields of its record in their order, as in {@code CommandFormat}.
  */
 public final class ResultFormat {
 

@@ -1,6 +1,6 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
-/** What a {@link Command.DeleteTimeline} gave. {@link TimelineNotFound} changed nothing. */
+/** What a {@code Command.DeleteTimeline} gave. {@link TimelineNotFound} changed nothing. */
 public sealed interface DeleteTimelineResult extends CommandResult {
 
   /**

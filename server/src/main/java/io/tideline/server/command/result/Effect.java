@@ -1,4 +1,4 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
 import java.util.function.Consumer;
 
@@ -9,7 +9,7 @@ public enum Effect {
   CHANGED,
   UNCHANGED;
 
-  static Effect of(boolean hasChanged) {
+  public static Effect of(boolean hasChanged) {
     return hasChanged ? CHANGED : UNCHANGED;
   }
 

@@ -1,7 +1,7 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
 /**
- * What a {@link Command.ReplaceEntry} or {@link Command.DeleteEntry} gave. Everything but {@link
+ * What a {@code Command.ReplaceEntry} or {@code Command.DeleteEntry} gave. Everything but {@link
  * Done} changed nothing.
  */
 public sealed interface EditResult extends CommandResult {

@@ -1,6 +1,6 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
-/** What a {@link Command.Put} gave. Everything but {@link Done} wrote nothing. */
+/** What a {@code Command.Put} gave. Everything but {@link Done} wrote nothing. */
 public sealed interface PutResult extends CommandResult {
 
   /**

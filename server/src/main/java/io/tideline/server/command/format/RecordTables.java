@@ -1,4 +1,4 @@
-package io.tideline.server.command;
+package io.tideline.server.command.format;
 
 import io.tideline.server.receipt.Receipts;
 import io.tideline.server.receipt.Secrets;
@@ -11,7 +11,7 @@ public final class RecordTables {
   /** Message keys seen lately: (timeline, message key) to the first result. */
   public static final int DEDUP = 0;
 
-  /** Meta by timeline: encoded identifier to {@link MetaRecord}. */
+  /** Meta by timeline: encoded identifier to {@code MetaRecord}. */
   public static final int META = 1;
 
   /**
@@ -23,22 +23,22 @@ public final class RecordTables {
   /** The catalog's stores and partitions; only in partition 0. */
   public static final int CATALOG = 3;
 
-  /** How far readers have come: (timeline, reader) to {@link CursorRecord}. */
+  /** How far readers have come: (timeline, reader) to {@code CursorRecord}. */
   public static final int CURSOR = 4;
 
   /** What was written to timelines since the last look at what they keep. */
   public static final int RETENTION = 5;
 
-  /** Until when trimmed entries were appended: timeline to {@link TrimTime}. */
+  /** Until when trimmed entries were appended: timeline to {@code TrimTime}. */
   public static final int TRIM_TIME = 6;
 
-  /** Entries that the head does not count: timeline to {@link InsertCount}. */
+  /** Entries that the head does not count: timeline to {@code InsertCount}. */
   public static final int INSERT_COUNT = 7;
 
-  /** Ids left out after writes were lost: timeline to {@link SkippedIds}. */
+  /** Ids left out after writes were lost: timeline to {@code SkippedIds}. */
   public static final int SKIPPED_IDS = 8;
 
-  /** How far back history goes that came with its own times: timeline to {@link OldestTime}. */
+  /** How far back history goes that came with its own times: timeline to {@code OldestTime}. */
   public static final int OLDEST_TIME = 9;
 
   /** Message keys that came together in one log entry, with their first results. */
@@ -50,7 +50,7 @@ public final class RecordTables {
   /** What keeps receipts from telling an erased timeline: timeline to its secret. */
   public static final int RECEIPT_SECRET = Secrets.TABLE;
 
-  /** Where timelines have CHANGE entries: the records of each {@link ChangeIndex}. */
+  /** Where timelines have CHANGE entries: the records of each {@code ChangeIndex}. */
   public static final int CHANGES = 13;
 
   /** The tables that every part of a split gets whole, because their keys name no timeline. */

@@ -1,4 +1,4 @@
-package io.tideline.server.command;
+package io.tideline.server.command.format;
 
 import java.util.Arrays;
 
@@ -24,12 +24,12 @@ public final class BinaryWriter {
   }
 
   /** Bytes that {@link #putLength} writes. */
-  static int lengthSize(int value) {
+  public static int lengthSize(int value) {
     return (Integer.SIZE - Integer.numberOfLeadingZeros(value | 1) + 6) / 7;
   }
 
   /** Bytes that {@link #putBytes} writes. */
-  static int size(byte[] value) {
+  public static int size(byte[] value) {
     return lengthSize(value.length) + value.length;
   }
 
@@ -84,7 +84,7 @@ public final class BinaryWriter {
   }
 
   /** The array written to, {@link #size} bytes of it used; valid until the next put. */
-  byte[] backing() {
+  public byte[] backing() {
     return bytes;
   }
 

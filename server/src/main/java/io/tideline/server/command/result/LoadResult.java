@@ -1,7 +1,7 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
 /**
- * What a {@link Command.Load} did. What the partition already had counts nowhere.
+ * What a {@code Command.Load} did. What the partition already had counts nowhere.
  *
  * @param written rows that were added or replaced
  * @param leftOutRows rows whose id is used up and has no row, or that an earlier TTL has expired

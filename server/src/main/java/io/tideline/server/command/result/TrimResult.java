@@ -1,6 +1,6 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
-/** What a {@link Command.Trim} gave. Everything but {@link Done} changed nothing. */
+/** What a {@code Command.Trim} gave. Everything but {@link Done} changed nothing. */
 public sealed interface TrimResult extends CommandResult {
 
   /**

@@ -1,8 +1,8 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 
-/** What applying a {@link Command} gave: the same on every replica. Refusals are results, too. */
+/** What applying a {@code Command} gave: the same on every replica. Refusals are results, too. */
 public sealed interface CommandResult
     permits AppendResult,
         FanOutResult,
@@ -26,13 +26,13 @@ public sealed interface CommandResult
   }
 
   /**
-   * What a {@link Command.RemoveCursors} gave.
+   * What a {@code Command.RemoveCursors} gave.
    *
    * @param hasMore whether it has stopped early, and is to be repeated
    */
   record CursorsRemoved(int count, boolean hasMore) implements CommandResult {}
 
-  /** What a {@link Command.UpdateFields} gave. */
+  /** What a {@code Command.UpdateFields} gave. */
   record FieldsUpdated(FieldUpdateOutcome outcome) implements CommandResult {}
 
   /**

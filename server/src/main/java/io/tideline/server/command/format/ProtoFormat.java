@@ -1,4 +1,4 @@
-package io.tideline.server.command;
+package io.tideline.server.command.format;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;

@@ -1,6 +1,6 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
-/** What a {@link Command.PutMeta} gave. */
+/** What a {@code Command.PutMeta} gave. */
 public sealed interface PutMetaResult extends CommandResult {
 
   /** The meta is what was put. */
@@ -9,7 +9,7 @@ public sealed interface PutMetaResult extends CommandResult {
   /**
    * The expected version is not in force; nothing changed.
    *
-   * @param version the version in force, {@link Command.PutMeta#ABSENT} if there is no meta
+   * @param version the version in force, {@code Command.PutMeta#ABSENT} if there is no meta
    * @param revision its revision, 0 if there is no meta
    */
   record Conflict(long version, long revision) implements PutMetaResult {}

@@ -1,7 +1,7 @@
-package io.tideline.server.command;
+package io.tideline.server.command.result;
 
 /**
- * What a {@link Command.DeleteMeta} gave: the meta is gone.
+ * What a {@code Command.DeleteMeta} gave: the meta is gone.
  *
  * @param existed whether there was any
  */

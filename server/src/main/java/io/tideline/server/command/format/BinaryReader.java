@@ -1,4 +1,4 @@
-package io.tideline.server.command;
+package io.tideline.server.command.format;
 
 /**
  * Reads what {@link BinaryWriter} wrote, never past its end.

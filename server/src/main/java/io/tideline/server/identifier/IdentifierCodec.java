@@ -150,6 +150,15 @@ public final class IdentifierCodec {
     return last + 1;
   }
 
+  /** The size of the identifier that a key begins with. A byte from 0x80 on may follow it. */
+  public static int length(byte[] key) {
+    int end = 0;
+    while (end < key.length && key[end] > 0) {
+      end = fieldEnd(key, end);
+    }
+    return end;
+  }
+
   /** The encodings of the first field of a key, of the first two, and so on to the key itself. */
   public static List<byte[]> prefixes(byte[] key) {
     List<byte[]> prefixes = new ArrayList<>(FIELDS_MAX);

@@ -53,6 +53,15 @@ public final class RecordTables {
   /** Where timelines have CHANGE entries: the records of each {@code ChangeIndex}. */
   public static final int CHANGES = 13;
 
+  /** Several kinds of records, told apart by a tag after the timeline; see {@code TaggedKeys}. */
+  public static final int TAGGED = 14;
+
+  /**
+   * What delivery has yet to do: a conversation to its {@code DueWork}, and {@link
+   * TaggedKeys#member} to the {@code MemberState} that the membership store lacks.
+   */
+  public static final int DUE = 15;
+
   /** The tables that every part of a split gets whole, because their keys name no timeline. */
   public static final Set<Integer> COPIED = Set.of(PARTITION, RECEIPT, RECEIPT_SUMMARY);
 

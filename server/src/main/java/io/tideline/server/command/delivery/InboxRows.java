@@ -1,0 +1,134 @@
+package io.tideline.server.command.delivery;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.EntryKind;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.Origin;
+import io.tideline.proto.v1.OriginKind;
+import io.tideline.proto.v1.Value;
+import io.tideline.server.command.format.ProtoFormat;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.identifier.IdentifierTooLargeException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The format of inbox rows. Each is a MESSAGE with an {@link Origin}, and names its original in
+ * fields too, for programs that read inboxes directly.
+ *
+ * @param identifierFields the names of the conversation store's identifier fields
+ */
+public record InboxRows(List<String> identifierFields) {
+  public static final String SEQUENCE_ID_FIELD = "conversation_sequence_id";
+
+  /** A thousand copies of a larger message would cost more than reading it when it is pulled. */
+  private static final int COPY_BYTES_MAX = 16 << 10;
+
+  public InboxRows {
+    identifierFields = List.copyOf(identifierFields);
+  }
+
+  /**
+   * The row for a message: a copy, or a reference if the message is large, was edited or recalled,
+   * or has a field that a copy needs for itself. So a copy is right for former members too.
+   *
+   * @param stored the original's row value
+   * @param origin without a kind
+   */
+  public byte[] ofMessage(Entry stored, Origin origin) {
+    Message message = stored.getMessage();
+    if (stored.getRecalled()
+        || stored.getEditSequenceId() != 0
+        || stored.getSerializedSize() > COPY_BYTES_MAX
+        || message.containsFields(SEQUENCE_ID_FIELD)
+        || identifierFields.stream().anyMatch(message::containsFields)) {
+      return withoutContent(origin.toBuilder().setKind(OriginKind.ORIGIN_KIND_REFERENCE).build());
+    }
+    return encode(
+        stored.toBuilder(), origin.toBuilder().setKind(OriginKind.ORIGIN_KIND_COPY).build());
+  }
+
+  /** The row for any kind of origin but COPY. */
+  public byte[] withoutContent(Origin origin) {
+    return encode(Entry.newBuilder().setKind(EntryKind.ENTRY_KIND_MESSAGE), origin);
+  }
+
+  private byte[] encode(Entry.Builder row, Origin origin) {
+    List<IdentifierValue> identifier =
+        IdentifierCodec.decode(origin.getConversation().toByteArray());
+    Message.Builder fields = row.getMessageBuilder();
+    for (int i = 0; i < identifier.size(); i++) {
+      fields.putFields(identifierFields.get(i), valueOf(identifier.get(i)));
+    }
+    // A group that is large from the start is followed after id 0, which InboxSync would refuse.
+    long id = Math.max(1, origin.getSequenceId());
+    fields.putFields(SEQUENCE_ID_FIELD, Value.newBuilder().setInt64Value(id).build());
+    return ProtoFormat.encode(row.setOrigin(origin).build());
+  }
+
+  /** The conversation's entry that a COPY was made of. */
+  public Entry original(Entry copy) {
+    Entry.Builder entry =
+        copy.toBuilder()
+            .clearOrigin()
+            .setSequenceId(copy.getOrigin().getSequenceId())
+            .setAppendTimeMs(copy.getOrigin().getAppendTimeMs());
+    Message.Builder fields = entry.getMessageBuilder().removeFields(SEQUENCE_ID_FIELD);
+    identifierFields.forEach(fields::removeFields);
+    return entry.build();
+  }
+
+  /**
+   * What a row stands for; empty if only for itself. The origin of a row that an application has
+   * fanned out has neither kind nor time.
+   */
+  public Optional<Origin> originOf(Entry row) {
+    if (row.hasOrigin()) {
+      return Optional.of(row.getOrigin());
+    }
+    long id = field(row, SEQUENCE_ID_FIELD).getInt64Value();
+    List<IdentifierValue> identifier = new ArrayList<>();
+    identifierFields.forEach(name -> identifierOf(field(row, name)).ifPresent(identifier::add));
+    if (id < 1 || identifier.size() < identifierFields.size()) {
+      return Optional.empty();
+    }
+    try {
+      ByteString conversation = ByteString.copyFrom(IdentifierCodec.encode(identifier));
+      return Optional.of(
+          Origin.newBuilder().setConversation(conversation).setSequenceId(id).build());
+    } catch (IdentifierTooLargeException namesNoConversation) {
+      return Optional.empty();
+    }
+  }
+
+  /** An identifier field as a message field. */
+  public static Value valueOf(IdentifierValue field) {
+    Value.Builder value = Value.newBuilder();
+    return switch (field.getKindCase()) {
+      case STRING_VALUE -> value.setStringValue(field.getStringValue()).build();
+      case INT64_VALUE -> value.setInt64Value(field.getInt64Value()).build();
+      case BYTES_VALUE -> value.setBytesValue(field.getBytesValue()).build();
+      case KIND_NOT_SET -> throw new IllegalArgumentException("an identifier field of no kind");
+    };
+  }
+
+  private static Optional<IdentifierValue> identifierOf(Value value) {
+    IdentifierValue.Builder field = IdentifierValue.newBuilder();
+    if (value.hasStringValue()) {
+      return Optional.of(field.setStringValue(value.getStringValue()).build());
+    }
+    if (value.hasInt64Value()) {
+      return Optional.of(field.setInt64Value(value.getInt64Value()).build());
+    }
+    return value.hasBytesValue()
+        ? Optional.of(field.setBytesValue(value.getBytesValue()).build())
+        : Optional.empty();
+  }
+
+  private static Value field(Entry row, String name) {
+    return row.getMessage().getFieldsOrDefault(name, Value.getDefaultInstance());
+  }
+}

@@ -1,0 +1,95 @@
+package io.tideline.server.command.delivery;
+
+import io.tideline.proto.internal.v1.MemberPeriod;
+import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.v1.StringList;
+import io.tideline.proto.v1.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Which ids of a conversation a member gets, and which they may read. */
+public final class MemberIds {
+  /** The field of a membership record that has {@link MemberState#getVersion}. */
+  public static final String VERSION_FIELD = "member_version";
+
+  /** The field with the store's delivery id. Versions of different stores cannot be compared. */
+  public static final String DELIVERY_ID_FIELD = "delivery_id";
+
+  private MemberIds() {}
+
+  /** Whether the user is a member now. */
+  public static boolean isPresent(MemberState member) {
+    return !member.getPeriodsList().getLast().hasThrough();
+  }
+
+  /** Whether the user was a member when this id was given. */
+  public static boolean receives(MemberState member, long id) {
+    for (MemberPeriod period : member.getPeriodsList()) {
+      if (period.getAfter() < id && id <= end(period)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  public static boolean mayRead(MemberState member, long id) {
+    return id <= member.getHistoryThrough() || receives(member, id);
+  }
+
+  /** The last id up to this one that the cluster owes the user's inbox; 0 for none. */
+  public static long lastOwed(MemberState member, long through) {
+    for (MemberPeriod period : member.getPeriodsList().reversed()) {
+      long last = Math.min(through, end(period));
+      if (last > Math.max(period.getAfter(), member.getAdoptedThrough())) {
+        return last;
+      }
+    }
+    return 0;
+  }
+
+  /** The fields of the user's membership record, which allow what {@link #mayRead} does. */
+  public static Map<String, Value> fields(MemberState member, long deliveryId) {
+    List<MemberPeriod> ranges = readable(member);
+    MemberPeriod last = ranges.removeLast();
+    Map<String, Value> fields = new TreeMap<>();
+    fields.put(VERSION_FIELD, number(member.getVersion()));
+    fields.put(DELIVERY_ID_FIELD, number(deliveryId));
+    fields.put("after", number(last.getAfter()));
+    if (last.hasThrough()) {
+      fields.put("through", number(last.getThrough()));
+    }
+    if (!ranges.isEmpty()) {
+      StringList.Builder earlier = StringList.newBuilder();
+      ranges.forEach(range -> earlier.addValues(range.getAfter() + "-" + range.getThrough()));
+      fields.put("earlier", Value.newBuilder().setStringListValue(earlier).build());
+    }
+    return fields;
+  }
+
+  private static List<MemberPeriod> readable(MemberState member) {
+    long history = member.getHistoryThrough();
+    List<MemberPeriod> ranges = new ArrayList<>();
+    if (history > 0) {
+      ranges.add(MemberPeriod.newBuilder().setThrough(history).build());
+    }
+    for (MemberPeriod period : member.getPeriodsList()) {
+      if (ranges.isEmpty() || end(ranges.getLast()) < period.getAfter()) {
+        ranges.add(period);
+      } else if (end(ranges.getLast()) < end(period)) {
+        long after = ranges.removeLast().getAfter();
+        ranges.add(period.toBuilder().setAfter(after).build());
+      }
+    }
+    return ranges;
+  }
+
+  private static long end(MemberPeriod period) {
+    return period.hasThrough() ? period.getThrough() : Long.MAX_VALUE;
+  }
+
+  private static Value number(long value) {
+    return Value.newBuilder().setInt64Value(value).build();
+  }
+}

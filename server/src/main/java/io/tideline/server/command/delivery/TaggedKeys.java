@@ -1,0 +1,92 @@
+package io.tideline.server.command.delivery;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+import com.google.common.primitives.Longs;
+import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.identifier.IdentifierCodec;
+import java.util.Arrays;
+
+/**
+ * The keys of {@link RecordTables#TAGGED}. On disk, never renumbered.
+ *
+ * <pre>
+ *   timeline      0xF0  log index i64    ChangeNote
+ *   conversation  0xF1                   ConversationState
+ *   conversation  0xF2  user             MemberState
+ *   inbox         0xF3  hash, 16 bytes   InboxMark
+ *   0x00          name                   ConsumerState
+ * </pre>
+ *
+ * <p>A record that begins with its timeline is split, merged and erased with it. No identifier
+ * field begins with a tag. Consumers sort before all identifiers, so they stay in the first
+ * partition.
+ */
+public final class TaggedKeys {
+  private static final int CONSUMER = 0x00;
+  private static final int NOTE = 0xF0;
+  private static final int STATE = 0xF1;
+  private static final int MEMBER = 0xF2;
+  private static final int MARK = 0xF3;
+  private static final int HASH_BYTES = 16;
+  private static final byte[] NONE = {};
+
+  private TaggedKeys() {}
+
+  public static byte[] note(byte[] timeline, long logIndex) {
+    return key(timeline, NOTE, Longs.toByteArray(logIndex));
+  }
+
+  public static byte[] state(byte[] conversation) {
+    return key(conversation, STATE, NONE);
+  }
+
+  /** With an empty user, the lower bound of a conversation's members. */
+  public static byte[] member(byte[] conversation, byte[] user) {
+    return key(conversation, MEMBER, user);
+  }
+
+  /** Above all members of a conversation. */
+  public static byte[] membersEnd(byte[] conversation) {
+    return key(conversation, MEMBER + 1, NONE);
+  }
+
+  /** The user in the key of a conversation's member. */
+  public static byte[] user(byte[] conversation, byte[] memberKey) {
+    return Arrays.copyOfRange(memberKey, conversation.length + 1, memberKey.length);
+  }
+
+  /** The key of an inbox's mark for the conversation with this {@link #hash}. */
+  public static byte[] mark(byte[] inbox, HashCode conversation) {
+    return key(inbox, MARK, Arrays.copyOf(conversation.asBytes(), HASH_BYTES));
+  }
+
+  /** Stands for an identifier where its erasure does not reach. */
+  public static HashCode hash(long deliveryId, byte[] identifier) {
+    return Hashing.sha256().newHasher().putLong(deliveryId).putBytes(identifier).hash();
+  }
+
+  /** With an empty name, the lower bound of all consumers. */
+  public static byte[] consumer(String name) {
+    return key(NONE, CONSUMER, name.getBytes(UTF_8));
+  }
+
+  /** Above all consumers, and below all other keys. */
+  public static byte[] consumersEnd() {
+    return key(NONE, CONSUMER + 1, NONE);
+  }
+
+  /** The timeline that a key begins with, also of {@link RecordTables#DUE}. Not for consumers. */
+  public static byte[] timeline(byte[] key) {
+    return Arrays.copyOf(key, IdentifierCodec.length(key));
+  }
+
+  private static byte[] key(byte[] timeline, int tag, byte[] rest) {
+    byte[] key = Arrays.copyOf(timeline, timeline.length + 1 + rest.length);
+    key[timeline.length] = (byte) tag;
+    System.arraycopy(rest, 0, key, timeline.length + 1, rest.length);
+    return key;
+  }
+}

@@ -8,6 +8,7 @@ import io.tideline.proto.internal.v1.PartitionBackup;
 import io.tideline.proto.internal.v1.PartitionLineage;
 import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.repository.ChunkInfo;
+import io.tideline.server.backup.repository.ReadAhead;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetException;
 import java.io.IOException;
@@ -103,11 +104,14 @@ final class Ancestry {
     for (LogCursor end : ends) {
       var _ = ancestry.node(end.getLineage().getPartitionId(), end.getLineage(), end.getIndex());
     }
-    for (Node node : ancestry.ordered) {
-      node.shareBytes = node.parents.stream().mapToLong(p -> p.bytes() / p.successors.size()).sum();
-      node.logBytes =
-          ancestry.ownLogBytes(node)
-              + node.parents.stream().mapToLong(p -> p.logBytes / p.successors.size()).sum();
+    try (ReadAhead<Node, Long> logs = new ReadAhead<>(ancestry.ordered, ancestry::ownLogBytes)) {
+      for (Node node : ancestry.ordered) {
+        node.shareBytes =
+            node.parents.stream().mapToLong(p -> p.bytes() / p.successors.size()).sum();
+        node.logBytes =
+            logs.next()
+                + node.parents.stream().mapToLong(p -> p.logBytes / p.successors.size()).sum();
+      }
     }
     List<Node> inUse =
         ancestry.ordered.stream()

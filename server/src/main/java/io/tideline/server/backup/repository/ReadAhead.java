@@ -49,7 +49,7 @@ public final class ReadAhead<K, V> implements AutoCloseable {
   }
 
   /** For objects of unknown size, of which only a few are read at once. */
-  ReadAhead(List<K> keys, Reader<K, V> reader) {
+  public ReadAhead(List<K> keys, Reader<K, V> reader) {
     this(keys, _ -> BYTES_MAX / Transfers.PARALLEL, reader);
   }
 

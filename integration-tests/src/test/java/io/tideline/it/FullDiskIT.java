@@ -131,10 +131,16 @@ class FullDiskIT {
       once.delete(small, 2, true);
       once.meta().delete(small);
       once.deleteTimeline(small);
-      once.stores().erase(ErasureSpec.of(STORE).withTimeline("small"));
+      ErasureSpec erasure = ErasureSpec.of(STORE).withTimeline("small");
+      if (disk.isOwnDisk()) {
+        assertThatThrownBy(() -> once.stores().erase(erasure))
+            .hasMessageContainingAll("is not complete", "cannot be rewritten");
+        assertThat(once.head(small).exists()).isFalse();
+      }
       once.trim(TimelineKey.of(STORE, "room"), 199);
 
-      awaitAppendsAccepted(100);
+      awaitAppendsAccepted(10);
+      client.stores().erase(erasure);
       assertThat(readAll()).isEqualTo(acknowledged.subList(199, acknowledged.size()));
     }
   }

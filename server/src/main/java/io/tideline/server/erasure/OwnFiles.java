@@ -157,16 +157,24 @@ public final class OwnFiles {
     if (clearing == null) {
       return ClearFilesResponse.newBuilder().setWaitsFor("looks at its partitions").build();
     }
+    // Only people make room for a rewrite that does not fit into the reserve.
+    Optional<String> stuck = clearing.hindrance().filter(_ -> isDiskFull(clearing.holdings));
     return ClearFilesResponse.newBuilder()
         .addAllErasureIds(clearing.done)
         .addAllUpdatedTargets(clearing.usedTargets.updated())
         .putAllMissedTargets(clearing.usedTargets.missed())
         .setState(clearing.name)
         .setWaitsFor(clearing.hindrance().map("waits: "::concat).orElse(clearing.waitsFor))
-        .setFailure(clearing.failure)
-        .setIsRewriting(clearing.isRewriting)
+        .setFailure(stuck.orElse(clearing.failure))
+        .setIsRewriting(clearing.isRewriting && stuck.isEmpty())
         .setBackupTarget(clearing.target)
         .build();
+  }
+
+  private boolean isDiskFull(Holdings holdings) {
+    return holdings.partitionIds.stream()
+        .flatMap(id -> replicas.replica(id).stream())
+        .anyMatch(replica -> replica.roomBytes() < 0);
   }
 
   /** As {@link #answer}; whether the files are clear of all that the logs have. */

@@ -15,6 +15,7 @@ import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.EstimateRemovalRequest;
 import io.tideline.proto.v1.EstimateRemovalResponse;
 import io.tideline.proto.v1.ListStoresRequest;
+import io.tideline.proto.v1.MissedBackupTarget;
 import io.tideline.proto.v1.PurgeStoreRequest;
 import io.tideline.proto.v1.RecoverStoreRequest;
 import io.tideline.proto.v1.SearchServiceGrpc;
@@ -28,6 +29,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Creates, describes, changes and drops stores and their indexes, and erases timelines. Get it from
@@ -377,7 +379,9 @@ public final class StoreClient {
                 true);
         return new ErasureReport(
             new ErasureResult(done.getBackupTargetsList(), done.getRelatedStoresList()),
-            done.getMissedBackupTargetsMap(),
+            done.getMissedBackupTargetsList().stream()
+                .collect(
+                    Collectors.toMap(MissedBackupTarget::getTarget, MissedBackupTarget::getReason)),
             Optional.of(done.getUnlistedBackupsUntilMs())
                 .filter(millis -> millis != 0)
                 .map(Instant::ofEpochMilli));

@@ -17,6 +17,7 @@ import io.tideline.proto.internal.v1.OpenErasure;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.EraseResponse;
+import io.tideline.proto.v1.MissedBackupTarget;
 import io.tideline.proto.v1.Need;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.command.Command;
@@ -91,7 +92,7 @@ public final class ErasureCalls {
     return Reply.of(
         EraseResponse.newBuilder()
             .addAllBackupTargets(image.erasures().settings().getBackupTargetsList())
-            .putAllMissedBackupTargets(image.erasures().settings().getMissedTargetsMap())
+            .addAllMissedBackupTargets(missedTargets(image))
             .setUnlistedBackupsUntilMs(image.erasures().unlistedUntilMillis(image.nodes()))
             .addAllRelatedStores(related(store, context))
             .build());
@@ -182,6 +183,17 @@ public final class ErasureCalls {
     long bytes = keys.stream().mapToLong(key -> key.length).sum();
     Check.bytes(TIMELINES, bytes, KEYS_BYTES_MAX, "erase them in several calls");
     return keys;
+  }
+
+  private static List<MissedBackupTarget> missedTargets(CatalogImage image) {
+    return image.erasures().settings().getMissedTargetsMap().entrySet().stream()
+        .map(
+            missed ->
+                MissedBackupTarget.newBuilder()
+                    .setTarget(missed.getKey())
+                    .setReason(missed.getValue())
+                    .build())
+        .toList();
   }
 
   private static Failure incomplete(Progress progress) {

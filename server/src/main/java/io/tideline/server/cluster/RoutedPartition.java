@@ -257,6 +257,15 @@ public final class RoutedPartition implements Partition {
     return write(load, LoadResult.class);
   }
 
+  @Override
+  public CompletableFuture<WriteOutcome<List<CommandResult.Delivered>>> deliver(
+      List<Command.Deliver> writes) {
+    return write(
+        List.copyOf(writes),
+        false,
+        results -> results.stream().map(CommandResult.Delivered.class::cast).toList());
+  }
+
   /** A command of the cluster itself: passes admission. */
   public CompletableFuture<WriteOutcome<CommandResult>> execute(Command command) {
     return write(List.of(command), true, List::getFirst);

@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.CursorsResult;
@@ -399,6 +400,16 @@ public sealed interface Command {
     public RemoveCursors {
       Objects.requireNonNull(reader, "reader");
       timelines = List.copyOf(timelines);
+    }
+  }
+
+  /** Writes to inboxes or membership records. Answers {@link CommandResult.Delivered}. */
+  record Deliver(DeliveryWrite write) implements Command {
+
+    public Deliver {
+      if (write.getKindCase() == DeliveryWrite.KindCase.KIND_NOT_SET) {
+        throw new IllegalArgumentException("a delivery of no known kind");
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.server.command.delivery.DeliveryWrites;
 import io.tideline.server.command.format.BinaryReader;
 import io.tideline.server.command.format.BinaryWriter;
 import io.tideline.server.command.format.FormatException;
@@ -48,6 +49,7 @@ public final class CommandFormat {
   private static final int COMMIT_CURSORS_AGAIN = 26;
   private static final int SET_CURSORS = 27;
   private static final int REMOVE_CURSORS = 28;
+  private static final int DELIVER = 41;
 
   // Flags of APPEND: which optional fields follow.
   private static final int HAS_MESSAGE_KEY = 1;
@@ -107,6 +109,9 @@ public final class CommandFormat {
     if (command instanceof Command.Load load) {
       return FIXED_BYTES + load.pieces().stream().mapToLong(LoadedPiece::sizeBound).sum();
     }
+    if (command instanceof Command.Deliver deliver) {
+      return encodedBound(deliver) + DeliveryWrites.writtenBytes(deliver.write());
+    }
     if (command instanceof Command.UpdateFields update) {
       return (long) encodedBound(update) + update.roomBytes();
     }
@@ -159,6 +164,7 @@ public final class CommandFormat {
       case Command.UpdateFields c -> fixed + c.timeline().length + c.update().length;
       case Command.DeleteMeta c -> fixed + c.timeline().length;
       case Command.AdvanceTime c -> fixed;
+      case Command.Deliver c -> fixed + c.write().getSerializedSize();
       case Command.Flush c -> fixed;
       case Command.Split c -> {
         int bytes = fixed;
@@ -311,6 +317,7 @@ public final class CommandFormat {
       }
       case Command.DeleteMeta c -> out.putByte(DELETE_META).putBytes(c.timeline());
       case Command.AdvanceTime c -> out.putByte(ADVANCE_TIME);
+      case Command.Deliver c -> out.putByte(DELIVER).putBytes(c.write().toByteArray());
       case Command.Flush c -> out.putByte(FLUSH);
       case Command.Split c -> {
         out.putByte(SPLIT).putLong(c.firstPartitionId()).putLength(c.splitPoints().size());
@@ -445,6 +452,7 @@ public final class CommandFormat {
               in.readBytes());
       case DELETE_META -> new Command.DeleteMeta(in.readBytes());
       case ADVANCE_TIME -> new Command.AdvanceTime();
+      case DELIVER -> new Command.Deliver(DeliveryWrites.parse(in.readBytes()));
       case FLUSH -> new Command.Flush();
       case SPLIT -> readSplit(in);
       case RAISE_ID_FLOOR -> new Command.RaiseIdFloor(in.readLong());

@@ -178,7 +178,8 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
     }
   }
 
-  static IdFloor read(ReadView view) throws IOException {
+  /** As stored, for a view of the engine itself. */
+  public static IdFloor read(ReadView view) throws IOException {
     Optional<byte[]> stored = view.record(RecordTables.PARTITION, RECORD_KEY);
     return stored.isPresent() ? decode(stored.get()) : NONE;
   }

@@ -5,6 +5,7 @@ import io.tideline.lsm.EnginePart;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.server.command.delivery.RepairStamp;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.receipt.Summaries;
 import java.io.IOException;
@@ -74,6 +75,7 @@ public final class MergedPartition {
         put(batch, IdFloor.RECORD_KEY, floor.encode());
       }
       ErasureMarks.merge(ofLeft, ofRight, boundary, batch);
+      RepairStamp.merge(ofLeft, ofRight, batch);
       put(batch, SealRecord.RECORD_KEY, new SealRecord(mergeId, LogPosition.START).encode());
     }
     merged.apply(batch);

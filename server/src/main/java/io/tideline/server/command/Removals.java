@@ -24,6 +24,7 @@ public final class Removals {
           true;
       case Command.ReplaceEntry replace -> isRecall(replace);
       case Command.UpdateFields update -> isRecall(update);
+      case Command.Deliver deliver -> deliver.write().hasWithdraw();
       default -> false;
     };
   }

@@ -242,10 +242,11 @@ public final class TimelineStateMachine implements StateMachine {
   private static List<CommandResult> applyAll(ApplyContext context, List<Command> commands)
       throws IOException {
     List<CommandResult> results = new ArrayList<>(commands.size());
+    Deliveries deliveries = new Deliveries(context);
     for (Command command : commands) {
       Appends.prefetch(context, commands, results.size());
       context.startCommand(results.size());
-      results.add(apply(context, command));
+      results.add(apply(context, deliveries, command));
     }
     Appends.writeReceipts(context);
     PartitionState newState = context.stateOrNull();
@@ -260,7 +261,8 @@ public final class TimelineStateMachine implements StateMachine {
     return results;
   }
 
-  private static CommandResult apply(ApplyContext context, Command command) throws IOException {
+  private static CommandResult apply(ApplyContext context, Deliveries deliveries, Command command)
+      throws IOException {
     return switch (command) {
       case Command.Append append -> Appends.append(context, append);
       case Command.FanOut fanOut -> Appends.fanOut(context, fanOut);
@@ -276,6 +278,7 @@ public final class TimelineStateMachine implements StateMachine {
       case Command.CommitCursors commit -> Cursors.commit(context, commit);
       case Command.SetCursors set -> Cursors.set(context, set);
       case Command.RemoveCursors remove -> ReaderRecords.remove(context, remove);
+      case Command.Deliver deliver -> deliveries.apply(deliver.write());
       case Command.Load load -> Loader.apply(context, load);
       case Command.AdvanceTime advance -> CommandResult.Done.INSTANCE;
       case Command.Flush flush -> CommandResult.Done.INSTANCE;

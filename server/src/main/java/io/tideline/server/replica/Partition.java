@@ -93,6 +93,10 @@ public interface Partition {
   /** Puts that become visible and durable together; one result for each, in their order. */
   CompletableFuture<WriteOutcome<List<PutMetaResult>>> putMetas(List<Command.PutMeta> puts);
 
+  /** As {@link #putMetas}, of writes to inboxes or membership records. */
+  CompletableFuture<WriteOutcome<List<CommandResult.Delivered>>> deliver(
+      List<Command.Deliver> writes);
+
   CompletableFuture<WriteOutcome<LoadResult>> load(Command.Load load);
 
   /**

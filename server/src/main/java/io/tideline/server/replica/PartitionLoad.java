@@ -6,6 +6,7 @@ import io.tideline.manager.LoadSample;
 import io.tideline.manager.LoadSplit;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.LoadedPiece;
+import io.tideline.server.command.delivery.DeliveryWrites;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -94,6 +95,7 @@ public final class PartitionLoad {
         case Command.CommitCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));
         case Command.SetCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));
         case Command.RemoveCursors c -> c.timelines().forEach(timeline -> wrote(timeline, 0));
+        case Command.Deliver c -> DeliveryWrites.forEachAccess(c.write(), this::wrote);
         case Command.Load c -> {
           for (LoadedPiece piece : c.pieces()) {
             wrote(piece.timeline(), 0);

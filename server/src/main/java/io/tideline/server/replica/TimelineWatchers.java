@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CursorRecord;
 import io.tideline.server.command.LoadedPiece;
+import io.tideline.server.command.delivery.DeliveryWrites;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -225,6 +226,8 @@ public final class TimelineWatchers implements ChangeListener {
     for (Command command : commands) {
       switch (command) {
         case Command.Append c -> changed(partitionId, c.timeline());
+        case Command.Deliver c ->
+            DeliveryWrites.forEachFilled(c.write(), inbox -> changed(partitionId, inbox));
         case Command.FanOut c -> c.timelines().forEach(timeline -> changed(partitionId, timeline));
         case Command.Put c -> changed(partitionId, c.timeline());
         case Command.ReplaceEntry c -> changed(partitionId, c.timeline());

@@ -45,10 +45,21 @@ public record InboxRows(List<String> identifierFields) {
         || stored.getSerializedSize() > COPY_BYTES_MAX
         || message.containsFields(SEQUENCE_ID_FIELD)
         || identifierFields.stream().anyMatch(message::containsFields)) {
-      return withoutContent(origin.toBuilder().setKind(OriginKind.ORIGIN_KIND_REFERENCE).build());
+      return reference(origin);
     }
     return encode(
         stored.toBuilder(), origin.toBuilder().setKind(OriginKind.ORIGIN_KIND_COPY).build());
+  }
+
+  /** The row for a message that is to be read in its conversation. */
+  public byte[] reference(Origin origin) {
+    return withoutContent(origin.toBuilder().setKind(OriginKind.ORIGIN_KIND_REFERENCE).build());
+  }
+
+  /** Whether this is the {@link #originOf} a COPY, or of a row that an application fanned out. */
+  public static boolean mayHaveContent(Origin origin) {
+    return origin.getKind() == OriginKind.ORIGIN_KIND_COPY
+        || origin.getKind() == OriginKind.ORIGIN_KIND_UNSPECIFIED;
   }
 
   /** The row for any kind of origin but COPY. */

@@ -1,5 +1,6 @@
 package io.tideline.server.command.result;
 
+import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 
 /** What applying a {@code Command} gave: the same on every replica. Refusals are results, too. */
@@ -17,6 +18,7 @@ public sealed interface CommandResult
         CommandResult.Done,
         CommandResult.FieldsUpdated,
         CommandResult.CursorsRemoved,
+        CommandResult.Delivered,
         CommandResult.NotSealed,
         CommandResult.CatalogChanged {
 
@@ -31,6 +33,9 @@ public sealed interface CommandResult
    * @param hasMore whether it has stopped early, and is to be repeated
    */
   record CursorsRemoved(int count, boolean hasMore) implements CommandResult {}
+
+  /** What a {@code Command.Deliver} gave. */
+  record Delivered(DeliveryOutcome outcome) implements CommandResult {}
 
   /** What a {@code Command.UpdateFields} gave. */
   record FieldsUpdated(FieldUpdateOutcome outcome) implements CommandResult {}

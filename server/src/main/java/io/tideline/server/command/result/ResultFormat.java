@@ -1,5 +1,6 @@
 package io.tideline.server.command.result;
 
+import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 import io.tideline.server.command.format.BinaryReader;
 import io.tideline.server.command.format.BinaryWriter;
@@ -56,6 +57,7 @@ public final class ResultFormat {
   private static final int TIMELINE_DELETED_WITH_EFFECT = 35;
   private static final int META_REQUEST_ID_REUSED = 36;
   private static final int CURSORS_REMOVED = 37;
+  private static final int DELIVERED = 51;
 
   private ResultFormat() {}
 
@@ -111,6 +113,7 @@ public final class ResultFormat {
       case CursorsResult r -> writeCursors(out, r);
       case CommandResult.CursorsRemoved r ->
           out.putByte(CURSORS_REMOVED).putLength(r.count()).putByte(r.hasMore() ? 1 : 0);
+      case CommandResult.Delivered r -> out.putByte(DELIVERED).putBytes(r.outcome().toByteArray());
       case LoadResult r ->
           out.putByte(LOADED)
               .putLength(r.written())
@@ -248,6 +251,9 @@ public final class ResultFormat {
       case FANNED_OUT -> readFanOut(in);
       case CURSORS_COMMITTED -> readCursors(in);
       case CURSORS_REMOVED -> new CommandResult.CursorsRemoved(in.readLength(), readBoolean(in));
+      case DELIVERED ->
+          new CommandResult.Delivered(
+              ProtoFormat.parse(DeliveryOutcome.parser(), in.readBytes(), "a delivery's result"));
       case LOADED -> new LoadResult(in.readLength(), in.readLength(), in.readLength());
       case PUT_DONE -> new PutResult.Done(in.readLong(), readBoolean(in), in.readLong());
       case SEQUENCE_ID_EXISTS -> new PutResult.SequenceIdExists(in.readLong());

@@ -1,0 +1,216 @@
+package io.tideline.server.command;
+
+import com.google.common.hash.HashCode;
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.WriteBatch;
+import io.tideline.proto.internal.v1.CopyWithdrawal;
+import io.tideline.proto.internal.v1.DeliveryOutcome;
+import io.tideline.proto.internal.v1.DeliveryWrite;
+import io.tideline.proto.internal.v1.InboxAppend;
+import io.tideline.proto.internal.v1.InboxItem;
+import io.tideline.proto.internal.v1.InboxMark;
+import io.tideline.proto.internal.v1.InboxSearch;
+import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.internal.v1.MembershipRepair;
+import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.v1.EntryKind;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.command.delivery.RepairStamp;
+import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.format.ProtoFormat;
+import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.result.CommandResult;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the {@link Command.Deliver} commands of one log entry.
+ *
+ * <p>An inbox gets each entry once and in order, however many couriers send it: rows and mark are
+ * one atomic write, a repeated or late item is not above the mark, and a gap is refused.
+ */
+final class Deliveries {
+
+  /** Inboxes whose memory is fetched together. */
+  private static final int PREFETCH_INBOXES = 32;
+
+  private final ApplyContext context;
+  private final Withdrawals withdrawals;
+
+  /** The marks that this log entry has written. */
+  private final Map<ByteKey, InboxMark> marks = new HashMap<>();
+
+  Deliveries(ApplyContext context) {
+    this.context = context;
+    this.withdrawals = new Withdrawals(context);
+  }
+
+  CommandResult apply(DeliveryWrite write) throws IOException {
+    DeliveryOutcome.Builder outcome = DeliveryOutcome.newBuilder();
+    switch (write.getKindCase()) {
+      case APPEND -> append(write, outcome);
+      case WITHDRAW -> {
+        if (write.getWithdraw().getDeleteAll()) {
+          closeMarks(write);
+        }
+        outcome.addAllUnfinished(withdrawals.search(write.getConversation(), write.getWithdraw()));
+      }
+      case PUBLISH -> publish(write, outcome);
+      case REPAIR_ROW -> withdrawals.repair(write.getRepairRow());
+      case REPAIR_MEMBERSHIP -> repairMembership(write);
+      case REPAIRED_STAMP -> RepairStamp.put(context.out, write.getRepairedStamp());
+      case KIND_NOT_SET -> throw new IllegalStateException("a delivery of no kind");
+    }
+    return new CommandResult.Delivered(outcome.build());
+  }
+
+  private void append(DeliveryWrite write, DeliveryOutcome.Builder outcome) throws IOException {
+    InboxAppend append = write.getAppend();
+    HashCode conversation = hash(write);
+    List<byte[]> values = new ArrayList<>(append.getItemsCount());
+    append.getItemsList().forEach(item -> values.add(item.getEntry().toByteArray()));
+    List<byte[]> inboxes = new ArrayList<>(append.getUsersCount());
+    List<byte[]> keys = new ArrayList<>(append.getUsersCount());
+    for (ByteString user : append.getUsersList()) {
+      inboxes.add(user.toByteArray());
+      keys.add(TaggedKeys.mark(inboxes.getLast(), conversation));
+    }
+    for (int i = 0; i < inboxes.size(); i++) {
+      if (i % PREFETCH_INBOXES == 0 && i + PREFETCH_INBOXES <= inboxes.size()) {
+        context.view.prefetchHeads(inboxes.subList(i, i + PREFETCH_INBOXES));
+        context.view.prefetchRecords(RecordTables.TAGGED, keys.subList(i, i + PREFETCH_INBOXES));
+      }
+      InboxMark before = mark(keys.get(i));
+      InboxMark.Builder mark = before.toBuilder();
+      if (before.getThrough() < append.getPrevious()
+          || !fill(inboxes.get(i), append, values, mark)) {
+        outcome.addBehindBuilder().setUser(append.getUsers(i)).setThrough(mark.getThrough());
+      }
+      putMark(keys.get(i), before, mark.build());
+    }
+  }
+
+  /** Appends what an inbox lacks, and moves its mark. False if it could not take everything. */
+  private boolean fill(byte[] user, InboxAppend append, List<byte[]> values, InboxMark.Builder mark)
+      throws IOException {
+    ApplyContext.Timeline inbox = context.timeline(user);
+    // An inbox that was written again after an erasure has its time in its epoch.
+    boolean mayBeErased = !inbox.head().exists() || inbox.head().epoch() != 0;
+    long erasedAtMillis = mayBeErased ? context.erasedAtMillis(user) : 0;
+    for (int i = 0; i < values.size(); i++) {
+      InboxItem item = append.getItems(i);
+      boolean isErased = erasedAtMillis != 0 && item.getTimeMs() <= erasedAtMillis;
+      if (item.getSequenceId() > mark.getThrough() && !isErased) {
+        if (!add(inbox, item, values.get(i))) {
+          return false;
+        }
+        mark.setThrough(item.getSequenceId());
+      }
+    }
+    mark.setThrough(Math.max(mark.getThrough(), append.getThrough()));
+    if (append.hasFollow()
+        && (!mark.getFollows() || mark.getFollowEpoch() < append.getFollowEpoch())) {
+      if (!add(inbox, append.getFollow(), append.getFollow().getEntry().toByteArray())) {
+        return false;
+      }
+      mark.setFollows(true).setFollowEpoch(append.getFollowEpoch());
+    }
+    return true;
+  }
+
+  /** False if there is no id for the row: a MONOTONIC inbox has one for each command. */
+  private boolean add(ApplyContext.Timeline inbox, InboxItem item, byte[] value)
+      throws IOException {
+    SequenceMode mode = context.state().options().sequenceMode();
+    if (mode == SequenceMode.SEQUENCE_MODE_MANUAL
+        || (mode != SequenceMode.SEQUENCE_MODE_DENSE && context.hasAppended(inbox))) {
+      return false;
+    }
+    long millis = Math.max(context.appendMillis(inbox), item.getTimeMs());
+    var _ = context.append(inbox, millis, EntryKind.ENTRY_KIND_MESSAGE_VALUE, value);
+    return true;
+  }
+
+  /** Keeps late copies of an erased conversation out, and lets a new one be followed. */
+  private void closeMarks(DeliveryWrite write) throws IOException {
+    CopyWithdrawal withdrawal = write.getWithdraw();
+    HashCode conversation = hash(write);
+    for (InboxSearch search : withdrawal.getInboxesList()) {
+      byte[] user = search.getUser().toByteArray();
+      if (context.head(user).exists() || context.erasedAtMillis(user) == 0) {
+        byte[] key = TaggedKeys.mark(user, conversation);
+        InboxMark before = mark(key);
+        long through = Math.max(before.getThrough(), withdrawal.getThrough());
+        putMark(key, before, InboxMark.newBuilder().setThrough(through).build());
+      }
+    }
+  }
+
+  private static HashCode hash(DeliveryWrite write) {
+    return TaggedKeys.hash(write.getDeliveryId(), write.getConversation().toByteArray());
+  }
+
+  private InboxMark mark(byte[] key) throws IOException {
+    InboxMark written = marks.get(new ByteKey(key));
+    if (written != null) {
+      return written;
+    }
+    Optional<byte[]> stored = context.view.record(RecordTables.TAGGED, key);
+    return stored.isPresent() ? InboxMark.parseFrom(stored.get()) : InboxMark.getDefaultInstance();
+  }
+
+  private void putMark(byte[] key, InboxMark before, InboxMark mark) {
+    if (!mark.equals(before)) {
+      marks.put(new ByteKey(key), mark);
+      context.out.putRecord(RecordTables.TAGGED, key, mark.toByteArray(), WriteBatch.NEVER);
+    }
+  }
+
+  private void publish(DeliveryWrite write, DeliveryOutcome.Builder outcome) throws IOException {
+    for (NamedMember member : write.getPublish().getMembersList()) {
+      byte[] key = MembershipRecords.key(member.getUser(), write.getConversation());
+      MetaRecord present = context.meta(key);
+      if (context.erasedAtMillis(key) > member.getState().getJoinTimeMs()) {
+        outcome.addErasedUsers(member.getUser());
+      } else if (version(present, write) < member.getState().getVersion()) {
+        putMembership(key, present, member.getState(), write);
+      }
+    }
+  }
+
+  private void repairMembership(DeliveryWrite write) throws IOException {
+    MembershipRepair repair = write.getRepairMembership();
+    byte[] key = MembershipRecords.key(repair.getUser(), write.getConversation());
+    MetaRecord present = context.meta(key);
+    if (present == null || version(present, write) != repair.getLostVersion()) {
+      return;
+    }
+    if (repair.hasState()) {
+      putMembership(key, present, repair.getState(), write);
+    } else {
+      context.deleteMeta(key, present);
+    }
+  }
+
+  private void putMembership(
+      byte[] key, @Nullable MetaRecord present, MemberState member, DeliveryWrite write)
+      throws IOException {
+    Message merged = MembershipRecords.merge(fields(present), member, write.getDeliveryId());
+    var _ = context.putNextMeta(key, present, ProtoFormat.encode(merged));
+  }
+
+  private static long version(@Nullable MetaRecord record, DeliveryWrite write) throws IOException {
+    return MembershipRecords.version(fields(record), write.getDeliveryId());
+  }
+
+  private static Message fields(@Nullable MetaRecord record) throws IOException {
+    return record == null ? Message.getDefaultInstance() : Message.parseFrom(record.value());
+  }
+}

@@ -120,7 +120,9 @@ record ModelEntry(ModelStore store, ModelTimeline timeline, long id, long now) {
   boolean checkDelete(DeleteRequest request, Answer<DeleteResponse> answer) {
     boolean announce = request.getAnnounce();
     List<?> content = List.of("delete", announce);
-    if (isSettled(request.getRequestId(), content, announce, answer, ModelEntry::outcome)) {
+    // The ids of deletes are apart from those of updates and recalls.
+    String requestId = request.getRequestId().isEmpty() ? "" : "delete " + request.getRequestId();
+    if (isSettled(requestId, content, announce, answer, ModelEntry::outcome)) {
       return false;
     }
     Edited first = timeline.deleted.get(id);

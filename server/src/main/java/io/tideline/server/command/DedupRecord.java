@@ -64,6 +64,9 @@ record DedupRecord(
   /** Cursors of the timeline were removed. */
   static final int CURSORS_REMOVED = 8;
 
+  /** A delete with a request id, from cluster version 0.5 on: a {@code RememberedUpdate}. */
+  static final int DELETE_REQUEST = 9;
+
   /** Instead of an id: an entry was put where one was deleted. The fingerprint is its revision. */
   static final long PUT_SINCE = -1;
 

@@ -128,7 +128,9 @@ final class Edits {
 
   private static EditResult deleteOnce(ApplyContext context, Command.DeleteEntry delete)
       throws IOException {
-    byte[] key = RememberedEdit.key(delete.timeline(), delete.sequenceId(), delete.requestId());
+    byte[] key =
+        DedupRecord.editKey(
+            delete.timeline(), DedupRecord.DELETE_REQUEST, delete.sequenceId(), delete.requestId());
     long fingerprint =
         RememberedEdit.fingerprint(
             ChangeType.CHANGE_TYPE_DELETED, delete.announcement() != null, new byte[0]);

@@ -14,9 +14,9 @@ import java.util.OptionalLong;
 /**
  * What an edit has done that named its request: the answer to a repetition.
  *
- * <p>From cluster version 0.5 on, all edits of an entry are remembered under one {@link #key}, with
- * a fingerprint. Earlier replacements and deletes have keys of their own, which are still looked
- * up, so that a retry is recognised across finalize.
+ * <p>From cluster version 0.5 on, all updates and recalls of an entry are remembered under one
+ * {@link #key}, with a fingerprint. Earlier replacements have keys of their own, which are still
+ * looked up, so that a retry is recognised across finalize.
  *
  * @param changeSequenceId id of the announcement, 0 if there is none
  * @param revision of the entry after it

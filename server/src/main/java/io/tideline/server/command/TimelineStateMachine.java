@@ -395,21 +395,13 @@ public final class TimelineStateMachine implements StateMachine {
     byte[] key =
         DedupRecord.editKey(put.timeline(), DedupRecord.META_PUT, content, put.requestId());
     DedupRecord first = context.dedup(key);
-    boolean compares = first == null && context.isActive(ClusterVersion.V0_5);
-    if (compares) {
-      key = DedupRecord.editKey(put.timeline(), DedupRecord.META_PUT, 0, put.requestId());
-      first = context.dedup(key);
-      if (first != null && first.fingerprint() != content) {
-        return new PutMetaResult.RequestIdReused();
-      }
-    }
     if (first != null) {
       return new PutMetaResult.Done(
           first.sequenceId(), first.previousSequenceId(), first.appendTimeMillis());
     }
     PutMetaResult result = putMeta(context, put);
     if (result instanceof PutMetaResult.Done done) {
-      Edits.remember(context, key, done.revision(), done.version(), compares ? content : 0);
+      Edits.remember(context, key, done.revision(), done.version(), 0);
     }
     return result;
   }

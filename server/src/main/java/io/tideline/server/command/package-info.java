@@ -100,14 +100,13 @@
  *                  [ | requestId ]; fingerprint is 0, or with requestId the revision that the edit
  *                  gave, or without it that of what was deleted from a MANUAL store
  *            of a PUT_META_ONCE: FE | 5 | fingerprint of the value i64 | requestId; the ids are the
- *                  meta's revision and version; from cluster version 0.5 on, the key has 0
- *                  instead, and the value has that fingerprint
+ *                  meta's revision and version
  *            of a SET_CURSORS: FE | 6 | sequenceId i64 | reader | 00 | requestId; and, with the time
  *                  of the cursor's last one, FE | 7 | 0 i64 | reader
  *            of the last REMOVE_CURSORS: FE | 8 | 0 i64; the id rises with each
  *            of UPDATE_FIELDS: key as of an edit, with 3 for an entry, or 4 and the id 0 for meta
  *                  value RememberedUpdate of field_update.proto; from cluster version 0.5 on,
- *                  also of every other edit with a requestId
+ *                  also of every other edit with a requestId; a delete has 9 for the 3
  * CURSOR     key timeline | reader | length of reader u16                                         (big-endian)
  *            value format u8 | epoch i64 | sequenceId i64 | updateTime i64                        (big-endian)
  * PARTITION  key 01

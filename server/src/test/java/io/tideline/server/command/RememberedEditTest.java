@@ -56,7 +56,7 @@ final class RememberedEditTest {
     try (MachineFixture fixture = withTwoEntries(ClusterVersion.V0_5)) {
       fixture.apply(2, new Command.DeleteEntry(TIMELINE, 2, null, bytes("x")));
       try (ReadView view = fixture.engine.view()) {
-        byte[] key = HexFormat.of().parseHex("61fe03" + "0000000000000002" + "78000b");
+        byte[] key = HexFormat.of().parseHex("61fe09" + "0000000000000002" + "78000b");
         assertThat(HexFormat.of().formatHex(view.record(RecordTables.DEDUP, key).orElseThrow()))
             .isEqualTo("08eb07" + "1197c977c22add4bc1" + "3801");
       }

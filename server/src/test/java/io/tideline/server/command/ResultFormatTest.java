@@ -78,10 +78,9 @@ class ResultFormatTest {
     List<CommandResult> results =
         List.of(
             new EditResult.Done(3, Effect.CHANGED),
-            new DeleteTimelineResult.Done(4, Effect.UNCHANGED),
-            new PutMetaResult.RequestIdReused());
+            new DeleteTimelineResult.Done(4, Effect.UNCHANGED));
     byte[] bytes =
-        HexFormat.of().parseHex("0103" + "22030000000000000001" + "23040000000000000000" + "24");
+        HexFormat.of().parseHex("0102" + "22030000000000000001" + "23040000000000000000");
     assertThat(ResultFormat.encode(results)).isEqualTo(bytes);
     assertThat(ResultFormat.decode(bytes)).isEqualTo(results);
   }

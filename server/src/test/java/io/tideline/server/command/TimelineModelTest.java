@@ -619,9 +619,7 @@ final class TimelineModelTest {
       Request request = new Request(edited, text(replace.requestId()));
       if (mode == SequenceMode.SEQUENCE_MODE_MANUAL && replace.announcement() != null) {
         assertThat(result).as(how).isEqualTo(new EditResult.NoIdForAnnouncement());
-      } else if (isDone(request)
-          || isDone(deletion(timeline, replace.sequenceId(), request.id(), false))
-          || isDone(deletion(timeline, replace.sequenceId(), request.id(), true))) {
+      } else if (isDone(request)) {
         assertThat(result).as(how).isEqualTo(new EditResult.Conflict());
       } else if (row == null) {
         assertThat(result).as(how).isEqualTo(new EditResult.Missing());

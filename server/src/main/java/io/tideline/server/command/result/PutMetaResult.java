@@ -13,7 +13,4 @@ public sealed interface PutMetaResult extends CommandResult {
    * @param revision its revision, 0 if there is no meta
    */
   record Conflict(long version, long revision) implements PutMetaResult {}
-
-  /** The request id has put another value within the dedup window; nothing changed. */
-  record RequestIdReused() implements PutMetaResult {}
 }

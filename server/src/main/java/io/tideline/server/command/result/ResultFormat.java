@@ -54,7 +54,6 @@ public final class ResultFormat {
   private static final int FIELDS_UPDATED = 33;
   private static final int EDIT_DONE_WITH_EFFECT = 34;
   private static final int TIMELINE_DELETED_WITH_EFFECT = 35;
-  private static final int META_REQUEST_ID_REUSED = 36;
   private static final int CURSORS_REMOVED = 37;
 
   private ResultFormat() {}
@@ -222,7 +221,6 @@ public final class ResultFormat {
               .putLong(r.revision())
               .putLong(r.version())
               .putLong(r.updateTimeMillis());
-      case PutMetaResult.RequestIdReused r -> out.putByte(META_REQUEST_ID_REUSED);
       case PutMetaResult.Conflict r ->
           out.putByte(META_CONFLICT).putLong(r.version()).putLong(r.revision());
     }
@@ -258,7 +256,6 @@ public final class ResultFormat {
       case TIMELINE_NOT_FOUND -> new TrimResult.TimelineNotFound();
       case META_PUT -> new PutMetaResult.Done(in.readLong(), in.readLong(), in.readLong());
       case META_CONFLICT -> new PutMetaResult.Conflict(in.readLong(), in.readLong());
-      case META_REQUEST_ID_REUSED -> new PutMetaResult.RequestIdReused();
       case FIELDS_UPDATED ->
           new CommandResult.FieldsUpdated(
               ProtoFormat.parse(FieldUpdateOutcome.parser(), in.readBytes(), "an update's result"));

@@ -24,7 +24,6 @@ import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
-import io.tideline.server.service.error.RequestIds;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
@@ -94,11 +93,7 @@ public final class MetaBatches {
         scatter.answer(
             Partition::putMetas,
             (results, index, place) ->
-                result(
-                    results.get(index),
-                    store,
-                    request.getItems(place).getTimeline(),
-                    request.getRequestId()),
+                result(results.get(index), store, request.getItems(place).getTimeline()),
             MetaBatches::failed);
     return Reply.of(
         BatchPutMetaResponse.newBuilder()
@@ -108,16 +103,10 @@ public final class MetaBatches {
   }
 
   private static BatchPutMetaResult result(
-      PutMetaResult result, StoreDescriptor store, TimelineId timeline, String requestId) {
+      PutMetaResult result, StoreDescriptor store, TimelineId timeline) {
     return switch (result) {
       case PutMetaResult.Done done ->
           BatchPutMetaResult.newBuilder().setRevision(done.revision()).build();
-      case PutMetaResult.RequestIdReused reused ->
-          failed(
-              ErrorMapper.toItemError(
-                  RequestIds.reused(requestId, "other fields of this meta")
-                      .withStore(store.name())
-                      .withTimeline(timeline)));
       case PutMetaResult.Conflict conflict ->
           failed(ErrorMapper.toItemError(MetaCalls.exists(conflict, store, timeline)));
     };

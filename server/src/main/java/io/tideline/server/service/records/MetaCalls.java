@@ -114,8 +114,6 @@ public final class MetaCalls {
                   .setRevision(done.revision())
                   .setSessionToken(token(partition, applied.position()))
                   .build());
-      case PutMetaResult.RequestIdReused reused ->
-          throw new IllegalStateException("PutMeta has no request id");
       case PutMetaResult.Conflict conflict ->
           throw exists(conflict, store, request.getTimeline()).toException();
     };

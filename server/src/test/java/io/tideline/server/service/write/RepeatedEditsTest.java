@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A request id stands for one request: its retry gets the first answer, and others are refused. */
+/** A retry gets the first answer. Another request with its id is refused or carried out. */
 @Tag("slow")
 final class RepeatedEditsTest {
 
@@ -47,9 +47,7 @@ final class RepeatedEditsTest {
           "Recall announce: true",
           "Recall keep_fields: 'text'",
           "Recall keep_fields: 'a'",
-          "Recall keep_fields: 'a' announce: true",
-          "Delete announce: false",
-          "Delete announce: true");
+          "Recall keep_fields: 'a' announce: true");
 
   private static TestNode node;
 
@@ -65,7 +63,7 @@ final class RepeatedEditsTest {
   }
 
   @Test
-  void everyEditIsRefusedUnderTheIdOfEveryOther() throws Exception {
+  void everyUpdateOrRecallIsRefusedUnderTheIdOfEveryOther() throws Exception {
     for (String first : EDITS) {
       String room = "room" + EDITS.indexOf(first);
       node.append("chat", room, "hello");
@@ -94,9 +92,22 @@ final class RepeatedEditsTest {
   }
 
   @Test
-  void otherMetaIsRefused() {
+  void aDeleteMayHaveTheIdOfAnUpdateButNotOfAnotherDelete() throws Exception {
+    node.append("chat", "job", "hello");
+    String updated = edit("job", "Update" + SET_A);
+    String deleted = edit("job", "Delete announce: false");
+
+    assertThat(deleted).contains("changed: true");
+    assertThat(edit("job", "Delete announce: false")).isEqualTo(deleted);
+    assertThat(edit("job", "Update" + SET_A)).isEqualTo(updated);
+    assertReused("announced", () -> edit("job", "Delete announce: true"));
+    assertThat(entries("job")).isEmpty();
+  }
+
+  @Test
+  void otherMetaIsWritten() {
     assertThat(putMeta("one").getRevision()).isOne();
-    assertThat(putMeta("two").getError().toString()).contains("MESSAGE_KEY_REUSED", "request_id");
+    assertThat(putMeta("two").getRevision()).isEqualTo(2);
     assertThat(putMeta("one").getRevision()).isOne();
   }
 

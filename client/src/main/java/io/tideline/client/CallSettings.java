@@ -52,6 +52,12 @@ record CallSettings(
     return new CallSettings(nanos, retryPolicy, consistency, session, patienceNanos, token, traces);
   }
 
+  /** For a call that a node may hold for so long without being taken for slow. */
+  CallSettings ofLongPoll(Duration wait) {
+    long extended = deadlineNanos + ATTEMPTS_PER_DEADLINE * wait.toNanos();
+    return withDeadlineNanos(extended < 0 ? FOR_EVER : extended);
+  }
+
   CallSettings withRetryPolicy(RetryPolicy policy) {
     return new CallSettings(
         deadlineNanos, policy, consistency, session, patienceNanos, token, traces);

@@ -9,6 +9,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** What all views of one client share, and close together. Thread-safe. */
 final class ClientCore {
 
+  /** Reads on until it or the client is closed. */
+  interface Follower {
+    void close();
+  }
+
   private final Caller caller;
   private final Executor callbacks;
   private final LastingDamage damage;
@@ -17,7 +22,7 @@ final class ClientCore {
   private final boolean hasTls;
   private final Set<BatchingAppender> appenders = ConcurrentHashMap.newKeySet();
   private final Set<Tail> tails = ConcurrentHashMap.newKeySet();
-  private final Set<CursorTail> cursorTails = ConcurrentHashMap.newKeySet();
+  private final Set<Follower> followers = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile Runnable onClose = () -> {};
 
@@ -110,23 +115,21 @@ final class ClientCore {
     tails.remove(tail);
   }
 
-  CursorTail open(CursorTail tail) {
-    cursorTails.add(tail);
+  void opened(Follower follower) {
+    followers.add(follower);
     if (closed.get()) {
-      tail.close();
+      follower.close();
     }
-    tail.open();
-    return tail;
   }
 
-  void closed(CursorTail tail) {
-    cursorTails.remove(tail);
+  void closed(Follower follower) {
+    followers.remove(follower);
   }
 
   void close() {
     if (closed.compareAndSet(false, true)) {
       tails.forEach(Tail::close);
-      cursorTails.forEach(CursorTail::close);
+      followers.forEach(Follower::close);
       appenders.forEach(BatchingAppender::close);
       caller.close();
       onClose.run();

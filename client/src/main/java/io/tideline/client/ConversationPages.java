@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.util.concurrent.CompletableFuture;
 
@@ -31,16 +32,18 @@ record ConversationPages(Caller caller, CallSettings settings, ConversationListS
             WriteKind.READ,
             spec.request().getStore(),
             settings),
-        response -> {
-          settings.saw(response.getSessionToken());
-          return new ConversationPage(
-              response.getConversationsList().stream().map(this::fromWire).toList(),
-              response.getNextPageToken());
-        });
+        response -> read(spec.request().getStore(), settings, response));
   }
 
-  private Conversation fromWire(io.tideline.proto.v1.Conversation wire) {
-    String store = spec.request().getStore();
+  static ConversationPage read(
+      String store, CallSettings settings, ListConversationsResponse response) {
+    settings.saw(response.getSessionToken());
+    return new ConversationPage(
+        response.getConversationsList().stream().map(wire -> fromWire(store, wire)).toList(),
+        response.getNextPageToken());
+  }
+
+  private static Conversation fromWire(String store, io.tideline.proto.v1.Conversation wire) {
     return new Conversation(
         new TimelineKey(store, WireValues.fromWire(wire.getTimeline())),
         wire.hasLastMessage() ? WireEntries.fromWire(wire.getLastMessage()) : null,

@@ -243,7 +243,7 @@ public final class CursorClient {
     MultiRead.require(timelines).stream()
         .distinct()
         .forEach(timeline -> request.addTimelines(WireValues.toWire(timeline)));
-    return core.open(new CursorTail(core, settings, request.build()));
+    return new CursorTail(core, settings, request.build()).begin();
   }
 
   /**

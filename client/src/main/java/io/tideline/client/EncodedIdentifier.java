@@ -42,6 +42,43 @@ final class EncodedIdentifier {
     return Identifier.ofValues(fields);
   }
 
+  /** One field of an identifier, whose encoding is those of its fields in a row. */
+  static byte[] encode(Value field) {
+    if (field instanceof Value.Int64 number) {
+      return encodeNumber(number.value());
+    }
+    return field instanceof Value.Text text
+        ? encodeContent(TAG_TEXT, text.value().getBytes(StandardCharsets.UTF_8))
+        : encodeContent(TAG_BYTES, ((Value.Bytes) field).value());
+  }
+
+  private static byte[] encodeNumber(long number) {
+    long magnitude = number < 0 ? -number : number;
+    int bytes = Long.BYTES - Long.numberOfLeadingZeros(magnitude) / Byte.SIZE;
+    long bits = number < 0 ? ~magnitude : magnitude;
+    byte[] out = new byte[1 + bytes];
+    out[0] = (byte) (TAG_ZERO + Long.signum(number) * bytes);
+    for (int i = 0; i < bytes; i++) {
+      out[bytes - i] = (byte) (bits >>> (i * Byte.SIZE));
+    }
+    return out;
+  }
+
+  private static byte[] encodeContent(int tag, byte[] content) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.write(tag);
+    for (byte b : content) {
+      if (b == TERMINATOR || b == ESCAPE) {
+        out.write(ESCAPE);
+        out.write(b == TERMINATOR ? ESCAPED_00 : ESCAPED_01);
+      } else {
+        out.write(b);
+      }
+    }
+    out.write(TERMINATOR);
+    return out.toByteArray();
+  }
+
   private Value field() {
     int tag = next();
     if (tag == TAG_TEXT) {

@@ -126,7 +126,16 @@ public enum ErrorCode {
 
   // --- Told by the server; listed last, so that the others keep their ordinals. ---
   /** No such job is known. A node forgets its jobs when it restarts. */
-  JOB_NOT_FOUND(58, Effect.REFUSED);
+  JOB_NOT_FOUND(58, Effect.REFUSED),
+  /** The user is not a member of the conversation. */
+  NOT_A_MEMBER(110, Effect.REFUSED),
+  /** The changes after the position are older than their retention. Begin with a snapshot. */
+  POSITION_EXPIRED(111, Effect.REFUSED),
+  /** The change stream was switched off, or the store lost writes. Begin with a snapshot. */
+  POSITION_RESET(112, Effect.REFUSED),
+  CONSUMER_NOT_FOUND(113, Effect.REFUSED),
+  /** Too many entries wait for delivery. Retried. */
+  DELIVERY_BACKLOG(114, Effect.NOT_NOW);
 
   /** What a failure with this code says about a write and about trying again. */
   enum Effect {

@@ -12,6 +12,8 @@ import io.tideline.client.search.SearchSpec;
 import io.tideline.proto.v1.PartitionAnswer;
 import io.tideline.proto.v1.PartitionCoverage;
 import io.tideline.proto.v1.SearchCoverage;
+import io.tideline.proto.v1.SearchMessagesRequest;
+import io.tideline.proto.v1.SearchMessagesResponse;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.SessionToken;
 import java.util.concurrent.CompletableFuture;
@@ -59,6 +61,21 @@ public final class SearchClient {
           saw(response.getCoverage());
           return WireSearches.fromWire(spec.store(), response);
         });
+  }
+
+  /** Searches what a user may see. */
+  SearchResult<MessageHit> messagesOf(String user, SearchSpec spec) {
+    SearchMessagesRequest request =
+        WireSearches.toMessagesRequest(spec).toBuilder().setUser(WireNames.toWire(user)).build();
+    SearchMessagesResponse response =
+        Caller.await(
+            call(SearchServiceGrpc.getSearchMessagesMethod(), request, spec.store(), spec.scope()),
+            false);
+    if (!response.getForUser()) {
+      throw OlderNodes.refusal("a search for a user").toException();
+    }
+    saw(response.getCoverage());
+    return WireSearches.fromWire(spec.store(), response);
   }
 
   /**

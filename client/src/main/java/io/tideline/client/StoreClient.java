@@ -19,6 +19,7 @@ import io.tideline.proto.v1.MissedBackupTarget;
 import io.tideline.proto.v1.PurgeStoreRequest;
 import io.tideline.proto.v1.RecoverStoreRequest;
 import io.tideline.proto.v1.SearchServiceGrpc;
+import io.tideline.proto.v1.Store;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import java.time.Duration;
 import java.time.Instant;
@@ -72,7 +73,18 @@ public final class StoreClient {
                 spec.name(),
                 settings),
             true);
+    requireKept(spec, response.getStore().getOptions());
     return WireStores.description(response.getStore(), response.getPartitionsList());
+  }
+
+  /** A node before 0.5 drops the options that it does not know. */
+  private static void requireKept(StoreSpec spec, io.tideline.proto.v1.StoreOptions created) {
+    if ((spec.options.hasChanges() && !created.hasChanges())
+        || (spec.options.hasDelivery() && !created.hasDelivery())) {
+      throw OlderNodes.refusal(
+              "store " + spec.name() + " was created without changes and delivery: setting them")
+          .toException();
+    }
   }
 
   /** A store and its partitions. Errors: STORE_NOT_FOUND. */
@@ -85,13 +97,32 @@ public final class StoreClient {
   /** What programs note about a store, sorted by name. Errors: STORE_NOT_FOUND. */
   public Map<String, byte[]> annotations(String store) {
     Map<String, byte[]> annotations = new TreeMap<>();
-    describe(DescribeStoreRequest.newBuilder().setName(store).setWithoutPartitions(true).build())
-        .getStore()
+    wireStore(store)
         .getOptions()
         .getAnnotations()
         .getValuesMap()
         .forEach((name, value) -> annotations.put(name, value.toByteArray()));
     return annotations;
+  }
+
+  /** How far a reader of the store's changes may fall behind; empty if the stream is off. */
+  public Optional<Duration> changeRetention(String store) {
+    return Optional.of(wireStore(store).getOptions())
+        .filter(options -> options.hasChanges())
+        .map(options -> Duration.ofMillis(options.getChanges().getRetentionMs()));
+  }
+
+  /** Where the cluster delivers the store's entries; empty if it does not. */
+  public Optional<DeliverySettings> delivery(String store) {
+    return Optional.of(wireStore(store).getOptions())
+        .filter(options -> options.hasDelivery())
+        .map(options -> new DeliverySettings(options.getDelivery()));
+  }
+
+  Store wireStore(String store) {
+    return describe(
+            DescribeStoreRequest.newBuilder().setName(store).setWithoutPartitions(true).build())
+        .getStore();
   }
 
   private DescribeStoreResponse describe(DescribeStoreRequest request) {
@@ -366,17 +397,16 @@ public final class StoreClient {
     spec.timelines().forEach(timeline -> builder.addTimelines(WireValues.toWire(timeline)));
     spec.prefixes().forEach(prefix -> builder.addPrefixes(WireValues.toWire(prefix)));
     EraseRequest request = builder.build();
+    StoreCalls calls = new StoreCalls(caller, settings, spec.store());
+    return awaitErasure(
+        () -> calls.write(ErasureServiceGrpc.getEraseMethod(), request, null), progress);
+  }
+
+  /** Repeats the call for as long as it answers ERASURE_RUNNING. */
+  static ErasureReport awaitErasure(Supplier<EraseResponse> call, Consumer<String> progress) {
     while (true) {
       try {
-        EraseResponse done =
-            Caller.await(
-                caller.call(
-                    ErasureServiceGrpc.getEraseMethod(),
-                    request,
-                    WriteKind.REPEATABLE,
-                    spec.store(),
-                    settings),
-                true);
+        EraseResponse done = call.get();
         return new ErasureReport(
             new ErasureResult(done.getBackupTargetsList(), done.getRelatedStoresList()),
             done.getMissedBackupTargetsList().stream()

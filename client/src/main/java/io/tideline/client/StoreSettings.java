@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tideline.client.search.IndexKind;
 import io.tideline.client.search.IndexSchema;
 import io.tideline.proto.v1.Annotations;
+import io.tideline.proto.v1.ChangeStreamOptions;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -114,9 +115,31 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
 
   /** Without this index: its files are deleted. Messages and meta stay. */
   public B dropIndex(IndexKind kind) {
-    options.clearField(field(optionOf(kind)));
-    named.add(optionOf(kind));
-    return self();
+    return clear(optionOf(kind));
+  }
+
+  /**
+   * Lets programs follow the store by {@link TidelineClient#changes}.
+   *
+   * @param retention how far a reader may fall behind, 1 second to 30 days; {@link Duration#ZERO}
+   *     switches the stream off, which invalidates all positions
+   */
+  public B changes(Duration retention) {
+    return Limits.notNegative("retention", retention).isZero()
+        ? clear("changes")
+        : set(
+            "changes",
+            ChangeStreamOptions.newBuilder().setRetentionMs(retention.toMillis()).build());
+  }
+
+  /** Makes the timelines conversations, which the cluster delivers; see {@link Messenger}. */
+  public B delivery(DeliverySettings delivery) {
+    return set("delivery", delivery.toWire());
+  }
+
+  /** Switches delivery off. */
+  public B noDelivery() {
+    return clear("delivery");
   }
 
   private static String optionOf(IndexKind kind) {
@@ -129,6 +152,12 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
 
   private B set(String name, Object value) {
     options.setField(field(name), value);
+    named.add(name);
+    return self();
+  }
+
+  private B clear(String name) {
+    options.clearField(field(name));
     named.add(name);
     return self();
   }

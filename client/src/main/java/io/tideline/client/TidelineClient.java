@@ -190,6 +190,16 @@ public final class TidelineClient implements AutoCloseable {
     return new AccessClient(core.caller(), settings);
   }
 
+  /** The messenger whose stores begin with this prefix. Makes no call. */
+  public Messenger messenger(String prefix) {
+    return new Messenger(core, settings, prefix);
+  }
+
+  /** The change stream of a store; see {@link StoreSettings#changes}. Makes no call. */
+  public ChangeClient changes(String store) {
+    return new ChangeClient(core, settings, store);
+  }
+
   // --- Writes. ---
 
   /**

@@ -66,6 +66,11 @@ public final class ClientErrors {
       case HOT_TIMELINE ->
           "'tideline top --timelines' shows the busiest. partition.timeline_entries_max is the"
               + " limit.";
+      case DELIVERY_BACKLOG -> "'tideline messenger backlog' shows what holds delivery up.";
+      case NOT_A_MEMBER -> "See who is a member: 'tideline messenger members'.";
+      case POSITION_EXPIRED, POSITION_RESET ->
+          "Begin again with --snapshot. Delete a consumer first: 'tideline consumer delete'.";
+      case CONSUMER_NOT_FOUND -> "See which consumers there are: 'tideline consumer list'.";
       case INDEX_NOT_FOUND -> "Make the index: 'tideline store index add --help' says how.";
       case FIELD_NOT_INDEXED, FIELD_TYPE ->
           refused.field().startsWith("operations")

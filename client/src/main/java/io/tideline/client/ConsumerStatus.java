@@ -1,0 +1,69 @@
+package io.tideline.client;
+
+import java.time.Duration;
+
+/** How far a named consumer of a change stream has come. */
+public final class ConsumerStatus {
+
+  private final String name;
+  private final int workers;
+  private final int shares;
+  private final Duration lag;
+  private final long slowestPartitionId;
+  private final boolean isExpired;
+
+  ConsumerStatus(io.tideline.proto.v1.ConsumerStatus wire) {
+    this.name = wire.getName();
+    this.workers = wire.getWorkers();
+    this.shares = wire.getShares();
+    this.lag = Duration.ofMillis(wire.getLagMs());
+    this.slowestPartitionId = wire.getSlowestPartitionId();
+    this.isExpired = wire.getExpired();
+  }
+
+  public String name() {
+    return name;
+  }
+
+  /** Those with a lease. */
+  public int workers() {
+    return workers;
+  }
+
+  /** Into how many parts the stream is divided. */
+  public int shares() {
+    return shares;
+  }
+
+  /** The age of the oldest committed position. */
+  public Duration lag() {
+    return lag;
+  }
+
+  /** Where that position begins. */
+  public long slowestPartitionId() {
+    return slowestPartitionId;
+  }
+
+  /** True if it can no longer be read. Delete the consumer, and begin with a snapshot. */
+  public boolean isExpired() {
+    return isExpired;
+  }
+
+  @Override
+  public String toString() {
+    return "ConsumerStatus[name="
+        + name
+        + ", workers="
+        + workers
+        + ", shares="
+        + shares
+        + ", lag="
+        + lag
+        + ", slowestPartitionId="
+        + slowestPartitionId
+        + ", isExpired="
+        + isExpired
+        + "]";
+  }
+}

@@ -1,0 +1,97 @@
+package io.tideline.client;
+
+import java.time.Instant;
+import java.util.Optional;
+
+/** One piece of news for a device. */
+public final class DeviceEvent {
+
+  /** What has happened. */
+  public enum Kind {
+    /** The entry is a new message. It may be edited, recalled or withheld already. */
+    MESSAGE,
+    /** The entry is the present state of an earlier message. It may repeat. */
+    CHANGED,
+    /** The message with this id was deleted. */
+    DELETED,
+    /** A restore or a recovery has lost messages. Forget those after this id. */
+    REWOUND,
+    /** The application has appended the entry to the inbox itself. */
+    DIRECT,
+    /** A kind that this client is too old to know. */
+    UNKNOWN
+  }
+
+  private final Kind kind;
+  private final String conversation;
+  private final long sequenceId;
+  private final Optional<Entry> entry;
+  private final boolean isWithheld;
+  private final Optional<Instant> expireTime;
+
+  DeviceEvent(io.tideline.proto.v1.DeviceEvent wire) {
+    this.kind =
+        switch (wire.getKind()) {
+          case DEVICE_EVENT_KIND_MESSAGE -> Kind.MESSAGE;
+          case DEVICE_EVENT_KIND_CHANGED -> Kind.CHANGED;
+          case DEVICE_EVENT_KIND_DELETED -> Kind.DELETED;
+          case DEVICE_EVENT_KIND_REWOUND -> Kind.REWOUND;
+          case DEVICE_EVENT_KIND_DIRECT -> Kind.DIRECT;
+          case DEVICE_EVENT_KIND_UNSPECIFIED, UNRECOGNIZED -> Kind.UNKNOWN;
+        };
+    this.conversation =
+        wire.getConversation().getFieldsCount() == 0
+            ? ""
+            : WireNames.fromWire(wire.getConversation());
+    this.sequenceId = wire.getSequenceId();
+    this.entry =
+        wire.hasEntry() ? Optional.of(WireEntries.fromWire(wire.getEntry())) : Optional.empty();
+    this.isWithheld = wire.getEntry().getWithheld();
+    this.expireTime =
+        Optional.of(wire.getExpireTimeMs())
+            .filter(millis -> millis != 0)
+            .map(Instant::ofEpochMilli);
+  }
+
+  public Kind kind() {
+    return kind;
+  }
+
+  /** Empty with DIRECT. */
+  public String conversation() {
+    return conversation;
+  }
+
+  /** In the conversation; with DIRECT, in the inbox. */
+  public long sequenceId() {
+    return sequenceId;
+  }
+
+  /** As the conversation has it; empty with DELETED and REWOUND. */
+  public Optional<Entry> entry() {
+    return entry;
+  }
+
+  /** Whether the entry lacks its content, because it was edited after the user had left. */
+  public boolean isWithheld() {
+    return isWithheld;
+  }
+
+  /** When the device should remove the message, by the conversation's TTL. */
+  public Optional<Instant> expireTime() {
+    return expireTime;
+  }
+
+  @Override
+  public String toString() {
+    return "DeviceEvent[kind="
+        + kind
+        + ", conversation="
+        + conversation
+        + ", sequenceId="
+        + sequenceId
+        + ", entry="
+        + entry
+        + "]";
+  }
+}

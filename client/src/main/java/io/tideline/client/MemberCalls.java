@@ -1,0 +1,101 @@
+package io.tideline.client;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.v1.ChangeMembersRequest;
+import io.tideline.proto.v1.ChangeMembersResponse;
+import io.tideline.proto.v1.ListMembersRequest;
+import io.tideline.proto.v1.ListMembersResponse;
+import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.SetConversationTtlRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A messenger's calls about the members and settings of a conversation. */
+record MemberCalls(StoreCalls calls, MessageKeys requestIds) {
+
+  /** Leaves room for the suffix of a further call. */
+  static final int REQUEST_ID_BYTES_MAX = 120;
+
+  /** What the server takes in one call. */
+  private static final int USERS_MAX = 1_000;
+
+  MemberChangeResult change(TimelineKey conversation, MemberChange change) {
+    ChangeMembersResponse last = ChangeMembersResponse.getDefaultInstance();
+    int changedCount = 0;
+    for (ChangeMembersRequest request :
+        requests(conversation, change, change.requestId.orElseGet(requestIds::next))) {
+      try {
+        last = calls.write(MemberServiceGrpc.getChangeMembersMethod(), request, conversation);
+      } catch (TidelineException e) {
+        throw changedCount == 0
+            ? e
+            : new TidelineException(e.failure().withVerdict(e.isRetryable(), true), e);
+      }
+      calls.settings().saw(last.getSessionToken());
+      changedCount += last.getChangedCount();
+    }
+    return new MemberChangeResult(last, changedCount);
+  }
+
+  /** Those who leave come first, or a group could become large by replacing its members. */
+  static List<ChangeMembersRequest> requests(
+      TimelineKey conversation, MemberChange change, String requestId) {
+    List<ChangeMembersRequest> requests = new ArrayList<>();
+    int leaving = change.leaving.size();
+    int count = leaving + change.joining.size();
+    for (int start = 0; start < count; start += USERS_MAX) {
+      int end = Math.min(count, start + USERS_MAX);
+      ChangeMembersRequest.Builder request =
+          ChangeMembersRequest.newBuilder()
+              .setStore(conversation.store())
+              .setTimeline(WireValues.toWire(conversation.identifier()))
+              .setWithHistory(change.withHistory)
+              .setRequestId(start == 0 ? requestId : requestId + "/" + requests.size());
+      for (int i = start; i < end; i++) {
+        if (i < leaving) {
+          request.addRemove(WireNames.toWire(change.leaving.get(i)));
+        } else {
+          request.addJoin(WireNames.toWire(change.joining.get(i - leaving)));
+        }
+      }
+      if (end == count) {
+        change.message.ifPresent(message -> request.setMessage(WireValues.toWire(message)));
+      }
+      requests.add(request.build());
+    }
+    return requests;
+  }
+
+  PageIterator.ListingPage<String> page(TimelineKey conversation, ByteString pageToken) {
+    ListMembersResponse page = list(conversation, pageToken, USERS_MAX);
+    return new PageIterator.ListingPage<>(
+        page.getUsersList().stream().map(WireNames::fromWire).toList(), page.getNextPageToken());
+  }
+
+  ConversationInfo describe(TimelineKey conversation) {
+    return new ConversationInfo(list(conversation, ByteString.EMPTY, 1));
+  }
+
+  private ListMembersResponse list(TimelineKey conversation, ByteString pageToken, int limit) {
+    return calls.read(
+        MemberServiceGrpc.getListMembersMethod(),
+        ListMembersRequest.newBuilder()
+            .setStore(conversation.store())
+            .setTimeline(WireValues.toWire(conversation.identifier()))
+            .setPageToken(pageToken)
+            .setLimit(limit)
+            .build());
+  }
+
+  void setTtl(TimelineKey conversation, Duration ttl) {
+    calls.write(
+        MemberServiceGrpc.getSetConversationTtlMethod(),
+        SetConversationTtlRequest.newBuilder()
+            .setStore(conversation.store())
+            .setTimeline(WireValues.toWire(conversation.identifier()))
+            .setTtlMs(Limits.notNegative("ttl", ttl).toMillis())
+            .build(),
+        conversation);
+  }
+}

@@ -1,0 +1,315 @@
+package io.tideline.client;
+
+import io.tideline.client.search.MessageHit;
+import io.tideline.client.search.Query;
+import io.tideline.client.search.SearchResult;
+import io.tideline.client.search.SearchSpec;
+import io.tideline.proto.v1.DeliveryServiceGrpc;
+import io.tideline.proto.v1.DescribeBacklogRequest;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Conversations whose messages the cluster delivers to their members' devices, once and in order.
+ *
+ * <pre>{@code
+ * Messenger chat = client.messenger("chat").createStores();
+ * chat.join("team", "ana", "bob");
+ * long id = chat.send("team", "ana", Message.of("text", "lunch?")).sequenceId();
+ * chat.awaitDelivery("team", id);
+ * DevicePage page = chat.sync("bob", DevicePosition.START);
+ * }</pre>
+ *
+ * <p>Its stores are {@code PREFIX_conversations}, {@code PREFIX_inboxes} and {@code
+ * PREFIX_memberships}. They need cluster version 0.5. Thread-safe; it keeps no state.
+ */
+public final class Messenger {
+
+  /** A reaction is a set of users, in the field whose name is this and the reaction. */
+  public static final String REACTION_PREFIX = "reaction:";
+
+  static final String TEXT = "text";
+
+  /** The server's default for events and entries. */
+  private static final int PAGE_LIMIT = 100;
+
+  private final ClientCore core;
+  private final String prefix;
+  private final TidelineClient client;
+  private final StoreCalls calls;
+  private final MemberCalls members;
+  private final MemberSends sends;
+
+  Messenger(ClientCore core, CallSettings settings, String prefix) {
+    this.core = core;
+    this.prefix = Objects.requireNonNull(prefix, "prefix");
+    this.client = new TidelineClient(core, settings);
+    this.calls = new StoreCalls(core.caller(), settings, prefix + "_conversations");
+    this.members = new MemberCalls(calls, core.requestIds());
+    this.sends = new MemberSends(core, settings);
+  }
+
+  /** As {@link #createStores(MessengerSettings)}, with the defaults. */
+  public Messenger createStores() {
+    return createStores(MessengerSettings.defaults());
+  }
+
+  /**
+   * Creates the stores that are absent. If it fails, repeat it.
+   *
+   * <p>Stores that an application has fanned out itself are taken over in place, with the members
+   * that their membership records name. Stop the programs that write those records first.
+   *
+   * @return this messenger
+   */
+  public Messenger createStores(MessengerSettings settings) {
+    new MessengerSetup(client.stores(), calls, prefix, settings).run();
+    return this;
+  }
+
+  /** The name of the conversation store. */
+  public String store() {
+    return calls.store();
+  }
+
+  /** The timeline of a conversation, for the other calls of the client. */
+  public TimelineKey conversation(String name) {
+    return TimelineKey.of(store(), name);
+  }
+
+  // --- Members. ---
+
+  /**
+   * Makes users members, without the earlier history. A conversation begins with its first join.
+   */
+  public MemberChangeResult join(String conversation, Collection<String> users) {
+    return changeMembers(conversation, MemberChange.builder().join(users).build());
+  }
+
+  public MemberChangeResult join(String conversation, String... users) {
+    return join(conversation, List.of(users));
+  }
+
+  /** Removes members. They may still read what they could. */
+  public MemberChangeResult leave(String conversation, Collection<String> users) {
+    return changeMembers(conversation, MemberChange.builder().leave(users).build());
+  }
+
+  public MemberChangeResult leave(String conversation, String... users) {
+    return leave(conversation, List.of(users));
+  }
+
+  /**
+   * Joins and removes users, in order with the messages. Joining a member or removing a stranger
+   * changes nothing.
+   *
+   * <p>Up to 1,000 users change atomically. More take several steps, with the message in the last.
+   * If that fails, repeat it.
+   */
+  public MemberChangeResult changeMembers(String conversation, MemberChange change) {
+    return members.change(conversation(conversation), change);
+  }
+
+  /** The present members by name, fetched in pages while they are iterated. */
+  public Iterable<String> members(String conversation) {
+    return () -> new PageIterator<>(token -> members.page(conversation(conversation), token));
+  }
+
+  public ConversationInfo describe(String conversation) {
+    return members.describe(conversation(conversation));
+  }
+
+  /**
+   * Makes messages disappear at this age; {@link Duration#ZERO} keeps them. It is refused if the
+   * conversation has older ones already.
+   */
+  public void setTtl(String conversation, Duration ttl) {
+    members.setTtl(conversation(conversation), ttl);
+  }
+
+  // --- Messages. ---
+
+  /**
+   * Sends a message, which gets the field "sender". Once this returns, the cluster delivers it.
+   *
+   * @throws TidelineException NOT_A_MEMBER. If the outcome is unknown, send again with the message
+   *     key of {@link TidelineException#appendItem}
+   */
+  public AppendResult send(String conversation, String sender, Message message) {
+    return sends.send(item(conversation, message), sender);
+  }
+
+  /** Sends once, however often it is repeated with this key within the dedup window. */
+  public AppendResult send(String conversation, String sender, Message message, String messageKey) {
+    return sends.send(item(conversation, message).withMessageKey(messageKey), sender);
+  }
+
+  public CompletableFuture<AppendResult> sendAsync(
+      String conversation, String sender, Message message) {
+    return sends.sendAsync(item(conversation, message), sender);
+  }
+
+  public CompletableFuture<AppendResult> sendAsync(
+      String conversation, String sender, Message message, String messageKey) {
+    return sends.sendAsync(item(conversation, message).withMessageKey(messageKey), sender);
+  }
+
+  private AppendItem item(String conversation, Message message) {
+    return AppendItem.of(conversation(conversation), message);
+  }
+
+  /** Waits until all that the conversation has now is delivered, edits and recalls included. */
+  public void awaitDelivery(String conversation) {
+    awaitDelivery(conversation, 0);
+  }
+
+  /** Waits until all through this id is delivered. Delivery goes on if the deadline passes. */
+  public void awaitDelivery(String conversation, long sequenceId) {
+    sends.awaitDelivery(conversation(conversation), sequenceId);
+  }
+
+  /** Sets these fields of a message. Who may edit or recall is for the application to decide. */
+  public UpdateResult edit(String conversation, long sequenceId, Message fields) {
+    return update(conversation, sequenceId, EntryUpdate.builder().setAll(fields));
+  }
+
+  /** Removes a message's content, but for the named fields, also from the inboxes. */
+  public Removal recall(String conversation, long sequenceId, String... keepFields) {
+    return client.tryRecall(conversation(conversation), sequenceId, true, keepFields);
+  }
+
+  /** Adds a user's reaction; see {@link #REACTION_PREFIX}. It does not check membership. */
+  public UpdateResult react(String conversation, long sequenceId, String user, String reaction) {
+    return update(
+        conversation, sequenceId, EntryUpdate.builder().addToSet(REACTION_PREFIX + reaction, user));
+  }
+
+  public UpdateResult unreact(String conversation, long sequenceId, String user, String reaction) {
+    return update(
+        conversation,
+        sequenceId,
+        EntryUpdate.builder().removeFromSet(REACTION_PREFIX + reaction, user));
+  }
+
+  private UpdateResult update(String conversation, long sequenceId, EntryUpdate.Builder update) {
+    return client.update(conversation(conversation), sequenceId, update.announced().build());
+  }
+
+  /** Notes that the user has read through this id. The cursor never moves back. */
+  public Cursor markRead(String conversation, String user, long sequenceId) {
+    return client.cursors().commit(conversation(conversation), user, sequenceId);
+  }
+
+  // --- What a user sees. ---
+
+  /**
+   * Up to 100 events that are new for a device.
+   *
+   * @throws TidelineException INVALID_TOKEN for a position of another user or store
+   */
+  public DevicePage sync(String user, DevicePosition position) {
+    return sync(user, position, PAGE_LIMIT);
+  }
+
+  /** As {@link #sync(String, DevicePosition)}, with a limit of 1 to 1,000. */
+  public DevicePage sync(String user, DevicePosition position, int limit) {
+    return Caller.await(syncAsync(user, position, limit), false);
+  }
+
+  public CompletableFuture<DevicePage> syncAsync(String user, DevicePosition position, int limit) {
+    return of(user).sync(position, limit);
+  }
+
+  /** The pages of {@link #sync} as they come. Close it. */
+  public DeviceTail tail(String user, DevicePosition position) {
+    return of(user).tail(position, PAGE_LIMIT);
+  }
+
+  /**
+   * The newest 100 messages that the user may see in a conversation.
+   *
+   * @throws TidelineException NOT_A_MEMBER if the user never was one
+   */
+  public HistoryPage history(String user, String conversation) {
+    return history(user, conversation, 0, PAGE_LIMIT);
+  }
+
+  /**
+   * A page of the history.
+   *
+   * @param beforeSequenceId only smaller ids; 0 for the newest
+   * @param limit 1 to 1,000
+   */
+  public HistoryPage history(String user, String conversation, long beforeSequenceId, int limit) {
+    return of(user).history(Identifier.of(conversation), beforeSequenceId, limit);
+  }
+
+  /** The conversations that the user is or was in, newest first, fetched in pages. */
+  public Iterable<Conversation> conversations(String user) {
+    return of(user).conversations(null);
+  }
+
+  /** Those whose membership record matches. */
+  public Iterable<Conversation> conversations(String user, Filter membershipFilter) {
+    return of(user).conversations(membershipFilter);
+  }
+
+  /** The number for a badge. The user's own messages are not unread. */
+  public UnreadTotal unread(String user) {
+    return of(user).unread(null);
+  }
+
+  /** Counts only conversations whose membership record matches, such as those not muted. */
+  public UnreadTotal unread(String user, Filter membershipFilter) {
+    return of(user).unread(membershipFilter);
+  }
+
+  /** Finds what was typed into a {@link Query#searchBox}, in the field "text". */
+  public SearchResult<MessageHit> search(String user, String text) {
+    return search(user, SearchSpec.of(store(), Query.searchBox(TEXT, text)));
+  }
+
+  /** Searches what the user may see within the spec's scope. Its store is {@link #store}. */
+  public SearchResult<MessageHit> search(String user, SearchSpec spec) {
+    if (!spec.store().equals(store())) {
+      throw new IllegalArgumentException("the search is in " + spec.store() + ", not " + store());
+    }
+    return client.search().messagesOf(user, spec);
+  }
+
+  // --- Administration. ---
+
+  /**
+   * Erases a user's inbox, memberships, cursors and reactions, and waits until that is complete. If
+   * it fails, repeat it.
+   *
+   * @param withMessages also recalls all that the user has sent
+   */
+  public ErasureReport eraseUser(String user, boolean withMessages) {
+    return eraseUser(user, withMessages, waitsFor -> {});
+  }
+
+  /** As {@link #eraseUser(String, boolean)}, and tells now and then what it waits for. */
+  public ErasureReport eraseUser(String user, boolean withMessages, Consumer<String> progress) {
+    return of(user).erase(withMessages, progress);
+  }
+
+  /** What waits for delivery, for each partition in key order. */
+  public List<PartitionBacklog> backlog() {
+    DescribeBacklogRequest request = DescribeBacklogRequest.newBuilder().setStore(store()).build();
+    return calls
+        .read(DeliveryServiceGrpc.getDescribeBacklogMethod(), request)
+        .getPartitionsList()
+        .stream()
+        .map(PartitionBacklog::new)
+        .toList();
+  }
+
+  private UserCalls of(String user) {
+    return new UserCalls(core, calls, WireNames.toWire(user));
+  }
+}

@@ -170,6 +170,7 @@ final class StoreChanges {
         options.clearField(field);
       }
     }
+    LastingOptions.keep(options, present, alter.getOptions());
     return options.build();
   }
 

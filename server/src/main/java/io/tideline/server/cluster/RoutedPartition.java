@@ -228,6 +228,15 @@ public final class RoutedPartition implements Partition {
   }
 
   @Override
+  public CompletableFuture<WriteOutcome<List<CommandResult.ConversationWritten>>>
+      writeConversations(List<Command.WriteConversation> writes) {
+    return write(
+        List.copyOf(writes),
+        false,
+        results -> results.stream().map(CommandResult.ConversationWritten.class::cast).toList());
+  }
+
+  @Override
   public CompletableFuture<WriteOutcome<CursorsResult>> commitCursors(
       Command.CommitCursors commit) {
     return write(commit, CursorsResult.class);

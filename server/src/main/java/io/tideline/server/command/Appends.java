@@ -136,6 +136,10 @@ final class Appends {
         return new AppendResult.DedupWindowExpired(firstAttempt, dedupSince);
       }
     }
+    AppendResult refusal = context.conversations().refusal(append);
+    if (refusal != null) {
+      return refusal;
+    }
     long last = timeline.head().lastSequenceId();
     OptionalLong expectedLast = append.expectedLastSequenceId();
     if (expectedLast.isPresent() && expectedLast.getAsLong() != last) {

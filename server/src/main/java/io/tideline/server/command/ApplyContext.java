@@ -165,6 +165,9 @@ final class ApplyContext implements AutoCloseable {
   /** Null until a command asks for it. */
   private ErasureMarks.@Nullable Salt salt;
 
+  /** Null until a command asks for it. */
+  private @Nullable Conversations conversations;
+
   private @Nullable PartitionState state;
   private IdFloor floor;
   private int ordinal;
@@ -220,6 +223,13 @@ final class ApplyContext implements AutoCloseable {
     state = newState;
     out.putRecord(
         RecordTables.PARTITION, PartitionState.RECORD_KEY, newState.encode(), WriteBatch.NEVER);
+  }
+
+  Conversations conversations() {
+    if (conversations == null) {
+      conversations = new Conversations(this);
+    }
+    return conversations;
   }
 
   IdFloor floor() {

@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
@@ -40,6 +41,8 @@ public sealed interface Command {
    *     serialisation), or a retry from another process looks like a different message
    * @param appendTimeMillis the entry's own time, {@link #PRESENT} for none. It is lowered to the
    *     log entry's time, and raised to that of the timeline's last entry
+   * @param sender the encoded user who must be a member of the conversation; empty for no such
+   *     check
    */
   record Append(
       byte[] timeline,
@@ -48,11 +51,34 @@ public sealed interface Command {
       long firstAttemptTimeMillis,
       int kind,
       byte[] value,
-      long appendTimeMillis)
+      long appendTimeMillis,
+      byte[] sender)
       implements Command {
 
     /** The entry bears the time of its log entry. */
     public static final long PRESENT = 0;
+
+    private static final byte[] NO_SENDER = {};
+
+    /** Whoever sends it. */
+    public Append(
+        byte[] timeline,
+        byte[] messageKey,
+        OptionalLong expectedLastSequenceId,
+        long firstAttemptTimeMillis,
+        int kind,
+        byte[] value,
+        long appendTimeMillis) {
+      this(
+          timeline,
+          messageKey,
+          expectedLastSequenceId,
+          firstAttemptTimeMillis,
+          kind,
+          value,
+          appendTimeMillis,
+          NO_SENDER);
+    }
 
     /** At the present time. */
     public Append(
@@ -82,6 +108,22 @@ public sealed interface Command {
     /** Whether a retry of this append is recognised. */
     public boolean hasMessageKey() {
       return messageKey.length > 0;
+    }
+
+    public boolean hasSender() {
+      return sender.length > 0;
+    }
+
+    public Append withSender(byte[] member) {
+      return new Append(
+          timeline,
+          messageKey,
+          expectedLastSequenceId,
+          firstAttemptTimeMillis,
+          kind,
+          value,
+          appendTimeMillis,
+          member);
     }
   }
 
@@ -320,6 +362,32 @@ public sealed interface Command {
       Objects.requireNonNull(timeline, "timeline");
       Objects.requireNonNull(sequenceId, "sequenceId");
       Objects.requireNonNull(update, "update");
+    }
+  }
+
+  /**
+   * Changes what a partition keeps beside a conversation. Answers {@link
+   * CommandResult.ConversationWritten}.
+   */
+  record WriteConversation(ConversationWrite write) implements Command {
+
+    public WriteConversation {
+      if (write.getConversation().isEmpty()
+          || write.getKindCase() == ConversationWrite.KindCase.KIND_NOT_SET) {
+        throw new IllegalArgumentException("a write needs a conversation and a kind");
+      }
+    }
+
+    public byte[] timeline() {
+      return write.getConversation().toByteArray();
+    }
+
+    /** How many users it names. */
+    public int userCount() {
+      return write.getChange().getJoinCount()
+          + write.getChange().getRemoveCount()
+          + write.getAdopt().getMembersCount()
+          + write.getForget().getMembersCount();
     }
   }
 

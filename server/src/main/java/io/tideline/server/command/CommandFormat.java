@@ -1,9 +1,11 @@
 package io.tideline.server.command;
 
+import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.server.command.delivery.DeliveryWrites;
 import io.tideline.server.command.format.BinaryReader;
 import io.tideline.server.command.format.BinaryWriter;
 import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.receipt.Seed;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +51,9 @@ public final class CommandFormat {
   private static final int COMMIT_CURSORS_AGAIN = 26;
   private static final int SET_CURSORS = 27;
   private static final int REMOVE_CURSORS = 28;
+  private static final int WRITE_CONVERSATION = 40;
   private static final int DELIVER = 41;
+  private static final int APPEND_OF_MEMBER = 43;
 
   // Flags of APPEND: which optional fields follow.
   private static final int HAS_MESSAGE_KEY = 1;
@@ -112,6 +116,12 @@ public final class CommandFormat {
     if (command instanceof Command.Deliver deliver) {
       return encodedBound(deliver) + DeliveryWrites.writtenBytes(deliver.write());
     }
+    if (command instanceof Command.WriteConversation c) {
+      // A member has two records, whose keys begin with the conversation.
+      long keyBytes = (long) FIXED_BYTES + c.write().getConversation().size();
+      return 2 * (encodedBound(c) + c.userCount() * keyBytes)
+          - c.write().getChange().getEntry().size();
+    }
     if (command instanceof Command.UpdateFields update) {
       return (long) encodedBound(update) + update.roomBytes();
     }
@@ -146,7 +156,12 @@ public final class CommandFormat {
           fixed + c.reader().length + c.timelines().stream().mapToInt(BinaryWriter::size).sum();
       case Command.SetCursors c -> fixed + movesBound(c.moves()) + c.requestId().length;
       case Command.Append c ->
-          fixed + c.timeline().length + c.messageKey().length + c.value().length;
+          fixed
+              + c.timeline().length
+              + c.messageKey().length
+              + c.value().length
+              + c.sender().length;
+      case Command.WriteConversation c -> fixed + c.write().getSerializedSize();
       case Command.Put c -> fixed + c.timeline().length + c.value().length;
       case Command.Load c -> fixed + c.pieces().stream().mapToInt(LoadedPiece::encodedBound).sum();
       case Command.Trim c -> fixed + c.timeline().length;
@@ -262,6 +277,8 @@ public final class CommandFormat {
   private static void write(BinaryWriter out, Command command) {
     switch (command) {
       case Command.Append c -> writeAppend(out, c);
+      case Command.WriteConversation c ->
+          out.putByte(WRITE_CONVERSATION).putBytes(c.write().toByteArray());
       case Command.FanOut c -> writeFanOut(out, c);
       case Command.CommitCursors c when c.retryAgeMillis() == 0 ->
           writeMoves(out.putByte(COMMIT_CURSORS), c.moves());
@@ -363,7 +380,10 @@ public final class CommandFormat {
             | (c.expectedLastSequenceId().isPresent() ? HAS_EXPECTED_LAST : 0)
             | (c.firstAttemptTimeMillis() != 0 ? HAS_FIRST_ATTEMPT : 0)
             | (c.appendTimeMillis() != 0 ? HAS_APPEND_TIME : 0);
-    out.putByte(APPEND).putByte(flags).putByte(c.kind()).putBytes(c.timeline());
+    out.putByte(c.hasSender() ? APPEND_OF_MEMBER : APPEND)
+        .putByte(flags)
+        .putByte(c.kind())
+        .putBytes(c.timeline());
     if (c.hasMessageKey()) {
       out.putBytes(c.messageKey());
     }
@@ -377,6 +397,9 @@ public final class CommandFormat {
       out.putLong(c.appendTimeMillis());
     }
     out.putBytes(c.value());
+    if (c.hasSender()) {
+      out.putBytes(c.sender());
+    }
   }
 
   /** What {@link #writeAppend} writes: three single bytes, and the fields. */
@@ -387,6 +410,7 @@ public final class CommandFormat {
         + (c.expectedLastSequenceId().isPresent() ? Long.BYTES : 0)
         + (c.firstAttemptTimeMillis() != 0 ? Long.BYTES : 0)
         + (c.appendTimeMillis() != 0 ? Long.BYTES : 0)
+        + (c.hasSender() ? BinaryWriter.size(c.sender()) : 0)
         + BinaryWriter.size(c.value());
   }
 
@@ -429,6 +453,11 @@ public final class CommandFormat {
     int type = in.readByte();
     return switch (type) {
       case APPEND -> readAppend(in);
+      case APPEND_OF_MEMBER -> readAppend(in).withSender(in.readBytes());
+      case WRITE_CONVERSATION ->
+          new Command.WriteConversation(
+              ProtoFormat.parse(
+                  ConversationWrite.parser(), in.readBytes(), "a conversation's write"));
       case FAN_OUT -> readFanOut(in);
       case COMMIT_CURSORS -> new Command.CommitCursors(readMoves(in));
       case COMMIT_CURSORS_AGAIN -> new Command.CommitCursors(readMoves(in), in.readLong());
@@ -469,7 +498,7 @@ public final class CommandFormat {
     };
   }
 
-  private static Command readAppend(BinaryReader in) throws FormatException {
+  private static Command.Append readAppend(BinaryReader in) throws FormatException {
     int flags = in.readByte();
     if ((flags & ~APPEND_FLAGS) != 0) {
       throw new FormatException("append flags 0x%02x are unknown".formatted(flags));

@@ -67,6 +67,9 @@ record DedupRecord(
   /** A delete with a request id, from cluster version 0.5 on: a {@code RememberedUpdate}. */
   static final int DELETE_REQUEST = 9;
 
+  /** A request has changed members. Its counts stand for the previous id. */
+  static final int MEMBERS_CHANGED = 40;
+
   /** Instead of an id: an entry was put where one was deleted. The fingerprint is its revision. */
   static final long PUT_SINCE = -1;
 

@@ -57,19 +57,34 @@ final class Edits {
     }
     boolean changes = row.kind() != replace.kind() || !Arrays.equals(row.value(), value);
     Effect effect = replace.requestFingerprint().isPresent() ? Effect.of(changes) : Effect.UNKNOWN;
+    long changeId = announce(context, replace, changes, effect);
     if (changes) {
+      byte[] stored =
+          replace.announceOnce() ? value : DeliveredEdits.edited(context, value, changeId);
       // The time stays that of the append: an edit does not put off expiry.
-      context.out.put(timeline, replace.sequenceId(), row.timestampMillis(), replace.kind(), value);
+      context.out.put(
+          timeline, replace.sequenceId(), row.timestampMillis(), replace.kind(), stored);
     }
+    return new EditResult.Done(changeId, effect);
+  }
+
+  /** The id of the announcement, 0 if there is none. */
+  private static long announce(
+      ApplyContext context, Command.ReplaceEntry replace, boolean changes, Effect effect)
+      throws IOException {
+    boolean isRecall = replace.announceOnce();
     Command.Announcement announcement = replace.announcement();
-    if (announcement == null) {
-      return new EditResult.Done(0, effect);
+    if (changes) {
+      ChangeType type = isRecall ? ChangeType.CHANGE_TYPE_RECALLED : ChangeType.CHANGE_TYPE_UPDATED;
+      announcement = DeliveredEdits.announcement(context, announcement, replace.sequenceId(), type);
     }
-    return new EditResult.Done(
-        replace.announceOnce()
-            ? announceRecall(context, timeline, replace.sequenceId(), announcement, effect)
-            : context.append(context.timeline(timeline), announcement.kind(), announcement.value()),
-        effect);
+    if (announcement == null) {
+      return 0;
+    }
+    byte[] timeline = replace.timeline();
+    return isRecall
+        ? announceRecall(context, timeline, replace.sequenceId(), announcement, effect)
+        : context.append(context.timeline(timeline), announcement.kind(), announcement.value());
   }
 
   /** The id of the announcement: an earlier one's, unless this recall has removed more. */
@@ -159,13 +174,18 @@ final class Edits {
           ? new EditResult.Missing()
           : new EditResult.Done(first.sequenceId(), effect);
     }
+    if (MessageRows.isChange(row.kind()) && context.conversations().areDelivered()) {
+      return new EditResult.Missing(); // Devices need it. The handler reads the row, and says so.
+    }
     context.out.delete(timeline, delete.sequenceId());
     if (isManual(context)) {
       remember(context, key, 0, 0, Revision.of(row.value()));
       return new EditResult.Done(0, effect);
     }
-    return new EditResult.Done(
-        announceAndRemember(context, timeline, key, delete.announcement()), effect);
+    Command.Announcement announcement =
+        DeliveredEdits.announcement(
+            context, delete.announcement(), delete.sequenceId(), ChangeType.CHANGE_TYPE_DELETED);
+    return new EditResult.Done(announceAndRemember(context, timeline, key, announcement), effect);
   }
 
   /**
@@ -205,6 +225,7 @@ final class Edits {
       Retention.forget(context, timeline);
       context.setHead(timeline, head.withoutRows());
       TrimTime.note(context, timeline);
+      context.conversations().withdraw(timeline, head.lastSequenceId());
     }
     if (meta != null) {
       context.deleteMeta(timeline, meta);

@@ -7,6 +7,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 import io.tideline.proto.internal.v1.RememberedUpdate;
+import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.ErrorReason;
@@ -182,22 +183,30 @@ public final class FieldUpdates {
     if (row == null) {
       result.setRevision(context.putNextMeta(timeline, meta, value).revision());
     } else {
-      // The time stays that of the append: an edit does not put off expiry.
-      long id = command.sequenceId().orElseThrow();
-      context.out.put(timeline, id, row.timestampMillis(), row.kind(), value);
+      result.setChangeSequenceId(replace(row, value));
       result.setRevision(Integer.toUnsignedLong(entryRevision));
     }
     if (update.hasMode()) {
       result.setTimeMs(row == null ? context.stamp : row.timestampMillis());
     }
-    if (!update.getAnnouncement().isEmpty()) {
-      result.setChangeSequenceId(
-          context.append(
-              context.timeline(timeline),
-              EntryKind.ENTRY_KIND_CHANGE_VALUE,
-              update.getAnnouncement().toByteArray()));
-    }
     return finish(result, fields, false);
+  }
+
+  /** Returns the id of the announcement, 0 if there is none. */
+  private long replace(ApplyContext.Row old, byte[] value) throws IOException {
+    byte[] timeline = command.timeline();
+    long id = command.sequenceId().orElseThrow();
+    Command.Announcement announcement =
+        DeliveredEdits.announcement(context, announcement(), id, ChangeType.CHANGE_TYPE_UPDATED);
+    long changeId =
+        announcement == null
+            ? 0
+            : context.append(context.timeline(timeline), announcement.kind(), announcement.value());
+    byte[] stored =
+        DeliveredEdits.isReaction(update) ? value : DeliveredEdits.edited(context, value, changeId);
+    // The time stays that of the append: an edit does not put off expiry.
+    context.out.put(timeline, id, old.timestampMillis(), old.kind(), stored);
+    return changeId;
   }
 
   /** It fits its room, because all its fields come from the command. */
@@ -251,7 +260,11 @@ public final class FieldUpdates {
           command.timeline(), id, row.timestampMillis(), row.kind(), ProtoFormat.encode(recalled));
     }
     RememberedUpdate.Builder result = RememberedUpdate.newBuilder().setChanged(changes);
-    Command.Announcement announcement = announcement();
+    Command.Announcement announcement =
+        changes
+            ? DeliveredEdits.announcement(
+                context, announcement(), id, ChangeType.CHANGE_TYPE_RECALLED)
+            : announcement();
     if (announcement != null) {
       result.setChangeSequenceId(
           Edits.announceRecall(context, command.timeline(), id, announcement, Effect.of(changes)));
@@ -303,7 +316,7 @@ public final class FieldUpdates {
     }
     // Of an absent entry there was nothing to announce.
     return update.getAnnouncement().isEmpty()
-        ? first.getChangeSequenceId() == 0
+        ? first.getChangeSequenceId() == 0 || context.conversations().areDelivered()
         : first.getChangeSequenceId() != 0 || UpdateModes.allowsAbsent(update.getMode());
   }
 

@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.server.command.format.FormatException;
 import java.util.List;
@@ -22,6 +23,8 @@ public final class Removals {
           Command.DeleteMeta _,
           Command.RemoveCursors _ ->
           true;
+      case Command.WriteConversation(ConversationWrite write) ->
+          write.hasSettle() || write.hasExpire() || write.hasForget() || write.hasClose();
       case Command.ReplaceEntry replace -> isRecall(replace);
       case Command.UpdateFields update -> isRecall(update);
       case Command.Deliver deliver -> deliver.write().hasWithdraw();
@@ -32,12 +35,17 @@ public final class Removals {
   /** Whether a rewrite of the files may free space after these commands. A TTL may be a new one. */
   public static boolean mayFreeSpace(List<Command> commands) {
     for (Command command : commands) {
-      if (isRemoval(command)
+      if ((isRemoval(command) && !isSettlement(command))
           || (command instanceof Command.SetOptions set && set.options().store().getTtlMs() > 0)) {
         return true;
       }
     }
     return false;
+  }
+
+  private static boolean isSettlement(Command command) {
+    return command instanceof Command.WriteConversation(ConversationWrite write)
+        && write.hasSettle();
   }
 
   private static boolean isRecall(Command.UpdateFields command) {

@@ -91,6 +91,7 @@ final class Retention {
     if (rule.isLimited()) {
       through = Math.max(through, look(context, state, rule, timeline, written));
     }
+    through = Math.min(through, context.conversations().removableThrough(timeline));
     // Ids of DENSE stores begin at 1, so nothing is trimmed below.
     if (through > head.trimmedThrough() && !(countsIds && through < 1)) {
       context.out.trim(timeline, head.trimmedThrough(), through);

@@ -71,7 +71,8 @@ final class SupersededChanges {
   /** Sweeps a timeline if it is due. */
   void sweep(ChangeIndex index) throws IOException {
     Progress progress = index.sweep;
-    if (progress.sinceMark < KEPT) {
+    if (progress.sinceMark < KEPT
+        || progress.mark > context.conversations().removableThrough(index.timeline)) {
       return;
     }
     long swept = Math.max(progress.sweptThrough, context.head(index.timeline).trimmedThrough());

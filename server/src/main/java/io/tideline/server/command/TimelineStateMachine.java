@@ -257,6 +257,7 @@ public final class TimelineStateMachine implements StateMachine {
         Retention.enforce(context, newState, changes);
       }
       changes.finish();
+      context.conversations().noteAppends();
     }
     return results;
   }
@@ -279,6 +280,7 @@ public final class TimelineStateMachine implements StateMachine {
       case Command.SetCursors set -> Cursors.set(context, set);
       case Command.RemoveCursors remove -> ReaderRecords.remove(context, remove);
       case Command.Deliver deliver -> deliveries.apply(deliver.write());
+      case Command.WriteConversation write -> ConversationWrites.apply(context, write);
       case Command.Load load -> Loader.apply(context, load);
       case Command.AdvanceTime advance -> CommandResult.Done.INSTANCE;
       case Command.Flush flush -> CommandResult.Done.INSTANCE;
@@ -336,10 +338,16 @@ public final class TimelineStateMachine implements StateMachine {
     if (trim.throughSequenceId() > head.lastSequenceId()) {
       return new TrimResult.BeyondLast(trim.throughSequenceId(), head.lastSequenceId());
     }
-    context.out.trim(trim.timeline(), head.trimmedThrough(), trim.throughSequenceId());
-    context.setHead(trim.timeline(), head.withTrim(trim.throughSequenceId()));
-    TrimTime.note(context, trim.timeline());
+    trim(context, trim.timeline(), trim.throughSequenceId());
     return TRIM_PENDING;
+  }
+
+  static void trim(ApplyContext context, byte[] timeline, long through) throws IOException {
+    ApplyContext.Head head = context.head(timeline);
+    context.out.trim(timeline, head.trimmedThrough(), through);
+    context.setHead(timeline, head.withTrim(through));
+    TrimTime.note(context, timeline);
+    context.conversations().withdraw(timeline, through);
   }
 
   /** Stands for a successful trim until {@link #completeTrims} knows what is left. */

@@ -63,7 +63,9 @@
  * 26 COMMIT_CURSORS_AGAIN := the body of COMMIT_CURSORS | retryAge i64
  * 27 SET_CURSORS          := the body of COMMIT_CURSORS | requestId bytes
  * 28 REMOVE_CURSORS       := reader bytes | withDevices u8 | count varint | timeline bytes * count
+ * 40 WRITE_CONVERSATION   := ConversationWrite bytes, of conversation_state.proto
  * 41 DELIVER              := DeliveryWrite bytes, of inbox_writes.proto
+ * 43 APPEND_OF_MEMBER     := the body of APPEND | sender bytes
  * </pre>
  *
  * <p><b>Fields.</b> {@code options}: {@code StoreOptions} of store.proto. {@code announcement}: an

@@ -28,7 +28,10 @@ public final class Recalls {
             .setKind(present.getKind())
             .setRevision(present.getRevision() + 1)
             .setRecalled(true);
-    return (kept.getFieldsCount() == 0 ? recalled : recalled.setMessage(kept)).build();
+    if (kept.getFieldsCount() > 0) {
+      recalled.setMessage(kept).setEditSequenceId(present.getEditSequenceId());
+    }
+    return recalled.build();
   }
 
   /** A name that leads into a JSON field which is not kept whole, and would be lost with it. */

@@ -69,6 +69,10 @@ public interface Partition {
 
   CompletableFuture<WriteOutcome<TrimResult>> trim(Command.Trim trim);
 
+  /** Writes in one log entry; one result for each, in their order. */
+  CompletableFuture<WriteOutcome<List<CommandResult.ConversationWritten>>> writeConversations(
+      List<Command.WriteConversation> writes);
+
   CompletableFuture<WriteOutcome<EditResult>> replaceEntry(Command.ReplaceEntry replace);
 
   CompletableFuture<WriteOutcome<EditResult>> deleteEntry(Command.DeleteEntry delete);

@@ -87,6 +87,11 @@ public final class PartitionLoad {
         case Command.Put c -> wrote(c.timeline(), c.value().length);
         case Command.ReplaceEntry c -> wrote(c.timeline(), c.value().length);
         case Command.DeleteEntry c -> wrote(c.timeline(), 0);
+        case Command.WriteConversation c -> {
+          if (!c.write().hasSettle()) {
+            wrote(c.timeline(), c.write().getSerializedSize());
+          }
+        }
         case Command.Trim c -> wrote(c.timeline(), 0);
         case Command.DeleteTimeline c -> wrote(c.timeline(), 0);
         case Command.PutMeta c -> wrote(c.timeline(), c.value().length);

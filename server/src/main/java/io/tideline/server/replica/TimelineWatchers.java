@@ -234,6 +234,14 @@ public final class TimelineWatchers implements ChangeListener {
         case Command.UpdateFields c ->
             c.sequenceId().ifPresent(_ -> changed(partitionId, c.timeline()));
         case Command.DeleteEntry c -> changed(partitionId, c.timeline());
+        case Command.WriteConversation c -> {
+          if (!c.write().hasSettle()) {
+            changed(partitionId, c.timeline());
+          }
+          if (c.write().hasClose()) {
+            changed(partitionId, cursorsOf(c.timeline()));
+          }
+        }
         case Command.Trim c -> changed(partitionId, c.timeline());
         case Command.DeleteTimeline c -> {
           changed(partitionId, c.timeline());

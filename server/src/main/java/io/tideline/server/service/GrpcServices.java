@@ -7,6 +7,7 @@ import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
 import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
 import io.tideline.proto.internal.v1.NodeHeatServiceGrpc;
+import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
 import io.tideline.proto.internal.v1.SeedServiceGrpc;
 import io.tideline.proto.v1.AccessServiceGrpc;
@@ -15,6 +16,7 @@ import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.HistoryServiceGrpc;
+import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
@@ -67,6 +69,10 @@ import io.tideline.server.service.admin.UpgradeCalls;
 import io.tideline.server.service.conversation.ConversationCalls;
 import io.tideline.server.service.conversation.Summaries;
 import io.tideline.server.service.delivery.DeliveryCalls;
+import io.tideline.server.service.member.Adoptions;
+import io.tideline.server.service.member.ConversationTtls;
+import io.tideline.server.service.member.MemberCalls;
+import io.tideline.server.service.member.Rosters;
 import io.tideline.server.service.monitor.HealthCalls;
 import io.tideline.server.service.monitor.HeatCalls;
 import io.tideline.server.service.monitor.NodeReports;
@@ -312,6 +318,7 @@ public final class GrpcServices {
         new PartitionSearches(
             localReplicas, members, stores, runner.rightOfWay(), searchMillisMax, monotonic);
     MetaListing metas = new MetaListing(stores, forwarding, new MetaValidator(messages));
+    Rosters rosters = new Rosters(stores, forwarding);
     Memberships memberships = new Memberships(metas, clock, door.membershipBytes());
     UserGate gate = new UserGate(catalog, stores, memberships, clock);
     AccessCalls access =
@@ -372,6 +379,19 @@ public final class GrpcServices {
             new ServiceTable(ErasureServiceGrpc.getServiceDescriptor(), runner, false)
                 .on(ErasureServiceGrpc.getEraseMethod(), erasures::erase)
                 .build(),
+            new ServiceTable(MemberServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(
+                    MemberServiceGrpc.getChangeMembersMethod(),
+                    new MemberCalls(stores, forwarding, messages)::change)
+                .on(MemberServiceGrpc.getListMembersMethod(), rosters::list)
+                .on(
+                    MemberServiceGrpc.getSetConversationTtlMethod(),
+                    new ConversationTtls(stores, forwarding, clock)::set)
+                .on(MemberServiceGrpc.getAdoptMembersMethod(), new Adoptions(stores, metas)::adopt)
+                .build(),
+            new ServiceTable(NodeRosterServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(NodeRosterServiceGrpc.getReadRosterMethod(), rosters::readForNode)
+                .build(),
             new ServiceTable(HistoryServiceGrpc.getServiceDescriptor(), runner, true)
                 .on(HistoryServiceGrpc.getLoadTimelinesMethod(), history::load)
                 .build(),
@@ -387,7 +407,7 @@ public final class GrpcServices {
                 .on(NodeHeatServiceGrpc.getReadHeatMethod(), heat::readOwn)
                 .build(),
             storeService(
-                new StoreCalls(catalog, controller, members, stores, protos, cluster),
+                new StoreCalls(catalog, controller, members, stores, protos, cluster, clock),
                 new DroppedStoreCalls(catalog, controller, stores),
                 new RemovalEstimates(stores, forwarding, clock),
                 runner),

@@ -46,6 +46,12 @@ public sealed interface AppendResult extends CommandResult {
   /** A MANUAL store takes entries with {@code Command.Put} only. */
   record IdRequired() implements AppendResult {}
 
+  /** The sender is not a member of the conversation, or that is being erased. */
+  record NotAMember() implements AppendResult {}
+
+  /** So many entries of the conversation wait for delivery. */
+  record Backlogged(long entries, long entriesMax) implements AppendResult {}
+
   /**
    * The timeline gets more entries than one may. This one never entered the log: it is the
    * partition's leader that says so, and not the state.

@@ -1,5 +1,6 @@
 package io.tideline.server.command.result;
 
+import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 
@@ -16,6 +17,7 @@ public sealed interface CommandResult
         CursorsResult,
         LoadResult,
         CommandResult.Done,
+        CommandResult.ConversationWritten,
         CommandResult.FieldsUpdated,
         CommandResult.CursorsRemoved,
         CommandResult.Delivered,
@@ -36,6 +38,9 @@ public sealed interface CommandResult
 
   /** What a {@code Command.Deliver} gave. */
   record Delivered(DeliveryOutcome outcome) implements CommandResult {}
+
+  /** What a {@code Command.WriteConversation} gave. */
+  record ConversationWritten(ConversationOutcome outcome) implements CommandResult {}
 
   /** What a {@code Command.UpdateFields} gave. */
   record FieldsUpdated(FieldUpdateOutcome outcome) implements CommandResult {}

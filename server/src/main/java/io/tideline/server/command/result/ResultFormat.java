@@ -1,5 +1,6 @@
 package io.tideline.server.command.result;
 
+import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 import io.tideline.server.command.format.BinaryReader;
@@ -56,7 +57,10 @@ public final class ResultFormat {
   private static final int EDIT_DONE_WITH_EFFECT = 34;
   private static final int TIMELINE_DELETED_WITH_EFFECT = 35;
   private static final int CURSORS_REMOVED = 37;
+  private static final int CONVERSATION_WRITTEN = 50;
   private static final int DELIVERED = 51;
+  private static final int NOT_A_MEMBER = 53;
+  private static final int BACKLOGGED = 54;
 
   private ResultFormat() {}
 
@@ -90,6 +94,8 @@ public final class ResultFormat {
   private static void write(BinaryWriter out, CommandResult result) {
     switch (result) {
       case CommandResult.Done r -> out.putByte(DONE);
+      case CommandResult.ConversationWritten r ->
+          out.putByte(CONVERSATION_WRITTEN).putBytes(r.outcome().toByteArray());
       case CommandResult.CatalogChanged r -> out.putByte(CATALOG_CHANGED).putBytes(r.outcome());
       case CommandResult.NotSealed r -> out.putByte(NOT_SEALED).putLong(r.dueMillis());
       case AppendResult r -> writeAppend(out, r);
@@ -143,6 +149,9 @@ public final class ResultFormat {
       case AppendResult.TimeExpired r ->
           out.putByte(TIME_EXPIRED).putLong(r.appendTimeMillis()).putLong(r.expireBeforeMillis());
       case AppendResult.IdRequired r -> out.putByte(ID_REQUIRED);
+      case AppendResult.NotAMember r -> out.putByte(NOT_A_MEMBER);
+      case AppendResult.Backlogged r ->
+          out.putByte(BACKLOGGED).putLong(r.entries()).putLong(r.entriesMax());
       case AppendResult.TooManyEntries r ->
           out.putByte(TOO_MANY_ENTRIES)
               .putLong(r.perSecond())
@@ -244,6 +253,12 @@ public final class ResultFormat {
           new AppendResult.DedupWindowExpired(in.readLong(), in.readLong());
       case TIME_EXPIRED -> new AppendResult.TimeExpired(in.readLong(), in.readLong());
       case ID_REQUIRED -> new AppendResult.IdRequired();
+      case NOT_A_MEMBER -> new AppendResult.NotAMember();
+      case BACKLOGGED -> new AppendResult.Backlogged(in.readLong(), in.readLong());
+      case CONVERSATION_WRITTEN ->
+          new CommandResult.ConversationWritten(
+              ProtoFormat.parse(
+                  ConversationOutcome.parser(), in.readBytes(), "a conversation's result"));
       case TOO_MANY_ENTRIES ->
           new AppendResult.TooManyEntries(in.readLong(), in.readLong(), in.readLong());
       case FANNED_OUT -> readFanOut(in);

@@ -52,6 +52,7 @@ import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.IndexSchemas;
 import io.tideline.server.service.validate.StoreValidator;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -86,6 +87,8 @@ public final class StoreCalls {
   private final ClusterNodes cluster;
   private final VersionGate gate;
   private final StoredSchemas schemas;
+  private final DeliveryRules deliveries;
+  private final InstantSource clock;
 
   public StoreCalls(
       Catalog catalog,
@@ -93,7 +96,8 @@ public final class StoreCalls {
       Members members,
       Stores stores,
       StoreProtos protos,
-      ClusterNodes cluster) {
+      ClusterNodes cluster,
+      InstantSource clock) {
     this.catalog = catalog;
     this.controller = controller;
     this.members = members;
@@ -102,6 +106,8 @@ public final class StoreCalls {
     this.cluster = cluster;
     this.gate = new VersionGate(catalog, stores);
     this.schemas = new StoredSchemas(gate);
+    this.deliveries = new DeliveryRules(catalog);
+    this.clock = clock;
   }
 
   public Reply create(CreateStoreRequest sent, CallContext context) throws Exception {
@@ -119,6 +125,18 @@ public final class StoreCalls {
         schemas.of(settled(request.getOptions()), StoreOptions.getDefaultInstance());
     StoreValidator.validateReplicasFit(options.getReplicas(), catalog.placeable().size());
     requireDisks(options.getReplicas(), options.getStorageType());
+    if (options.hasChanges()) {
+      gate.require(ClusterVersion.V0_5, "a change stream");
+    }
+    if (options.hasDelivery()) {
+      gate.require(ClusterVersion.V0_5, "delivery");
+      stores.awaitCurrent();
+      deliveries.requireSettable(
+          request.getName(), request.getIdentifierSchemaList(), options, context);
+    }
+    if (catalog.find(request.getName()).isEmpty()) {
+      deliveries.requireTtlsFit(request.getName(), options);
+    }
     CreateStore.Builder create =
         CreateStore.newBuilder()
             .setName(request.getName())
@@ -156,6 +174,7 @@ public final class StoreCalls {
   private static boolean isAsAsked(
       StoreDescriptor store, CreateStore.Builder asked, boolean hasDefaultReplicas) {
     StoreOptions.Builder options = asked.getOptions().toBuilder();
+    OutputOptions.takeIds(options, store.options());
     if (hasDefaultReplicas) {
       options.setReplicas(store.options().getReplicas()); // The cluster may have grown since.
     }
@@ -209,6 +228,10 @@ public final class StoreCalls {
     if (request.getUpdateFieldsList().contains("annotations")) {
       gate.require(ClusterVersion.V0_4, "annotating a store");
     }
+    if (request.getUpdateFieldsList().contains("changes")) {
+      gate.require(ClusterVersion.V0_5, "a change stream");
+    }
+    requireDeliveryFits(request, context);
     StoreOptions indexes = presentIndexes(request);
     StoreOptions options = schemas.of(settled(named(request)), indexes);
     catalog
@@ -236,6 +259,9 @@ public final class StoreCalls {
             .setStoreId(request.getStoreId())
             .setOptions(options)
             .addAllUpdateFields(request.getUpdateFieldsList());
+    if (options.hasChanges()) {
+      alter.getOptionsBuilder().getChangesBuilder().setAlteredTimeMs(clock.millis());
+    }
     if (request.hasExpectedAnnotations()) {
       alter.setExpectedAnnotations(settled(request.getExpectedAnnotations()));
     }
@@ -250,6 +276,34 @@ public final class StoreCalls {
     StoreDescriptor store = change(controller.alterStore(alter.build()), request, context);
     return Reply.of(
         AlterStoreResponse.newBuilder().setStore(layout.write(StoreProtos.store(store))).build());
+  }
+
+  private void requireDeliveryFits(AlterStoreRequest request, CallContext context) {
+    boolean isDeliveryNew = request.getUpdateFieldsList().contains("delivery");
+    boolean isTtlNew = request.getUpdateFieldsList().contains("ttl_ms");
+    if (isDeliveryNew) {
+      gate.require(ClusterVersion.V0_5, "delivery");
+    } else if (!isTtlNew) {
+      return;
+    }
+    stores.awaitCurrent();
+    StoreDescriptor store =
+        catalog
+            .find(request.getName())
+            .orElseThrow(() -> Stores.notFound(request.getName()).withField("name").toException());
+    StoreOptions asked = request.getOptions();
+    StoreOptions.Builder altered = store.options().toBuilder();
+    if (isTtlNew) {
+      altered.setTtlMs(asked.getTtlMs());
+    }
+    if (isDeliveryNew && asked.hasDelivery()) {
+      altered.setDelivery(asked.getDelivery());
+      deliveries.requireSettable(store.name(), store.schema(), altered.build(), context);
+      DeliveryRules.requireSameTargets(store.options().getDelivery(), asked.getDelivery());
+    } else if (isDeliveryNew) {
+      altered.clearDelivery();
+    }
+    deliveries.requireTtlsFit(store.name(), altered.build());
   }
 
   /** The store's options; their indexes are the current ones if the request has a schema. */
@@ -316,6 +370,7 @@ public final class StoreCalls {
     if (asked.getDedupWindowMs() == 0) {
       options.setDedupWindowMs(DEFAULT_DEDUP_WINDOW_MILLIS);
     }
+    OutputOptions.propose(options);
     options.clearAnnotations();
     if (asked.getAnnotations().getValuesCount() > 0) {
       options.setAnnotations(settled(asked.getAnnotations()));

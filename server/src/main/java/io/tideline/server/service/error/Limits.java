@@ -48,6 +48,12 @@ public final class Limits {
   /** Bytes that are kept of a timeline are counted by reading them: likewise. */
   public static final long RETENTION_BYTES_MAX = 256L << 20;
 
+  /** Every write within a stream's retention is a note on disk; 30 days bound that. */
+  public static final long CHANGES_RETENTION_MILLIS_MAX = 30L * 24 * 3_600_000;
+
+  /** Undelivered entries of a conversation: no cap removes them. */
+  public static final int BACKLOG_ENTRIES_MAX = 1_000_000;
+
   // --- Messages ---
 
   /** Fields of a message or meta: decoding and indexing cost per field must stay bounded. */

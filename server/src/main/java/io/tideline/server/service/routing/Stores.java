@@ -1,6 +1,7 @@
 package io.tideline.server.service.routing;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STALE_EPOCH;
@@ -9,6 +10,8 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.v1.DeliveryOptions;
+import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.RouteHint;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
@@ -109,6 +112,67 @@ public final class Stores {
     // Only now may the permit see that the store has all calls audited.
     context.permit().requireStore(name);
     return catalog.find(name).orElseThrow(() -> notFound(name).toException());
+  }
+
+  /** As {@link #require}, with the stores that it delivers to. Those need no right. */
+  public DeliveryStores requireDelivery(String name, CallContext context) {
+    StoreDescriptor store = requireConversations(name, context);
+    DeliveryOptions delivery = store.options().getDelivery();
+    return new DeliveryStores(
+        store,
+        requireTarget(store, delivery.getInboxStore()),
+        requireTarget(store, delivery.getMembershipStore()));
+  }
+
+  /** As {@link #require}, but refuses a store without delivery. Its targets may be missing. */
+  public StoreDescriptor requireConversations(String name, CallContext context) {
+    StoreDescriptor store = require(name, context);
+    if (!store.options().hasDelivery()) {
+      store = requireCurrent(name, context); // It may have been set through another node.
+    }
+    if (!store.options().hasDelivery()) {
+      throw noDelivery(name).toException();
+    }
+    return store;
+  }
+
+  /** The field that names a user of a store with delivery. Either of its targets tells. */
+  public IdentifierField userField(StoreDescriptor conversations) {
+    DeliveryOptions delivery = conversations.options().getDelivery();
+    return catalog
+        .find(delivery.getMembershipStore())
+        .orElseGet(() -> requireTarget(conversations, delivery.getInboxStore()))
+        .schema()
+        .getFirst();
+  }
+
+  private StoreDescriptor requireTarget(StoreDescriptor conversations, String name) {
+    Optional<StoreDescriptor> found = catalog.find(name);
+    if (found.isEmpty()) {
+      awaitCurrent();
+      found = catalog.find(name);
+    }
+    return found.orElseThrow(
+        () ->
+            Failure.of(
+                    ERROR_REASON_STORE_NOT_FOUND,
+                    "there is no store \"%s\", to which %s delivers; recover it, or create it again"
+                        .formatted(name, conversations.name()))
+                .withStore(name)
+                .withField("store")
+                .withValue(name)
+                .toException());
+  }
+
+  public static Failure noDelivery(String name) {
+    return Failure.of(
+            ERROR_REASON_FEATURE_NOT_ACTIVE,
+            "store %s has no delivery; set it with `tideline store alter %s --inboxes STORE --memberships STORE`"
+                .formatted(name, name))
+        .withStore(name)
+        .withField("store")
+        .withValue(name)
+        .withLimit("a store with delivery");
   }
 
   /** Returns when this node knows all changes of stores that were acknowledged before. */

@@ -47,6 +47,17 @@ public final class Identifiers {
     validate(path.field("fields"), timeline.getFieldsList(), schema);
   }
 
+  /** The encoded form of an identifier of one field, which a request gives by itself. */
+  public static byte[] encodeField(
+      FieldPath path, IdentifierValue field, IdentifierField expected) {
+    validate(path, field, expected);
+    try {
+      return IdentifierCodec.encode(List.of(field));
+    } catch (IdentifierTooLargeException e) {
+      throw tooLarge(path, e);
+    }
+  }
+
   /** The encoded form of the leading fields of identifiers. */
   public static byte[] encodePrefix(
       FieldPath path, List<IdentifierValue> prefix, List<IdentifierField> schema) {
@@ -88,12 +99,11 @@ public final class Identifiers {
   private static void validate(
       FieldPath path, List<IdentifierValue> fields, List<IdentifierField> schema) {
     for (int i = 0; i < fields.size(); i++) {
-      validate(path, i, fields.get(i), schema.get(i));
+      validate(path.index(i), fields.get(i), schema.get(i));
     }
   }
 
-  private static void validate(
-      FieldPath path, int index, IdentifierValue field, IdentifierField expected) {
+  private static void validate(FieldPath path, IdentifierValue field, IdentifierField expected) {
     IdentifierType given =
         switch (field.getKindCase()) {
           case STRING_VALUE -> IdentifierType.IDENTIFIER_TYPE_STRING;
@@ -102,12 +112,12 @@ public final class Identifiers {
           case KIND_NOT_SET -> IdentifierType.IDENTIFIER_TYPE_UNSPECIFIED;
         };
     if (given == IdentifierType.IDENTIFIER_TYPE_UNSPECIFIED) {
-      Check.required(false, path.index(index), "give the " + describe(expected));
+      Check.required(false, path, "give the " + describe(expected));
     }
     if (given != expected.getType()) {
       throw Check.refuse(
           ERROR_REASON_IDENTIFIER_TYPE,
-          path.index(index),
+          path,
           Texts.of(given),
           Texts.of(expected.getType()),
           "has type "
@@ -116,11 +126,9 @@ public final class Identifiers {
               + describe(expected));
     }
     if (given == IdentifierType.IDENTIFIER_TYPE_STRING) {
-      Check.required(
-          !field.getStringValue().isEmpty(), path.index(index), "an identifier text is not empty");
+      Check.required(!field.getStringValue().isEmpty(), path, "an identifier text is not empty");
     } else if (given == IdentifierType.IDENTIFIER_TYPE_BYTES) {
-      Check.required(
-          !field.getBytesValue().isEmpty(), path.index(index), "identifier bytes are not empty");
+      Check.required(!field.getBytesValue().isEmpty(), path, "identifier bytes are not empty");
     }
   }
 

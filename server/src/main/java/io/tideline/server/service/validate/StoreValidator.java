@@ -11,6 +11,7 @@ import io.tideline.manager.Media;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.Annotations;
 import io.tideline.proto.v1.CreateStoreRequest;
+import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.DropStoreRequest;
 import io.tideline.proto.v1.EstimateRemovalRequest;
 import io.tideline.proto.v1.IdentifierField;
@@ -36,11 +37,13 @@ import java.util.stream.Collectors;
 /** Rules for requests about stores. */
 public final class StoreValidator {
 
-  /** Names of options that can be altered: all but the mode, which is fixed at creation. */
+  /**
+   * Names of options that can be altered: all but the mode and the delivery id, which are fixed.
+   */
   private static final Set<String> ALTERABLE_FIELDS =
       StoreOptions.getDescriptor().getFields().stream()
           .map(FieldDescriptor::getName)
-          .filter(name -> !name.equals("sequence_mode"))
+          .filter(name -> !name.equals("sequence_mode") && !name.equals("delivery_id"))
           .collect(Collectors.toUnmodifiableSet());
 
   private static final Pattern STORE_NAME = Pattern.compile(Limits.STORE_NAME_FORM);
@@ -287,6 +290,37 @@ public final class StoreValidator {
     if (named.contains("replicas")) {
       validateReplicas(path.field("replicas"), options.getReplicas());
     }
+    if (named.contains("changes") && options.hasChanges()) {
+      Check.range(
+          path.field("changes").field("retention_ms"),
+          options.getChanges().getRetentionMs(),
+          Limits.TTL_MILLIS_MIN,
+          Limits.CHANGES_RETENTION_MILLIS_MAX,
+          "give milliseconds, or leave changes unset for no stream");
+    }
+    if (named.contains("delivery") && options.hasDelivery()) {
+      validateDelivery(path.field("delivery"), options.getDelivery());
+    }
+  }
+
+  private static void validateDelivery(FieldPath path, DeliveryOptions delivery) {
+    validateName(path.field("inbox_store"), delivery.getInboxStore());
+    validateName(path.field("membership_store"), delivery.getMembershipStore());
+    if (!delivery.getSenderField().isEmpty()) {
+      Check.fieldName(path.field("sender_field"), delivery.getSenderField());
+    }
+    Check.range(
+        path.field("fan_out_members_max"),
+        delivery.getFanOutMembersMax(),
+        0,
+        Limits.FAN_OUT_INBOXES_MAX,
+        "0 takes the default");
+    Check.range(
+        path.field("backlog_entries_max"),
+        delivery.getBacklogEntriesMax(),
+        0,
+        Limits.BACKLOG_ENTRIES_MAX,
+        "0 takes the default");
   }
 
   /**

@@ -32,6 +32,7 @@ import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
@@ -55,6 +56,7 @@ public final class TimelineValidator {
   private static final int HEARTBEAT_MILLIS_MAX = 60_000;
 
   private static final FieldPath MESSAGE = FieldPath.of("message");
+  private static final FieldPath MEMBER_MESSAGE = FieldPath.of("member_message");
   private static final FieldPath ITEMS = FieldPath.of("items");
   private static final FieldPath SEQUENCE_ID = FieldPath.of("sequence_id");
 
@@ -66,13 +68,39 @@ public final class TimelineValidator {
 
   // --- Writes ---
 
+  /** The message of a valid request with its sender, which counts toward the limits. */
+  public Message withSender(Message message, String field, Value sender) {
+    Message signed = message.toBuilder().putFields(field, sender).build();
+    messages.validate(MEMBER_MESSAGE.field("message"), true, signed);
+    return signed;
+  }
+
+  private static void validateMemberMessage(AppendRequest request) {
+    if (request.hasMessage() || request.hasTimedMessage()) {
+      throw Check.refuse(
+          ERROR_REASON_MALFORMED_REQUEST,
+          MEMBER_MESSAGE,
+          "",
+          "not beside message or timed_message",
+          "is set beside another message; give only one");
+    }
+    Check.required(
+        request.getMemberMessage().getMessage().getFieldsCount() > 0,
+        MEMBER_MESSAGE.field("message"),
+        "give at least one field");
+  }
+
   public void validate(AppendRequest request) {
-    validateMessage(
-        FieldPath.ROOT,
-        request.hasMessage(),
-        request.getMessage(),
-        request.hasTimedMessage(),
-        request.getTimedMessage());
+    if (request.hasMemberMessage()) {
+      validateMemberMessage(request);
+    } else {
+      validateMessage(
+          FieldPath.ROOT,
+          request.hasMessage(),
+          request.getMessage(),
+          request.hasTimedMessage(),
+          request.getTimedMessage());
+    }
     validateAppend(
         FieldPath.ROOT,
         request.getMessageKey(),

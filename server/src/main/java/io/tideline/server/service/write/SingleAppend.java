@@ -2,6 +2,7 @@ package io.tideline.server.service.write;
 
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.RouteHint;
 import io.tideline.server.command.Command;
 import io.tideline.server.service.call.RequestReader;
@@ -73,9 +74,16 @@ public sealed interface SingleAppend permits SingleAppend.Parsed, PlainAppend {
 
     @Override
     public Command.Append command(List<IdentifierField> schema, InstantSource clock) {
+      return command(
+          request.hasTimedMessage() ? request.getTimedMessage().getMessage() : request.getMessage(),
+          schema,
+          clock);
+    }
+
+    Command.Append command(Message message, List<IdentifierField> schema, InstantSource clock) {
       return TimelineWrites.command(
           Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), schema),
-          request.hasTimedMessage() ? request.getTimedMessage().getMessage() : request.getMessage(),
+          message,
           request.getMessageKey(),
           request.hasExpectedLastSequenceId()
               ? OptionalLong.of(request.getExpectedLastSequenceId())

@@ -346,7 +346,7 @@ public final class TimelineEdits {
         }
         case EditResult.NoIdForAnnouncement noId -> throw cannotAnnounce(target).toException();
         // Throws unless there is one by now.
-        case EditResult.Missing missing -> requirePresent(target, context);
+        case EditResult.Missing missing -> requireDeletable(target, context);
         case EditResult.Conflict conflict ->
             throw target.reused(request.getRequestId()).toException();
       }
@@ -486,10 +486,13 @@ public final class TimelineEdits {
     throw contended(target).toException();
   }
 
-  private static void requirePresent(EditTarget target, CallContext context) throws Exception {
+  private static void requireDeletable(EditTarget target, CallContext context) throws Exception {
     try (ReadView view =
         new Reads(ReadOptions.getDefaultInstance(), context).view(target.partition())) {
-      var _ = present(view, target, context);
+      Entry entry = present(view, target, context).entry();
+      if (target.store().options().hasDelivery()) {
+        target.requireMessage(entry, "deleted from a store with delivery");
+      }
     }
   }
 

@@ -2,7 +2,9 @@ package io.tideline.server.service.write;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DEDUP_WINDOW_EXPIRED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DELIVERY_BACKLOG;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_RETAINED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_ID_EXISTS;
@@ -12,6 +14,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.AppendResponse;
+import io.tideline.proto.v1.MemberMessage;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.PutResponse;
@@ -20,6 +23,7 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.TrimResponse;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.PutResult;
 import io.tideline.server.command.result.TrimResult;
@@ -29,8 +33,10 @@ import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Outcomes;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.read.StoredEntry;
@@ -46,6 +52,10 @@ import java.util.OptionalLong;
 public final class TimelineWrites {
 
   private static final FieldPath TIMELINE = FieldPath.of("timeline");
+  private static final FieldPath SENDER = FieldPath.of("member_message").field("sender");
+
+  /** Delivery settles a long backlog as it goes, so there is room again soon. */
+  private static final long BACKLOG_RETRY_AFTER_MILLIS = 100;
 
   private final Stores stores;
   private final TimelineValidator validator;
@@ -99,8 +109,29 @@ public final class TimelineWrites {
     if (request.appendMillis() != Command.Append.PRESENT) {
       times.require(store, FieldPath.ROOT, request.appendMillis(), context);
     }
-    Command.Append command = request.command(store.schema(), clock);
+    Command.Append command =
+        request instanceof SingleAppend.Parsed parsed && parsed.request().hasMemberMessage()
+            ? ofMember(parsed, context)
+            : request.command(store.schema(), clock);
     return new Routed(store, stores.route(store, command.timeline(), request.route()), command);
+  }
+
+  private Command.Append ofMember(SingleAppend.Parsed append, CallContext context) {
+    StoreDescriptor store = stores.requireConversations(append.store(), context);
+    MemberMessage sent = append.request().getMemberMessage();
+    byte[] sender = Identifiers.encodeField(SENDER, sent.getSender(), stores.userField(store));
+    Message message =
+        validator.withSender(
+            sent.getMessage(),
+            store.options().getDelivery().getSenderField(),
+            InboxRows.valueOf(sent.getSender()));
+    Command.Append command = append.command(message, store.schema(), clock);
+    Check.bytes(
+        SENDER,
+        sender.length,
+        (long) Limits.IDENTIFIER_BYTES_MAX - command.timeline().length,
+        "user and conversation together must fit one identifier");
+    return command.withSender(sender);
   }
 
   /** The store's mode lets the server give the ids. */
@@ -213,6 +244,19 @@ public final class TimelineWrites {
           case AppendResult.IdRequired manual ->
               wrongMode(
                   store, "Append gives ids, but store " + store.name() + " is MANUAL; use Put");
+          case AppendResult.NotAMember _ ->
+              Failure.of(
+                      ERROR_REASON_NOT_A_MEMBER,
+                      "the sender is not a member of the conversation, or it is being erased; nothing was written. Join the sender first")
+                  .withField(SENDER.toString());
+          case AppendResult.Backlogged backlog ->
+              Failure.of(
+                      ERROR_REASON_DELIVERY_BACKLOG,
+                      "%d entries of the conversation wait for delivery, and backlog_entries_max is %d; nothing was written. Retry; if it lasts, see `tideline cluster health`"
+                          .formatted(backlog.entries(), backlog.entriesMax()))
+                  .withValue(backlog.entries() + " entries")
+                  .withLimit(backlog.entriesMax() + " entries")
+                  .withRetryAfterMillis(BACKLOG_RETRY_AFTER_MILLIS);
           case AppendResult.TooManyEntries hot -> Outcomes.toFailure(Refusal.of(hot));
         };
     return failure.withStore(store.name()).withTimeline(timeline);

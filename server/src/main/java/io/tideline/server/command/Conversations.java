@@ -1,0 +1,130 @@
+package io.tideline.server.command;
+
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.TimelineHead;
+import io.tideline.lsm.WriteBatch;
+import io.tideline.proto.internal.v1.DueWork;
+import io.tideline.proto.v1.DeliveryOptions;
+import io.tideline.server.command.delivery.DeliveryDefaults;
+import io.tideline.server.command.delivery.PendingRecords;
+import io.tideline.server.command.result.AppendResult;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What delivery adds to the appends and trims of a conversation store. In other stores it reads and
+ * writes nothing.
+ *
+ * <p>Invariant: after each log entry, a conversation with a state has a {@link DueWork} unless all
+ * its rows, trims and changes of members are settled.
+ *
+ * <p>Threading: confined to the apply thread. Lifetime: one entry of the log.
+ */
+final class Conversations {
+  private final ApplyContext context;
+  private final Map<ByteKey, PendingRecords> records = new HashMap<>();
+
+  Conversations(ApplyContext context) {
+    this.context = context;
+  }
+
+  /** Whether the store has delivery, at this place in the log. */
+  boolean areDelivered() {
+    return context.state().options().store().hasDelivery();
+  }
+
+  DeliveryOptions options() {
+    return context.state().options().store().getDelivery();
+  }
+
+  PendingRecords records(byte[] conversation) throws IOException {
+    ByteKey key = new ByteKey(conversation);
+    PendingRecords known = records.get(key);
+    if (known == null) {
+      known = new PendingRecords(context.view, context.out, conversation);
+      records.put(key, known);
+    }
+    return known;
+  }
+
+  /** What is due. Without a record, all from before this log entry is delivered. */
+  DueWork.Builder due(byte[] conversation) throws IOException {
+    DueWork due = records(conversation).due();
+    if (due != null) {
+      return due.toBuilder();
+    }
+    ApplyContext.Head before = context.timeline(conversation).before;
+    return DueWork.newBuilder()
+        .setDeliveredThrough(before.lastSequenceId())
+        .setDeliveredCount(before.appendedCount());
+  }
+
+  /** Why an append that repeats none must write nothing; null if it may. */
+  @Nullable AppendResult refusal(Command.Append append) throws IOException {
+    if (!areDelivered()) {
+      return append.hasSender() ? new AppendResult.NotAMember() : null;
+    }
+    byte[] conversation = append.timeline();
+    PendingRecords known = records(conversation);
+    if (known.state().getClosed()
+        || (append.hasSender() && !known.isPresent(ByteString.copyFrom(append.sender())))) {
+      return new AppendResult.NotAMember();
+    }
+    if (!known.hasState()) {
+      return null;
+    }
+    long entries =
+        context.head(conversation).appendedCount() - due(conversation).getDeliveredCount();
+    long entriesMax = DeliveryDefaults.backlogEntriesMax(options());
+    return entries < entriesMax ? null : new AppendResult.Backlogged(entries, entriesMax);
+  }
+
+  /** Delivery has yet to read the rows above this id, so no cap or sweep may remove them. */
+  long removableThrough(byte[] timeline) throws IOException {
+    return isDelivered(timeline) ? due(timeline).getDeliveredThrough() : Long.MAX_VALUE;
+  }
+
+  /** Has the copies withdrawn of the rows that a command trims. */
+  void withdraw(byte[] timeline, long through) throws IOException {
+    if (!isDelivered(timeline)) {
+      return;
+    }
+    // The first retained row would not do: a cap leaves copies, and a deletion may be undelivered.
+    TimelineHead head = context.view.head(timeline).orElse(null);
+    long fromMillis = head == null ? 0 : TrimTime.read(context.view, timeline, head).orElse(0);
+    DueWork.Builder due = due(timeline);
+    if (due.getWithdrawThrough() != 0) {
+      fromMillis = Math.min(fromMillis, due.getWithdrawFromTimeMs());
+    }
+    records(timeline)
+        .putDue(
+            due.setWithdrawThrough(Math.max(through, due.getWithdrawThrough()))
+                .setWithdrawFromTimeMs(fromMillis));
+  }
+
+  /** After the last command: notes the conversations that got a row as due. */
+  void noteAppends() throws IOException {
+    if (!areDelivered()) {
+      return;
+    }
+    int end = context.out.size();
+    for (int i = 0; i < end; i++) {
+      if (context.out.type(i) == WriteBatch.Type.APPEND) {
+        noteDue(context.out.key(i));
+      }
+    }
+  }
+
+  void noteDue(byte[] conversation) throws IOException {
+    PendingRecords known = records(conversation);
+    if (known.hasState() && known.due() == null) {
+      known.putDue(due(conversation));
+    }
+  }
+
+  private boolean isDelivered(byte[] timeline) throws IOException {
+    return areDelivered() && records(timeline).hasState();
+  }
+}

@@ -1,0 +1,171 @@
+package io.tideline.server.command;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.ConversationOutcome;
+import io.tideline.proto.internal.v1.ConversationState;
+import io.tideline.proto.internal.v1.DueWork;
+import io.tideline.proto.internal.v1.MemberList;
+import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.internal.v1.MembersChange;
+import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.v1.EntryKind;
+import io.tideline.server.command.delivery.DeliveryDefaults;
+import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.command.delivery.MemberPeriods;
+import io.tideline.server.command.delivery.PendingRecords;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Changes the members of a conversation. Lifetime: one command. */
+final class MemberChanges {
+
+  /** A remembered answer has both counts in one number; the changed users are in these low bits. */
+  private static final int CHANGED_BITS = 20;
+
+  private final ApplyContext context;
+  private final byte[] conversation;
+  private final PendingRecords records;
+
+  private long memberCount;
+  private int changedCount;
+  private long sequenceId;
+
+  MemberChanges(ApplyContext context, byte[] conversation, PendingRecords records) {
+    this.context = context;
+    this.conversation = conversation;
+    this.records = records;
+    this.memberCount = records.state().getMemberCount();
+  }
+
+  ConversationOutcome.Builder outcome() {
+    return ConversationOutcome.newBuilder()
+        .setSequenceId(sequenceId)
+        .setChangedCount(changedCount)
+        .setMemberCount(memberCount)
+        .setMembersVersion(records.state().getMembersVersion());
+  }
+
+  ConversationOutcome.Builder changeOnce(MembersChange change) throws IOException {
+    if (change.getRequestId().isEmpty()) {
+      change(change);
+      return outcome();
+    }
+    byte[] key =
+        DedupRecord.editKey(
+            conversation, DedupRecord.MEMBERS_CHANGED, 0, change.getRequestId().toByteArray());
+    long fingerprint = DedupRecord.fingerprint(0, change.toByteArray());
+    DedupRecord first = context.dedup(key);
+    if (first == null) {
+      change(change);
+      Edits.remember(
+          context, key, sequenceId, (memberCount << CHANGED_BITS) | changedCount, fingerprint);
+      return outcome();
+    }
+    if (first.fingerprint() != fingerprint) {
+      return outcome().setStatus(ConversationOutcome.Status.REQUEST_ID_REUSED);
+    }
+    long counts = first.previousSequenceId();
+    return outcome()
+        .setSequenceId(first.sequenceId())
+        .setMemberCount(counts >>> CHANGED_BITS)
+        .setChangedCount((int) (counts & ((1 << CHANGED_BITS) - 1)));
+  }
+
+  private void change(MembersChange change) throws IOException {
+    long last = context.head(conversation).lastSequenceId();
+    for (ByteString user : change.getJoinList()) {
+      join(user, last, change.getWithHistory());
+    }
+    Map<ByteString, MemberState> leavers = new LinkedHashMap<>();
+    for (ByteString user : change.getRemoveList()) {
+      records
+          .member(user)
+          .filter(MemberIds::isPresent)
+          .ifPresent(member -> leavers.put(user, member));
+    }
+    if (changedCount == 0 && leavers.isEmpty()) {
+      return;
+    }
+    if (!change.getEntry().isEmpty()) {
+      sequenceId =
+          context.append(
+              context.timeline(conversation),
+              EntryKind.ENTRY_KIND_MESSAGE_VALUE,
+              change.getEntry().toByteArray());
+    }
+    leavers.forEach(
+        (user, member) -> put(user, MemberPeriods.left(member, Math.max(last, sequenceId))));
+    memberCount -= leavers.size();
+    finish(changedState(), last);
+  }
+
+  private void join(ByteString user, long last, boolean withHistory) throws IOException {
+    Optional<MemberState> before = records.member(user);
+    if (before.filter(MemberIds::isPresent).isPresent()) {
+      return;
+    }
+    long delivered = context.conversations().due(conversation).getDeliveredThrough();
+    MemberState.Builder member =
+        MemberPeriods.joined(before.orElse(MemberState.getDefaultInstance()), last, delivered)
+            .setJoinTimeMs(context.stamp);
+    put(user, withHistory ? member.setHistoryThrough(last) : member);
+    memberCount++;
+  }
+
+  void adopt(MemberList recorded) throws IOException {
+    long last = context.head(conversation).lastSequenceId();
+    for (NamedMember one : recorded.getMembersList()) {
+      if (records.member(one.getUser()).isEmpty()) {
+        put(
+            one.getUser(),
+            MemberPeriods.adopted(one.getState(), last).setJoinTimeMs(context.stamp));
+        memberCount += MemberIds.isPresent(one.getState()) ? 1 : 0;
+      }
+    }
+    if (changedCount > 0) {
+      finish(changedState().setAdoptedThrough(last), last);
+    }
+  }
+
+  void forget(MemberList users) throws IOException {
+    for (NamedMember one : users.getMembersList()) {
+      MemberState member = records.member(one.getUser()).orElse(null);
+      if (member != null && member.getVersion() <= one.getState().getVersion()) {
+        records.deleteMember(one.getUser());
+        memberCount -= MemberIds.isPresent(member) ? 1 : 0;
+        changedCount++;
+      }
+    }
+    if (changedCount > 0) {
+      records.putState(changedState());
+    }
+  }
+
+  private void put(ByteString user, MemberState.Builder member) {
+    records.putMember(user, member.setVersion(context.commandNumber()).build());
+    changedCount++;
+  }
+
+  private ConversationState.Builder changedState() {
+    return records.state().toBuilder()
+        .setMemberCount(memberCount)
+        .setMembersVersion(context.commandNumber());
+  }
+
+  /**
+   * @param last the conversation's last id before the command
+   */
+  private void finish(ConversationState.Builder state, long last) throws IOException {
+    Conversations conversations = context.conversations();
+    DueWork.Builder due = conversations.due(conversation).setHasUnpublished(true);
+    if (!state.hasLargeAfter()
+        && memberCount > DeliveryDefaults.fanOutMembersMax(conversations.options())) {
+      state.setLargeAfter(last);
+      due.setRecheckVersion(context.commandNumber());
+    }
+    records.putState(state);
+    records.putDue(due);
+  }
+}

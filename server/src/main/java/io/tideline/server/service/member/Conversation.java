@@ -1,0 +1,74 @@
+package io.tideline.server.service.member;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
+
+import com.google.protobuf.ByteString;
+import io.tideline.manager.PartitionDescriptor;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.ConversationOutcome;
+import io.tideline.proto.internal.v1.ConversationWrite;
+import io.tideline.proto.v1.RouteHint;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.command.Command;
+import io.tideline.server.replica.Partition;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FailureException;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.RequestIds;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.validate.Identifiers;
+import java.util.List;
+
+/** The conversation that a request is about. */
+record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
+
+  static Conversation of(StoreDescriptor store, TimelineId timeline) {
+    return new Conversation(
+        store,
+        timeline,
+        Identifiers.encode(FieldPath.of("timeline"), true, timeline, store.schema()));
+  }
+
+  PartitionDescriptor partition() {
+    return store.partitionOf(key);
+  }
+
+  /** What a write has done, and the session token that tells of it. */
+  record Written(ConversationOutcome outcome, ByteString sessionToken) {}
+
+  /** Throws if the write is refused. */
+  Written write(Stores stores, ConversationWrite.Builder write, CallContext context)
+      throws Exception {
+    Partition partition =
+        context.writesTo(stores.route(store, key, RouteHint.getDefaultInstance()));
+    Command.WriteConversation command =
+        new Command.WriteConversation(write.setConversation(ByteString.copyFrom(key)).build());
+    context.refuseIfOver();
+    var applied = context.awaitApplied(partition.writeConversations(List.of(command)));
+    ConversationOutcome outcome = applied.result().getFirst().outcome();
+    return switch (outcome.getStatus()) {
+      case DONE ->
+          new Written(outcome, SessionToken.of(partition.partitionId(), applied.position()));
+      case NO_DELIVERY -> throw Stores.noDelivery(store.name()).toException();
+      case REQUEST_ID_REUSED ->
+          throw refuse(
+              RequestIds.reused(
+                  write.getChange().getRequestId().toStringUtf8(), "another change of members"));
+      case CLOSED ->
+          throw refuse(
+              Failure.of(
+                      ERROR_REASON_CONDITION_FAILED,
+                      "the conversation is being erased; wait for the erasure, or repeat it if it has failed")
+                  .withField("timeline"));
+      case UNRECOGNIZED ->
+          throw new IllegalStateException(
+              "a conversation answers status " + outcome.getStatusValue());
+    };
+  }
+
+  FailureException refuse(Failure failure) {
+    return failure.withStore(store.name()).withTimeline(timeline).toException();
+  }
+}

@@ -1,0 +1,87 @@
+package io.tideline.server.service.member;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.tideline.proto.internal.v1.ConversationOutcome;
+import io.tideline.proto.internal.v1.ConversationWrite;
+import io.tideline.proto.internal.v1.MembersChange;
+import io.tideline.proto.v1.ChangeMembersRequest;
+import io.tideline.proto.v1.ChangeMembersResponse;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.StoredEntry;
+import io.tideline.server.service.routing.DeliveryStores;
+import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.validate.MemberValidator;
+import io.tideline.server.service.validate.MessageValidator;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** MemberService.ChangeMembers. */
+public final class MemberCalls {
+  private final Stores stores;
+  private final Forwarding forwarding;
+  private final MessageValidator messages;
+
+  public MemberCalls(Stores stores, Forwarding forwarding, MessageValidator messages) {
+    this.stores = stores;
+    this.forwarding = forwarding;
+    this.messages = messages;
+  }
+
+  public Reply change(ChangeMembersRequest request, CallContext context) throws Exception {
+    MemberValidator.validate(request, messages);
+    DeliveryStores all = stores.requireDelivery(request.getStore(), context);
+    Conversation conversation =
+        Conversation.of(stores.requireWritable(request.getStore(), context), request.getTimeline());
+    MembersChange.Builder change =
+        MembersChange.newBuilder()
+            .addAllJoin(users(FieldPath.of("join"), request.getJoinList(), all, conversation))
+            .addAllRemove(users(FieldPath.of("remove"), request.getRemoveList(), all, conversation))
+            .setWithHistory(request.getWithHistory())
+            .setRequestId(request.getRequestIdBytes());
+    Optional<Reply> elsewhere =
+        forwarding.write(
+            conversation.partition(), MemberServiceGrpc.getChangeMembersMethod(), request, context);
+    if (elsewhere.isPresent()) {
+      return elsewhere.get();
+    }
+    if (request.hasMessage()) {
+      change.setEntry(UnsafeByteOperations.unsafeWrap(StoredEntry.ofMessage(request.getMessage())));
+    }
+    Conversation.Written written =
+        conversation.write(stores, ConversationWrite.newBuilder().setChange(change), context);
+    ConversationOutcome outcome = written.outcome();
+    return Reply.of(
+        ChangeMembersResponse.newBuilder()
+            .setSequenceId(outcome.getSequenceId())
+            .setChangedCount(outcome.getChangedCount())
+            .setMemberCount(outcome.getMemberCount())
+            .setSessionToken(written.sessionToken())
+            .build());
+  }
+
+  /** Sorted, so that a retry may name them in another order. */
+  private static List<ByteString> users(
+      FieldPath path, List<IdentifierValue> named, DeliveryStores all, Conversation conversation) {
+    List<ByteString> users = new ArrayList<>(named.size());
+    for (int i = 0; i < named.size(); i++) {
+      byte[] user = all.user(path.index(i), named.get(i));
+      Check.bytes(
+          path.index(i),
+          user.length,
+          (long) Limits.IDENTIFIER_BYTES_MAX - conversation.key().length,
+          "user and conversation together must fit one identifier");
+      users.add(UnsafeByteOperations.unsafeWrap(user));
+    }
+    users.sort(ByteString.unsignedLexicographicalComparator());
+    return users;
+  }
+}

@@ -1,0 +1,165 @@
+package io.tideline.server.service.member;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RecordCursor;
+import io.tideline.manager.PartitionDescriptor;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
+import io.tideline.proto.internal.v1.ReadRosterRequest;
+import io.tideline.proto.internal.v1.ReadRosterResponse;
+import io.tideline.proto.v1.ListMembersRequest;
+import io.tideline.proto.v1.ListMembersResponse;
+import io.tideline.proto.v1.ReadOptions;
+import io.tideline.server.command.delivery.ConversationRecords;
+import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.validate.MemberValidator;
+import java.io.IOException;
+
+/** Reads the members of conversations, linearizably and from any node. */
+public final class Rosters {
+
+  /** What a parsed record or period takes beside its bytes. */
+  private static final int OBJECT_BYTES = 128;
+
+  private final Stores stores;
+  private final Forwarding forwarding;
+
+  public Rosters(Stores stores, Forwarding forwarding) {
+    this.stores = stores;
+    this.forwarding = forwarding;
+  }
+
+  /** MemberService.ListMembers. Former members take room in a page, so it may even be empty. */
+  public Reply list(ListMembersRequest request, CallContext context) throws Exception {
+    MemberValidator.validate(request);
+    Conversation conversation =
+        Conversation.of(
+            stores.requireConversations(request.getStore(), context), request.getTimeline());
+    ReadRosterResponse page =
+        read(
+            ReadRosterRequest.newBuilder()
+                .setStore(request.getStore())
+                .setConversation(ByteString.copyFrom(conversation.key()))
+                .setFromUser(firstUser(conversation, request.getPageToken()))
+                .build(),
+            context);
+    int limit = request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_MAX;
+    ListMembersResponse.Builder reply =
+        ListMembersResponse.newBuilder()
+            .setMemberCount(page.getState().getMemberCount())
+            .setLarge(page.getState().hasLargeAfter())
+            .setTtlMs(page.getState().getTtlMs());
+    ByteString next = page.getNextUser();
+    for (NamedMember member : page.getMembersList()) {
+      if (!MemberIds.isPresent(member.getState())) {
+        continue;
+      }
+      if (reply.getUsersCount() == limit) {
+        next = member.getUser();
+        break;
+      }
+      reply.addAllUsers(IdentifierCodec.decode(member.getUser().toByteArray()));
+    }
+    if (!next.isEmpty()) {
+      reply.setNextPageToken(token(conversation, next));
+    }
+    return Reply.of(reply.build(), context);
+  }
+
+  /** A checksum, then the user with whom the page begins. */
+  private static ByteString token(Conversation conversation, ByteString user) {
+    byte[] checksum =
+        Hashing.crc32c()
+            .newHasher()
+            .putLong(conversation.store().storeId())
+            .putBytes(conversation.key())
+            .putBytes(user.toByteArray())
+            .hash()
+            .asBytes();
+    return ByteString.copyFrom(checksum).concat(user);
+  }
+
+  private static ByteString firstUser(Conversation conversation, ByteString token) {
+    ByteString user = token.substring(Math.min(Integer.BYTES, token.size()));
+    if (!token.isEmpty()
+        && (user.size() > Limits.IDENTIFIER_BYTES_MAX
+            || !token.equals(token(conversation, user)))) {
+      throw Check.refuse(
+          ERROR_REASON_INVALID_TOKEN,
+          FieldPath.of("page_token"),
+          token.size() + " bytes",
+          "a next_page_token of this conversation",
+          "is not from a list of this conversation's members; begin without one");
+    }
+    return user;
+  }
+
+  /** NodeRosterService.ReadRoster. */
+  public Reply readForNode(ReadRosterRequest request, CallContext context) throws Exception {
+    return Reply.of(read(request, context), context);
+  }
+
+  /** A page of at most 1,000 records and 1 MiB. A limit of 0 takes the most. */
+  public ReadRosterResponse read(ReadRosterRequest request, CallContext context) throws Exception {
+    StoreDescriptor store = stores.require(request.getStore(), context);
+    byte[] conversation = request.getConversation().toByteArray();
+    PartitionDescriptor partition = store.partitionOf(conversation);
+    if (!context.isForwarded() && !forwarding.hasReplica(partition)) {
+      return forwarding.read(
+          partition,
+          NodeRosterServiceGrpc.getReadRosterMethod(),
+          request,
+          ReadRosterResponse.parser(),
+          context);
+    }
+    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
+    try (ReadView view = reads.view(stores.route(store, conversation))) {
+      ReadRosterResponse.Builder page = page(view, conversation, request, context);
+      ConversationRecords.state(view, conversation).ifPresent(page::setState);
+      return page.build();
+    }
+  }
+
+  private static ReadRosterResponse.Builder page(
+      ReadView view, byte[] conversation, ReadRosterRequest request, CallContext context)
+      throws IOException {
+    int limit =
+        request.getLimit() > 0
+            ? Math.min(request.getLimit(), Limits.PAGE_ENTRIES_MAX)
+            : Limits.PAGE_ENTRIES_MAX;
+    ReadRosterResponse.Builder page = ReadRosterResponse.newBuilder();
+    byte[] first = TaggedKeys.member(conversation, request.getFromUser().toByteArray());
+    long bytes = 0;
+    try (RecordCursor records =
+        view.records(RecordTables.TAGGED, first, TaggedKeys.membersEnd(conversation))) {
+      while (records.next()) {
+        ByteString user = ByteString.copyFrom(TaggedKeys.user(conversation, records.key()));
+        MemberState state = MemberState.parseFrom(records.value());
+        bytes += (long) user.size() + state.getSerializedSize();
+        if (page.getMembersCount() == limit || bytes > Limits.PAGE_BYTES_DEFAULT) {
+          return page.setNextUser(user);
+        }
+        context.reserve(user.size() + OBJECT_BYTES * (1L + state.getPeriodsCount()));
+        page.addMembers(NamedMember.newBuilder().setUser(user).setState(state));
+      }
+    }
+    return page;
+  }
+}

@@ -1,0 +1,81 @@
+package io.tideline.server.service.validate;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
+
+import io.tideline.proto.v1.ChangeMembersRequest;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.ListMembersRequest;
+import io.tideline.proto.v1.SetConversationTtlRequest;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Rules for the requests of MemberService that hold whatever the store. */
+public final class MemberValidator {
+  private static final FieldPath JOIN = FieldPath.of("join");
+
+  private MemberValidator() {}
+
+  public static void validate(ChangeMembersRequest request, MessageValidator messages) {
+    int count = request.getJoinCount() + request.getRemoveCount();
+    Check.required(count > 0, JOIN, "name users who join, or users to remove");
+    FieldPath remove = FieldPath.of("remove");
+    FieldPath longer = request.getJoinCount() < request.getRemoveCount() ? remove : JOIN;
+    Check.countAtMost(
+        longer,
+        count,
+        Limits.BATCH_ITEMS_MAX,
+        "join and remove count together; make several calls");
+    Set<IdentifierValue> named = new HashSet<>();
+    requireNew(JOIN, request.getJoinList(), named);
+    requireNew(remove, request.getRemoveList(), named);
+    Check.bytes(
+        longer,
+        named.stream().mapToLong(IdentifierValue::getSerializedSize).sum(),
+        Limits.TIMELINES_BYTES_MAX,
+        "make several calls");
+    if (request.hasMessage()) {
+      messages.validate(FieldPath.of("message"), true, request.getMessage());
+    }
+    StoreValidator.validateRequestId(request.getRequestId());
+  }
+
+  private static void requireNew(
+      FieldPath path, List<IdentifierValue> users, Set<IdentifierValue> named) {
+    for (int i = 0; i < users.size(); i++) {
+      if (!named.add(users.get(i))) {
+        throw Check.refuse(
+            ERROR_REASON_MALFORMED_REQUEST,
+            path.index(i),
+            "",
+            "each user once",
+            "repeats a user; name each once, in join or in remove");
+      }
+    }
+  }
+
+  public static void validate(ListMembersRequest request) {
+    if (request.hasLimit()) {
+      Check.range(
+          FieldPath.of("limit"),
+          request.getLimit(),
+          1,
+          Limits.PAGE_ENTRIES_MAX,
+          "read the rest in further pages");
+    }
+  }
+
+  public static void validate(SetConversationTtlRequest request) {
+    if (request.getTtlMs() != 0) {
+      Check.range(
+          FieldPath.of("ttl_ms"),
+          request.getTtlMs(),
+          Limits.TTL_MILLIS_MIN,
+          Limits.TTL_MILLIS_MAX,
+          "give milliseconds, or 0 for no TTL");
+    }
+  }
+}

@@ -74,6 +74,7 @@ final class ArchitectureTest {
   private static final PackageOrder SERVICE =
       new PackageOrder(SERVER + ".service")
           .layer(PARENT)
+          .layer("device")
           .layer("user")
           .layer("monitor")
           .layer("admin")

@@ -11,6 +11,7 @@ import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.PolicyRule;
 import io.tideline.proto.v1.UserLimits;
+import io.tideline.proto.v1.UserTimelines;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -106,6 +107,12 @@ public final class UserPermit implements Permit {
       throw deny(store, "commit_cursors", "the issuer's policy lets users move no cursors here");
     }
     return rule;
+  }
+
+  /** Whether the policy gives the user their own timelines of a store. */
+  public boolean readsOwnIn(String store) {
+    PolicyRule rule = find(store);
+    return rule != null && rule.getTimelines() == UserTimelines.USER_TIMELINES_OWN;
   }
 
   private @Nullable PolicyRule find(String store) {

@@ -12,6 +12,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.TailCursorsRequest;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.server.access.Sessions;
@@ -161,7 +162,9 @@ final class Api {
   private static boolean isTail(Method method) {
     Descriptors.Descriptor request = method.schema().getInputType();
     return request.equals(TailRequest.getDescriptor())
-        || request.equals(TailCursorsRequest.getDescriptor());
+        || request.equals(TailCursorsRequest.getDescriptor())
+        || (request.equals(SyncInboxRequest.getDescriptor())
+            && method.schema().isServerStreaming());
   }
 
   private static String lowerCase(@Nullable String header) {

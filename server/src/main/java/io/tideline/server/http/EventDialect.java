@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A tail as server-sent events (html.spec.whatwg.org/#server-sent-events). The data of an event is
  * a response in JSON. In a tail of entries, its id tells where the reader stands once they have it.
- * A tail of cursors has no positions, and so no ids.
+ * A tail of cursors has no positions, and so no ids. Nor has that of a device, whose position may
+ * not fit a header.
  */
 final class EventDialect implements Dialect {
 

@@ -7,6 +7,7 @@ import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
 import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
 import io.tideline.proto.internal.v1.NodeHeatServiceGrpc;
+import io.tideline.proto.internal.v1.NodeMemberServiceGrpc;
 import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
 import io.tideline.proto.internal.v1.SeedServiceGrpc;
@@ -16,6 +17,7 @@ import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.HistoryServiceGrpc;
+import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.RestoreServiceGrpc;
@@ -69,6 +71,8 @@ import io.tideline.server.service.admin.UpgradeCalls;
 import io.tideline.server.service.conversation.ConversationCalls;
 import io.tideline.server.service.conversation.Summaries;
 import io.tideline.server.service.delivery.DeliveryCalls;
+import io.tideline.server.service.device.InboxCalls;
+import io.tideline.server.service.device.MemberReads;
 import io.tideline.server.service.member.Adoptions;
 import io.tideline.server.service.member.ConversationTtls;
 import io.tideline.server.service.member.MemberCalls;
@@ -363,6 +367,8 @@ public final class GrpcServices {
     HeatCalls heat = new HeatCalls(catalog, stores, members, calls, controller.heat());
     TrafficHistory traffic =
         new TrafficHistory(clock, runner::totals, writtenEntries).recordBy(tailThreads.timer());
+    MemberReads memberReads = new MemberReads(stores, forwarding, clock);
+    InboxCalls inboxes = new InboxCalls(stores, gate, sync, metas, memberReads, tails, clock);
     return new GrpcServices(
         tails,
         newsElsewhere,
@@ -399,6 +405,13 @@ public final class GrpcServices {
                 .on(
                     NodeConversationServiceGrpc.getSummarizeMethod(),
                     new Summaries(stores, forwarding)::summarize)
+                .build(),
+            new ServiceTable(InboxServiceGrpc.getServiceDescriptor(), runner, true)
+                .onRead(InboxServiceGrpc.getSyncInboxMethod(), inboxes::sync, inboxes::sync)
+                .onStream(InboxServiceGrpc.getTailInboxMethod(), inboxes::tail, inboxes::tail)
+                .build(),
+            new ServiceTable(NodeMemberServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(NodeMemberServiceGrpc.getReadAsMemberMethod(), memberReads::readAsMember)
                 .build(),
             new ServiceTable(NodeErasureServiceGrpc.getServiceDescriptor(), runner, false)
                 .on(NodeErasureServiceGrpc.getClearFilesMethod(), erasures::clearFiles)

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.ReadOptions;
@@ -57,6 +58,17 @@ interface Feed {
      */
     Left take(int index, ByteString shown, Consumer<Message> out);
   }
+
+  /** What an open tail may take in addition, until it ends. It is ended if there is no room. */
+  interface Extras {
+    /** Has news of a further timeline count as news of the first place. */
+    void watch(StoreDescriptor store, byte[] timeline);
+
+    void hold(long heapBytes);
+  }
+
+  /** Before the first read, without the stream's lock. */
+  default void opened(Extras extras) {}
 
   /**
    * Takes note of news.

@@ -95,8 +95,17 @@ final class TailRoom {
    *
    * @param account or issuer; null where nobody is asked who he is: then all the room is his
    */
-  synchronized Runnable take(@Nullable String account, int timelines, long bytes) {
-    Amount tail = new Amount(1, timelines, bytes);
+  Runnable take(@Nullable String account, int timelines, long bytes) {
+    int times = bytes <= SMALL_BYTES_MAX ? TIMES_FREE_MAX : TIMES_FREE_OF_LARGE_MAX;
+    return count(account, new Amount(1, timelines, bytes), times);
+  }
+
+  /** As {@link #take}, for an open tail that grows. It may become large in small steps. */
+  Runnable takeMore(@Nullable String account, int timelines, long bytes) {
+    return count(account, new Amount(0, timelines, bytes), TIMES_FREE_OF_LARGE_MAX);
+  }
+
+  private synchronized Runnable count(@Nullable String account, Amount tail, int times) {
     Amount all = used.plus(tail);
     for (Measure measure : Measure.values()) {
       if (measure.of(all) > measure.of(room)) {
@@ -105,7 +114,6 @@ final class TailRoom {
     }
     if (account != null) {
       Amount own = byAccount.getOrDefault(account, Amount.NOTHING).plus(tail);
-      int times = bytes <= SMALL_BYTES_MAX ? TIMES_FREE_MAX : TIMES_FREE_OF_LARGE_MAX;
       requireShare(account, own, room.minus(all.minus(own)), times);
       byAccount.put(account, own);
     }
@@ -130,7 +138,7 @@ final class TailRoom {
     used = used.minus(tail);
     if (account != null) {
       Amount own = Objects.requireNonNull(byAccount.remove(account)).minus(tail);
-      if (own.tails() > 0) {
+      if (!own.equals(Amount.NOTHING)) {
         byAccount.put(account, own);
       }
     }

@@ -16,10 +16,12 @@ import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.call.OpenStream;
 import io.tideline.server.service.call.Outbound;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -33,6 +35,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * TimelineService.Tail, and the open tails of this node: of entries and of cursors.
@@ -156,9 +159,23 @@ public final class Tails {
       List<TimelineId> timelines,
       List<byte[]> keys,
       int heartbeatMillis,
-      long heapBytes) {}
+      long heapBytes) {
+
+    static Subject of(StoreDescriptor store, byte[] timeline, long heapBytes) {
+      return new Subject(
+          store, List.of(Identifiers.decode(timeline)), List.of(timeline), 0, heapBytes);
+    }
+  }
 
   OpenStream open(Subject subject, Feed feed, CallContext context, Outbound out) {
+    return open(subject, subject.store(), feed, context, out);
+  }
+
+  /**
+   * @param named the store on which the caller needs the right
+   */
+  OpenStream open(
+      Subject subject, StoreDescriptor named, Feed feed, CallContext context, Outbound out) {
     StoreDescriptor store = subject.store();
     List<byte[]> keys = subject.keys();
     int heartbeat =
@@ -191,8 +208,12 @@ public final class Tails {
             feed, parts, heartbeat, out, new TailStream.Surroundings(threads, held::giveBack));
     try {
       held.add(context.permit().takeTail());
-      held.add(rights.watch(stream, context.permit(), store.name()));
+      held.add(rights.watch(stream, context.permit(), named.name()));
       held.add(tailedStores.watch(store, stream));
+      if (named.storeId() != store.storeId()) {
+        held.add(tailedStores.watch(named, stream));
+      }
+      feed.opened(new Growth(context.account(), stream, held));
       open.add(stream);
       held.add(() -> open.remove(stream));
       partitions.forEach((partition, places) -> watch(partition, places, subject, stream, held));
@@ -237,6 +258,41 @@ public final class Tails {
               .addTimelines(subject.timelines().get(places.nextSetBit(0)))
               .build();
       held.add(replicas.watch(partition, read, stream::close));
+    }
+  }
+
+  private final class Growth implements Feed.Extras {
+    private final @Nullable String account;
+    private final TailStream stream;
+    private final Held held;
+
+    Growth(@Nullable String account, TailStream stream, Held held) {
+      this.account = account;
+      this.stream = stream;
+      this.held = held;
+    }
+
+    @Override
+    public void watch(StoreDescriptor store, byte[] timeline) {
+      take(1, PART_BYTES + TIMELINE_BYTES + 2L * timeline.length);
+      BitSet first = new BitSet();
+      first.set(0);
+      Tails.this.watch(
+          store.partitionOf(timeline), first, Subject.of(store, timeline, 0), stream, held);
+    }
+
+    @Override
+    public void hold(long heapBytes) {
+      take(0, heapBytes);
+    }
+
+    private void take(int timelines, long bytes) {
+      try {
+        held.add(room.takeMore(account, timelines, bytes));
+      } catch (FailureException noRoom) {
+        stream.close(noRoom.failure()); // Else the read would only be tried again.
+        throw noRoom;
+      }
     }
   }
 

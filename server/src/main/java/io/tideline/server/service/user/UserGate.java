@@ -85,6 +85,36 @@ public final class UserGate {
     return stores.require(name, context);
   }
 
+  /**
+   * Whom a call about a store with delivery is for: the user that an account names, or the end
+   * user, if their policy has the store's own memberships.
+   */
+  public IdentifierValue self(
+      StoreDescriptor conversations, IdentifierValue named, CallContext context) {
+    if (!context.isOfAUser()) {
+      return named;
+    }
+    UserPermit permit = context.userPermit();
+    String store = conversations.name();
+    PolicyRule rule = permit.ruleOn(store);
+    if (rule.getTimelines() != UserTimelines.USER_TIMELINES_MEMBER
+        || !rule.getMembershipStore()
+            .equals(conversations.options().getDelivery().getMembershipStore())) {
+      throw permit.deny(
+          store,
+          "a membership store",
+          "the policy needs a rule for members, with the membership_store of the store's delivery");
+    }
+    IdentifierType type =
+        membershipStore(rule, conversations, permit).schema().getFirst().getType();
+    IdentifierValue user = valueOf(permit.sub(), type);
+    boolean isNamed = named.getKindCase() != IdentifierValue.KindCase.KIND_NOT_SET;
+    if (user == null || (isNamed && !named.equals(user))) {
+      throw permit.deny(store, "the user", "user must be the token's sub, or unset");
+    }
+    return user;
+  }
+
   /** Reads timelines if all are the user's. What is no identifier of the store is refused. */
   Reply read(String store, List<TimelineId> timelines, Where where, CallContext context, Read read)
       throws Exception {

@@ -1,0 +1,146 @@
+package io.tideline.server.service.device;
+
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.MemoryOnly;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.MemberPage;
+import io.tideline.proto.internal.v1.MemberRead;
+import io.tideline.proto.internal.v1.ReadAsMemberRequest;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.ListMetaRequest;
+import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.Projection;
+import io.tideline.proto.v1.SyncPosition;
+import io.tideline.proto.v1.SyncRequest;
+import io.tideline.proto.v1.SyncResponse;
+import io.tideline.proto.v1.SyncResult;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.ObjectSize;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.FailureException;
+import io.tideline.server.service.read.SyncReads;
+import io.tideline.server.service.records.MetaListing;
+import io.tideline.server.service.routing.Listing;
+import io.tideline.server.service.routing.ManyTimelines;
+import io.tideline.server.service.validate.Identifiers;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * Reads a user's inbox, memberships and conversations, wherever their replicas are.
+ *
+ * <p>Lifetime: one pull. {@link #close} gives back the memory of what was read from conversations.
+ */
+final class ClusterSources implements Sources, AutoCloseable {
+  /** How long a conversation that does not answer may delay the rest of a reply. */
+  private static final long CONVERSATION_MILLIS_MAX = 5_000;
+
+  private static final ObjectSize SYNCED = ObjectSize.of(SyncResponse.getDescriptor());
+
+  /** The node's handlers. None of their methods used here asks for the caller's right. */
+  record Readers(SyncReads inboxes, MetaListing memberships, MemberReads conversations) {}
+
+  private final Readers readers;
+  private final Device device;
+  private final CallContext context;
+  private final List<CallContext.Part> parts = new ArrayList<>();
+
+  ClusterSources(Readers readers, Device device, CallContext context) {
+    this.readers = readers;
+    this.device = device;
+    this.context = context;
+  }
+
+  @Override
+  public SyncResult inbox(long after, int limit, int bytesMax) throws Exception {
+    StoreDescriptor store = device.stores().inboxes();
+    SyncRequest request =
+        SyncRequest.newBuilder()
+            .setStore(store.name())
+            .addPositions(
+                SyncPosition.newBuilder()
+                    .setTimeline(Identifiers.decode(device.user()))
+                    .setAfterSequenceId(after))
+            .setLimit(limit)
+            .setLimitPerTimeline(limit)
+            .setLimitBytes(bytesMax)
+            .build();
+    Reply reply =
+        readers.inboxes().read(request, store, SyncReads.CoverageCut.NONE, context).reply();
+    // Twice: a copy's event has a map of fields of its own.
+    context.reserve(2 * SYNCED.measure(reply.bytes(), reply.size()));
+    SyncResult result =
+        SyncResponse.parser().parseFrom(reply.bytes(), 0, reply.size()).getResults(0);
+    if (result.hasError()) {
+      throw ErrorMapper.fromItemError(result.getError()).toException();
+    }
+    return result;
+  }
+
+  @Override
+  public List<ByteString> memberships(ByteString from, int limit) throws Exception {
+    MemoryOnly.beforeWaiting();
+    StoreDescriptor store = device.stores().memberships();
+    List<IdentifierValue> user = IdentifierCodec.decode(device.user());
+    ListMetaRequest.Builder request =
+        ListMetaRequest.newBuilder()
+            .setStore(store.name())
+            .addAllPrefix(user)
+            .setProjection(Projection.newBuilder().setIdsOnly(true));
+    if (!from.isEmpty()) {
+      request
+          .getStartBuilder()
+          .addAllFields(user)
+          .addAllFields(IdentifierCodec.decode(from.toByteArray()));
+    }
+    List<ByteString> conversations = new ArrayList<>();
+    do {
+      request.setLimit(limit - conversations.size());
+      Listing.Page<Meta> page = readers.memberships().page(request.build(), store, context);
+      for (Meta meta : page.items()) {
+        List<IdentifierValue> fields = meta.getTimeline().getFieldsList();
+        conversations.add(
+            ByteString.copyFrom(IdentifierCodec.encode(fields.subList(1, fields.size()))));
+      }
+      request.setPageToken(page.nextPageToken());
+    } while (conversations.size() < limit && !request.getPageToken().isEmpty());
+    return conversations;
+  }
+
+  @Override
+  public List<MemberPage> conversations(List<MemberRead> reads, Room room) throws Exception {
+    if (reads.isEmpty()) {
+      return List.of();
+    }
+    MemoryOnly.beforeWaiting();
+    StoreDescriptor store = device.stores().conversations();
+    ReadAsMemberRequest request =
+        ReadAsMemberRequest.newBuilder()
+            .setStore(store.name())
+            .setUser(ByteString.copyFrom(device.user()))
+            .addAllReads(reads)
+            .setLimit(room.events())
+            .setLimitBytes(room.bytes())
+            .build();
+    // Waits end at half of a part's time, as PARTITION_UNAVAILABLE.
+    CallContext.Part part = context.part(2 * CONVERSATION_MILLIS_MAX);
+    parts.add(part);
+    part.context().keepTimeToAnswer();
+    try {
+      return readers.conversations().read(store, request, part.context());
+    } catch (FailureException e) {
+      if (!ManyTimelines.passes(e.failure())) {
+        throw e;
+      }
+      return Collections.nCopies(reads.size(), MemberReads.failed(e.failure()));
+    }
+  }
+
+  @Override
+  public void close() {
+    parts.forEach(CallContext.Part::close);
+  }
+}

@@ -1,0 +1,62 @@
+package io.tideline.server.service.device;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.v1.DeviceEvent;
+import io.tideline.proto.v1.ItemError;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.Failure;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The events of one reply, and the first failure that kept any out. */
+final class EventPage {
+  private record Timed(long timeMillis, DeviceEvent event) {}
+
+  private final Room room;
+  private final List<Timed> events = new ArrayList<>();
+  private final Map<ByteString, Long> newestMillis = new HashMap<>();
+  private @Nullable Failure failure;
+
+  EventPage(Room room) {
+    this.room = room;
+  }
+
+  Room room() {
+    return room;
+  }
+
+  /**
+   * Adds an event if it fits.
+   *
+   * @param conversation empty for a DIRECT event
+   */
+  boolean add(ByteString conversation, DeviceEvent event, long timeMillis) {
+    if (!room.take(event)) {
+      return false;
+    }
+    events.add(new Timed(newestMillis.merge(conversation, timeMillis, Math::max), event));
+    return true;
+  }
+
+  void fail(ItemError error) {
+    if (failure == null) {
+      failure = ErrorMapper.fromItemError(error);
+    }
+  }
+
+  @Nullable Failure failure() {
+    return failure;
+  }
+
+  /** By time. Those of one conversation stay in the order in which they were added. */
+  List<DeviceEvent> events() {
+    return events.stream()
+        .sorted(Comparator.comparingLong(Timed::timeMillis))
+        .map(Timed::event)
+        .toList();
+  }
+}

@@ -1,0 +1,61 @@
+package io.tideline.server.service.device;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.MemberEvent;
+import io.tideline.proto.internal.v1.MemberPage;
+import io.tideline.proto.v1.DeviceEvent;
+import java.util.function.Predicate;
+
+/** What was read of one conversation. Moves its events into a reply, and the position with them. */
+final class Excerpt {
+  private final ByteString conversation;
+  private final MemberPage read;
+  private final Position position;
+  private final EventPage page;
+  private int taken;
+
+  Excerpt(ByteString conversation, MemberPage read, Position position, EventPage page) {
+    this.conversation = conversation;
+    this.read = read;
+    this.position = position;
+    this.page = page;
+  }
+
+  MemberPage read() {
+    return read;
+  }
+
+  /** Whether the device then has all that the conversation had. */
+  boolean takeAll(Room share) {
+    return take(Long.MAX_VALUE, share::take);
+  }
+
+  /** Whether the device then has all that the conversation had through the id. */
+  boolean takeThrough(long sequenceId) {
+    return take(sequenceId, _ -> true);
+  }
+
+  private boolean take(long through, Predicate<DeviceEvent> fits) {
+    if (read.hasError()) {
+      page.fail(read.getError());
+      return false;
+    }
+    for (; taken < read.getEventsCount(); taken++) {
+      MemberEvent next = read.getEvents(taken);
+      if (next.getSequenceId() > through) {
+        return true;
+      }
+      if (!fits.test(next.getEvent())
+          || !page.add(conversation, next.getEvent(), next.getTimeMs())) {
+        return false;
+      }
+      position.move(conversation, next.getSequenceId());
+    }
+    // Only ids that the conversation has confirmed enter the position; the asked one may be lost.
+    if (read.getCoveredThrough() <= through
+        && read.getCoveredThrough() > position.idOf(conversation)) {
+      position.move(conversation, read.getCoveredThrough());
+    }
+    return !read.getHasMore() || read.getCoveredThrough() >= through;
+  }
+}

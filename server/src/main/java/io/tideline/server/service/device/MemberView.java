@@ -1,0 +1,272 @@
+package io.tideline.server.service.device;
+
+import static io.tideline.proto.v1.DeviceEventKind.DEVICE_EVENT_KIND_CHANGED;
+import static io.tideline.proto.v1.DeviceEventKind.DEVICE_EVENT_KIND_DELETED;
+import static io.tideline.proto.v1.DeviceEventKind.DEVICE_EVENT_KIND_MESSAGE;
+import static io.tideline.proto.v1.DeviceEventKind.DEVICE_EVENT_KIND_REWOUND;
+
+import io.tideline.lsm.Direction;
+import io.tideline.lsm.RowCursor;
+import io.tideline.proto.internal.v1.ConversationState;
+import io.tideline.proto.internal.v1.MemberEvent;
+import io.tideline.proto.internal.v1.MemberPage;
+import io.tideline.proto.internal.v1.MemberRead;
+import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.v1.ChangeType;
+import io.tideline.proto.v1.DeviceEvent;
+import io.tideline.proto.v1.DeviceEventKind;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.command.SkippedIds;
+import io.tideline.server.command.delivery.ConversationRecords;
+import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.RowDecoder;
+import io.tideline.server.service.read.StoredEntry;
+import io.tideline.server.service.read.TimelineFacts;
+import io.tideline.server.service.validate.Identifiers;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns one conversation's rows into a user's events. Rows and member record come from one view.
+ *
+ * <p>A read ends with the user's last period. It also passes the ids between two periods, so a user
+ * who returns learns what became of their earlier messages.
+ */
+final class MemberView {
+  /** What the reads of one partition share. Confined to its thread. */
+  static final class Budget {
+    /** Rows without events end a page too, after some milliseconds. */
+    private static final int ROWS_MAX = 20_000;
+
+    private final Room room;
+    private final Pace pace;
+    private final CallContext context;
+    private int rowsLeft = ROWS_MAX;
+
+    Budget(Room room, Pace pace, CallContext context) {
+      this.room = room;
+      this.pace = pace;
+      this.context = context;
+    }
+
+    private boolean isSpent() {
+      return rowsLeft <= 0 || room.isFull();
+    }
+  }
+
+  private final TimelineFacts facts;
+  private final TimelineId conversation;
+  private final MemberState member;
+  private final ConversationState state;
+  private final long nowMillis;
+  private final Budget budget;
+  private final MemberPage.Builder page = MemberPage.newBuilder().setKnown(true);
+
+  /** The end of the user's last period. */
+  private final long top;
+
+  /** The messages whose present state is in the page. */
+  private final Set<Long> told = new HashSet<>();
+
+  private MemberView(TimelineFacts facts, MemberState member, long nowMillis, Budget budget)
+      throws IOException {
+    this.facts = facts;
+    this.conversation = Identifiers.decode(facts.timeline());
+    this.member = member;
+    this.state =
+        ConversationRecords.state(facts.view(), facts.timeline())
+            .orElse(ConversationState.getDefaultInstance());
+    this.nowMillis = nowMillis;
+    this.budget = budget;
+    this.top =
+        MemberIds.isPresent(member)
+            ? Long.MAX_VALUE
+            : member.getPeriodsList().getLast().getThrough();
+  }
+
+  static MemberPage read(
+      TimelineFacts facts, byte[] user, MemberRead read, long nowMillis, Budget budget)
+      throws IOException, InterruptedException {
+    Optional<MemberState> member = ConversationRecords.member(facts.view(), facts.timeline(), user);
+    if (member.isPresent()) {
+      return new MemberView(facts, member.get(), nowMillis, budget).read(read);
+    }
+    // What the device has is from a membership that was lost or erased.
+    return read.getAfter() > 0
+        ? MemberPage.newBuilder()
+            .addEvents(rewound(Identifiers.decode(facts.timeline()), 0))
+            .build()
+        : MemberPage.getDefaultInstance();
+  }
+
+  private MemberPage read(MemberRead read) throws IOException, InterruptedException {
+    boolean isComplete =
+        read.getTargetSequenceIdsCount() > 0
+            ? readWithdrawn(read.getTargetSequenceIdsList())
+            : readRange(read.getAfter(), read.getThrough());
+    return page.setHasMore(!isComplete)
+        .setFollowed(state.hasLargeAfter() && top >= state.getLargeAfter())
+        .setLastSequenceId(floor(Long.MAX_VALUE))
+        .setFirstRetainedSequenceId(facts.firstRetained())
+        .build();
+  }
+
+  /** The highest id up to this one at which the user's devices can stand. */
+  private long floor(long sequenceId) throws IOException {
+    long last = facts.lastSequenceId();
+    long id = Math.max(0, Math.min(sequenceId, Math.min(top, last)));
+    for (SkippedIds.Gap gap :
+        SkippedIds.from(id, last, facts.view(), facts.timeline()).gaps().reversed()) {
+      if (gap.after() < id && id <= gap.through()) {
+        id = gap.after();
+      }
+    }
+    return id;
+  }
+
+  private boolean readRange(long after, long through) throws IOException, InterruptedException {
+    long start = floor(after);
+    if (start < after) {
+      page.addEvents(rewound(conversation, start));
+    }
+    page.setCoveredThrough(start);
+    long end = Math.max(start, floor(through));
+    long from = Math.max(start, member.getPeriods(0).getAfter());
+    if (from < end && (budget.isSpent() || !scan(from, end))) {
+      return false;
+    }
+    page.setCoveredThrough(end);
+    return true;
+  }
+
+  private boolean scan(long after, long through) throws IOException, InterruptedException {
+    try (RowCursor rows =
+        facts.view().scan(facts.timeline(), after + 1, through + 1, Direction.FORWARD)) {
+      while (rows.next()) {
+        if (budget.isSpent() || !add(eventOf(rows), rows.sequenceId(), rows.timestampMillis())) {
+          return false;
+        }
+        budget.rowsLeft--;
+        budget.pace.passRow();
+        page.setCoveredThrough(rows.sequenceId());
+      }
+    }
+    return true;
+  }
+
+  private @Nullable DeviceEvent eventOf(RowCursor row) throws IOException, InterruptedException {
+    if (row.kind() != StoredEntry.KIND_CHANGE) {
+      return MemberIds.receives(member, row.sequenceId())
+          ? withEntry(DEVICE_EVENT_KIND_MESSAGE, row)
+          : null;
+    }
+    Entry change = StoredEntry.decode(row.value(), row.sequenceId());
+    long target = change.getTargetSequenceId();
+    if (told.contains(target) || !MemberIds.mayRead(member, target)) {
+      return null;
+    }
+    try (RowCursor original = rowOf(target)) {
+      if (original.next()) {
+        return withEntry(DEVICE_EVENT_KIND_CHANGED, original);
+      }
+    }
+    // A recall must reach the device even if the recalled entry has been trimmed since.
+    return change.getChangeType() == ChangeType.CHANGE_TYPE_UPDATED ? null : deleted(target);
+  }
+
+  private boolean readWithdrawn(List<Long> targets) throws IOException, InterruptedException {
+    for (long target : targets) {
+      boolean isTheirs = MemberIds.mayRead(member, target) && floor(target) == target;
+      if (isTheirs && !add(withdrawalOf(target), target, 0)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private @Nullable DeviceEvent withdrawalOf(long target) throws IOException, InterruptedException {
+    try (RowCursor row = rowOf(target)) {
+      if (!row.next()) {
+        return deleted(target);
+      }
+      return StoredEntry.isRecalled(row) ? withEntry(DEVICE_EVENT_KIND_CHANGED, row) : null;
+    }
+  }
+
+  private RowCursor rowOf(long sequenceId) throws IOException, InterruptedException {
+    budget.pace.work(Pace.TIMELINE_BYTES);
+    return facts.view().scan(facts.timeline(), sequenceId, sequenceId + 1, Direction.FORWARD);
+  }
+
+  /** Null if the conversation's TTL has ended the row. */
+  private @Nullable DeviceEvent withEntry(DeviceEventKind kind, RowCursor row)
+      throws IOException, InterruptedException {
+    long expireMillis = state.getTtlMs() == 0 ? 0 : row.timestampMillis() + state.getTtlMs();
+    if (expireMillis != 0 && expireMillis <= nowMillis) {
+      return null;
+    }
+    byte[] value = row.value();
+    budget.pace.work(value.length);
+    Entry.Builder entry = decode(value, row.sequenceId()).setAppendTimeMs(row.timestampMillis());
+    return DeviceEvent.newBuilder()
+        .setKind(kind)
+        .setConversation(conversation)
+        .setSequenceId(row.sequenceId())
+        .setEntry(entry)
+        .setExpireTimeMs(expireMillis)
+        .build();
+  }
+
+  private Entry.Builder decode(byte[] value, long sequenceId) throws IOException {
+    budget.context.reserve(RowDecoder.ENTRY.measure(value, value.length));
+    Entry.Builder entry =
+        StoredEntry.decode(value, sequenceId).toBuilder().setSequenceId(sequenceId);
+    if (entry.getEditSequenceId() <= top) {
+      return entry;
+    }
+    // Its memory is taken, but the room does not see it: a megabyte ends the page.
+    budget.rowsLeft -= value.length / (Limits.PAGE_BYTES_DEFAULT / Budget.ROWS_MAX);
+    return entry.clearMessage().clearEditSequenceId().setWithheld(true);
+  }
+
+  private DeviceEvent deleted(long sequenceId) {
+    return DeviceEvent.newBuilder()
+        .setKind(DEVICE_EVENT_KIND_DELETED)
+        .setConversation(conversation)
+        .setSequenceId(sequenceId)
+        .build();
+  }
+
+  private static MemberEvent rewound(TimelineId conversation, long sequenceId) {
+    return MemberEvent.newBuilder()
+        .setSequenceId(sequenceId)
+        .setEvent(
+            DeviceEvent.newBuilder()
+                .setKind(DEVICE_EVENT_KIND_REWOUND)
+                .setConversation(conversation)
+                .setSequenceId(sequenceId))
+        .build();
+  }
+
+  /** False if there is an event, and no room for it. */
+  private boolean add(@Nullable DeviceEvent event, long causeId, long timeMillis) {
+    if (event == null) {
+      return true;
+    }
+    if (!budget.room.take(event)) {
+      return false;
+    }
+    told.add(event.getSequenceId());
+    page.addEvents(
+        MemberEvent.newBuilder().setEvent(event).setSequenceId(causeId).setTimeMs(timeMillis));
+    return true;
+  }
+}

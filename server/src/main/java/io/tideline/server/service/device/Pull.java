@@ -1,0 +1,194 @@
+package io.tideline.server.service.device;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.MemberPage;
+import io.tideline.proto.internal.v1.MemberRead;
+import io.tideline.proto.v1.Coverage;
+import io.tideline.proto.v1.CoverageStatus;
+import io.tideline.proto.v1.SyncInboxResponse;
+import io.tideline.proto.v1.SyncResult;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.Limits;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One reply to a device: from the inbox and the large groups or, in a fall-back, from all the
+ * user's conversations.
+ *
+ * <p>A fall-back first fixes its place in the inbox, and then reads each conversation to its end.
+ * What is sent meanwhile reaches the inbox after that place, and the position's ids drop what both
+ * ways bring.
+ *
+ * <p>Threading: confined to one thread.
+ */
+final class Pull {
+  /** Bounds a call that finds few events. A new device needs three steps. */
+  private static final int STEPS_MAX = 6;
+
+  /** Conversations in one step of a fall-back. Those after a full page are looked up in vain. */
+  private static final int CONVERSATIONS_PER_STEP = 100;
+
+  private final Device device;
+  private final Sources sources;
+  private final ByteString given;
+  private final Position position;
+
+  /**
+   * @param given the device's position; empty for a new one
+   */
+  Pull(Device device, Sources sources, ByteString given) {
+    this.device = device;
+    this.sources = sources;
+    this.given = given;
+    this.position = Position.decode(given, device.stores().conversations(), device.user());
+  }
+
+  Position position() {
+    return position;
+  }
+
+  /** Moves a new device past all that has been sent. */
+  void skipToNow() throws Exception {
+    position.passInbox(restart().getLastSequenceId());
+    while (position.isFallingBack()) {
+      List<ByteString> conversations = nextConversations();
+      List<MemberPage> heads = read(conversations, 0, new Room(1, 1));
+      for (int i = 0; i < heads.size(); i++) {
+        MemberPage head = heads.get(i);
+        if (head.hasError()) {
+          throw ErrorMapper.fromItemError(head.getError()).toException();
+        }
+        position.move(conversations.get(i), head.getLastSequenceId());
+        if (head.getFollowed()) {
+          position.followed().add(conversations.get(i));
+        }
+      }
+    }
+  }
+
+  /** Fails only if it cannot get on at all. What cannot be read leaves {@code has_more} set. */
+  SyncInboxResponse next(Room room) throws Exception {
+    if (!position.isOf(device.storesHash())) {
+      restart();
+    }
+    EventPage page = new EventPage(room);
+    boolean isComplete = false;
+    for (int step = 0;
+        step < STEPS_MAX && !isComplete && !room.isFull() && page.failure() == null;
+        step++) {
+      if (position.isFallingBack()) {
+        fallBack(page);
+      } else {
+        isComplete = readNews(page);
+      }
+    }
+    ByteString after = position.encode();
+    Failure failure = page.failure();
+    if (failure != null && after.equals(given)) {
+      throw failure.toException();
+    }
+    return SyncInboxResponse.newBuilder()
+        .addAllEvents(page.events())
+        .setPosition(after)
+        .setHasMore(!isComplete)
+        .build();
+  }
+
+  private Coverage restart() throws Exception {
+    Coverage inbox = sources.inbox(0, 1, 1).getCoverage();
+    position.restart(device.storesHash(), inbox);
+    return inbox;
+  }
+
+  private void fallBack(EventPage page) throws Exception {
+    List<ByteString> conversations = nextConversations();
+    List<MemberPage> pages = read(conversations, Long.MAX_VALUE, page.room());
+    for (int i = 0; i < pages.size(); i++) {
+      ByteString conversation = conversations.get(i);
+      if (pages.get(i).getFollowed()) {
+        position.followed().add(conversation);
+      } else if (!new Excerpt(conversation, pages.get(i), position, page)
+          .takeThrough(Long.MAX_VALUE)) {
+        position.fallBackFrom(conversation);
+        return;
+      }
+    }
+  }
+
+  /** Moves the fall-back past them. */
+  private List<ByteString> nextConversations() throws Exception {
+    List<ByteString> listed =
+        sources.memberships(position.fallBackFrom(), CONVERSATIONS_PER_STEP + 1);
+    if (listed.size() <= CONVERSATIONS_PER_STEP) {
+      position.endFallBack();
+      return listed;
+    }
+    position.fallBackFrom(listed.getLast());
+    return listed.subList(0, CONVERSATIONS_PER_STEP);
+  }
+
+  /** Whether the device then has everything. */
+  private boolean readNews(EventPage page) throws Exception {
+    Room room = page.room();
+    long after = position.inboxAfter();
+    // Nearly all doubted rows are dropped.
+    int rowsMax = position.doubts(after + 1) ? Limits.PAGE_ENTRIES_MAX : room.events();
+    SyncResult inbox = sources.inbox(after, rowsMax, room.bytes());
+    if (!position.isContinuedBy(inbox.getCoverage())) {
+      position.restart(device.storesHash(), inbox.getCoverage());
+      return false;
+    }
+    if (inbox.getCoverage().getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED) {
+      position.passInbox(Math.max(after, inbox.getCoverage().getFirstRetainedSequenceId() - 1));
+    }
+    boolean hasAllGroups =
+        position.followed().isEmpty() || readGroups(shareOfGroups(room, inbox), page);
+    int groups = position.followed().size();
+    boolean hasInbox = new InboxWalk(device, sources, position, page).take(inbox);
+    return hasInbox && hasAllGroups && position.followed().size() == groups;
+  }
+
+  /** Half of the room, and what the inbox does not need. */
+  private static Room shareOfGroups(Room room, SyncResult inbox) {
+    return new Room(
+        Math.max(room.events() / 2, room.events() - inbox.getEntriesCount()),
+        Math.max(room.bytes() / 2, room.bytes() - inbox.getSerializedSize()));
+  }
+
+  private boolean readGroups(Room share, EventPage page) throws Exception {
+    if (share.isFull()) {
+      return false;
+    }
+    List<ByteString> groups = List.copyOf(position.followed());
+    List<MemberPage> pages = read(groups, Long.MAX_VALUE, share);
+    boolean hasAll = true;
+    for (int i = 0; i < pages.size(); i++) {
+      ByteString group = groups.get(i);
+      long before = position.idOf(group);
+      boolean isComplete = new Excerpt(group, pages.get(i), position, page).takeAll(share);
+      if (isComplete && !pages.get(i).getKnown()) {
+        position.followed().remove(group);
+      } else if (position.idOf(group) != before) {
+        position.followed().addLast(group); // It has had its turn.
+      }
+      hasAll &= isComplete;
+    }
+    return hasAll;
+  }
+
+  private List<MemberPage> read(List<ByteString> conversations, long through, Room room)
+      throws Exception {
+    List<MemberRead> reads = new ArrayList<>(conversations.size());
+    for (ByteString conversation : conversations) {
+      reads.add(
+          MemberRead.newBuilder()
+              .setConversation(conversation)
+              .setAfter(position.idOf(conversation))
+              .setThrough(through)
+              .build());
+    }
+    return sources.conversations(reads, room);
+  }
+}

@@ -1,0 +1,24 @@
+package io.tideline.server.service.device;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.MemberPage;
+import io.tideline.proto.internal.v1.MemberRead;
+import io.tideline.proto.v1.SyncResult;
+import java.util.List;
+
+/** What a pull reads for one user. Every read is linearizable. */
+interface Sources {
+  /** The inbox's rows after an id. */
+  SyncResult inbox(long after, int limit, int bytesMax) throws Exception;
+
+  /**
+   * The conversations of the user's membership records, in order.
+   *
+   * @param from inclusive; empty for the first
+   * @return fewer than {@code limit} only at the end
+   */
+  List<ByteString> memberships(ByteString from, int limit) throws Exception;
+
+  /** A page or an error for each read. The first read makes progress, however small the room. */
+  List<MemberPage> conversations(List<MemberRead> reads, Room room) throws Exception;
+}

@@ -88,13 +88,14 @@ record MemberCalls(StoreCalls calls, MessageKeys requestIds) {
             .build());
   }
 
-  void setTtl(TimelineKey conversation, Duration ttl) {
+  void setTtl(TimelineKey conversation, Duration ttl, boolean removeOlder) {
     calls.write(
         MemberServiceGrpc.getSetConversationTtlMethod(),
         SetConversationTtlRequest.newBuilder()
             .setStore(conversation.store())
             .setTimeline(WireValues.toWire(conversation.identifier()))
             .setTtlMs(Limits.notNegative("ttl", ttl).toMillis())
+            .setRemoveOlder(removeOlder)
             .build(),
         conversation);
   }

@@ -128,7 +128,12 @@ public final class Messenger {
    * conversation has older ones already.
    */
   public void setTtl(String conversation, Duration ttl) {
-    members.setTtl(conversation(conversation), ttl);
+    setTtl(conversation, ttl, false);
+  }
+
+  /** As {@link #setTtl(String, Duration)}; with {@code removeOlder}, older messages go at once. */
+  public void setTtl(String conversation, Duration ttl, boolean removeOlder) {
+    members.setTtl(conversation(conversation), ttl, removeOlder);
   }
 
   // --- Messages. ---

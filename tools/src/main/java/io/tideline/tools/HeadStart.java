@@ -18,6 +18,7 @@ final class HeadStart {
           "timeline",
           "meta",
           "cursor",
+          "messenger",
           "search",
           "node",
           "partition",

@@ -59,6 +59,12 @@ import io.tideline.tools.dump.LoadCommand;
 import io.tideline.tools.im.ImCommand;
 import io.tideline.tools.im.ImServeCommand;
 import io.tideline.tools.inspect.InspectCommand;
+import io.tideline.tools.messenger.DeviceSyncCommand;
+import io.tideline.tools.messenger.MemberCommands;
+import io.tideline.tools.messenger.MessengerCommands;
+import io.tideline.tools.messenger.SendCommand;
+import io.tideline.tools.messenger.TtlCommand;
+import io.tideline.tools.messenger.UserCommands;
 import io.tideline.tools.node.DevCommand;
 import io.tideline.tools.node.ServerCommand;
 import io.tideline.tools.transfer.ExportCommand;
@@ -183,6 +189,7 @@ public final class Main implements Runnable {
                 timelineCommands(context),
                 metaCommands(context),
                 cursorCommands(context),
+                messengerCommands(context),
                 new DeliveryCommand(context),
                 new EraseCommand(context),
                 new SearchCommand(context)));
@@ -274,6 +281,21 @@ public final class Main implements Runnable {
         new MetaBatchCommands.GetAll(context),
         new MetaCommands.Delete(context),
         new MetaCommands.ListMeta(context));
+  }
+
+  private static CommandTree messengerCommands(ToolContext context) {
+    return CommandTree.of(
+        new MessengerCommands.Group(),
+        new MessengerCommands.Create(context),
+        new MemberCommands.Join(context),
+        new MemberCommands.Leave(context),
+        new MemberCommands.ListMembers(context),
+        new SendCommand(context),
+        new DeviceSyncCommand(context),
+        new TtlCommand(context),
+        new UserCommands.CountUnread(context),
+        new MessengerCommands.Backlog(context),
+        new UserCommands.Erase(context));
   }
 
   private static CommandTree cursorCommands(ToolContext context) {

@@ -6,6 +6,8 @@ import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.google.common.base.Ascii;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import io.tideline.proto.v1.AdoptMembersRequest;
+import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.LoadTimelinesRequest;
@@ -108,6 +110,7 @@ final class AuditLine {
               remove.getAllTimelines()
                   ? "all_timelines: true"
                   : "timelines: " + remove.getTimelinesCount();
+          case AdoptMembersRequest adopt -> "page_token: " + adopt.getPageToken().size() + " bytes";
           case LoadTimelinesRequest load -> "pieces: " + load.getPiecesCount();
           default ->
               request.getSerializedSize() > REQUEST_BYTES_MAX
@@ -139,6 +142,8 @@ final class AuditLine {
   private void collect(Object value) {
     switch (value) {
       case TimelineId timeline -> add(timeline.getFieldsList());
+      // Its lists of users are no prefixes, and an erasure would not find them here.
+      case ChangeMembersRequest change -> collect(change.getTimeline());
       case List<?> values when !values.isEmpty() && values.getFirst() instanceof IdentifierValue ->
           add(values.stream().map(IdentifierValue.class::cast).toList());
       case List<?> values -> values.forEach(this::collect);

@@ -10,6 +10,7 @@ import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
+import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.Projection;
@@ -36,6 +37,7 @@ enum ContentUse {
     return switch (read) {
       case HeadsRequest _,
           ListTimelinesRequest _,
+          ListMembersRequest _,
           GetCursorsRequest _,
           ListCursorsRequest _,
           TailCursorsRequest _,

@@ -101,6 +101,7 @@ public final class CopyCommand implements Callable<Integer> {
       requireComplete(source.store());
       List<Value> leading = prefix(source.store());
       StoreAnnotations annotations = source.annotations();
+      source.uncopiedOptions().forEach(output::warn);
       StoreInfo target = findOrCreate(client, source.store(), annotations);
       requireUsable(source.store(), target);
       Ancestry ancestry = new Ancestry(target, delete, context.wallClock());

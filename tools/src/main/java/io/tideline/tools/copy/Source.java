@@ -15,6 +15,7 @@ import io.tideline.tools.dump.ClusterSource;
 import io.tideline.tools.dump.StoreAnnotations;
 import io.tideline.tools.dump.StoreItem;
 import io.tideline.tools.dump.StoreSource;
+import io.tideline.tools.dump.UncopiedOptions;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -75,6 +76,14 @@ final class Source implements AutoCloseable {
   StoreAnnotations annotations() {
     try {
       return old == null ? StoreAnnotations.of(client, store.name()) : StoreAnnotations.NONE;
+    } catch (TidelineException refused) {
+      throw failed(endpoint, refused);
+    }
+  }
+
+  List<String> uncopiedOptions() {
+    try {
+      return old == null ? UncopiedOptions.warnings(client, store.name()) : List.of();
     } catch (TidelineException refused) {
       throw failed(endpoint, refused);
     }

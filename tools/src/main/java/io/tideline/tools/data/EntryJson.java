@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Locale;
 
 /** Entries, coverages and heads as JSON objects, and which columns show them. */
-final class EntryJson {
+public final class EntryJson {
   static final List<Column> ENTRY_COLUMNS =
       List.of(
           Column.number("ID", "sequence_id"),
@@ -32,7 +32,7 @@ final class EntryJson {
 
   private EntryJson() {}
 
-  static String content(ObjectNode row) {
+  public static String content(ObjectNode row) {
     if (row.path("recalled").asBoolean()) {
       return row.path("fields").isEmpty()
           ? "(recalled)"
@@ -48,7 +48,7 @@ final class EntryJson {
     return row.has("fields") ? Json.write(row.path("fields")) : row.path("error").asText();
   }
 
-  static ObjectNode write(Entry entry) {
+  public static ObjectNode write(Entry entry) {
     ObjectNode json = Json.object();
     json.put("sequence_id", entry.sequenceId());
     json.put("append_time_ms", entry.appendTime().toEpochMilli());

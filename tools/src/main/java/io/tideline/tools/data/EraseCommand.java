@@ -122,12 +122,22 @@ public final class EraseCommand implements Callable<Integer> {
   }
 
   private void report(ErasureReport report, Output output) {
-    ErasureResult result = report.result();
+
     ObjectNode json =
         Json.object()
             .put("store", target.store())
             .put("timelines", timelines.size())
             .put("prefixes", prefixes.size());
+    print(
+        report,
+        "Erased " + what() + " from store " + target.store() + " on all nodes.",
+        json,
+        output);
+  }
+
+  /** Prints what was erased, and then what the report says of backups and related stores. */
+  public static void print(ErasureReport report, String sentence, ObjectNode json, Output output) {
+    ErasureResult result = report.result();
     result.backupTargets().forEach(json.putArray("backup_targets")::add);
     result.relatedStores().forEach(json.putArray("related_stores")::add);
     ArrayNode missed = json.putArray("missed_backup_targets");
@@ -139,7 +149,7 @@ public final class EraseCommand implements Callable<Integer> {
         .ifPresent(time -> json.put("unlisted_backups_until_ms", time.toEpochMilli()));
     output.done(
         List.of(
-            "Erased " + what() + " from store " + target.store() + " on all nodes.",
+            sentence,
             result.backupTargets().isEmpty()
                 ? "No node has a backup.target. A target learns of this erasure with the next backup to it."
                 : "Restores from "

@@ -18,7 +18,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** {@code --field} and {@code --json}: the content of a message or of meta. */
-class MessageOptions {
+public class MessageOptions {
   private static final String EITHER = "give the content either with --field or with --json";
 
   /** A node takes at most 3 MiB, and JSON writes a byte as at most six. */
@@ -44,7 +44,7 @@ class MessageOptions {
   private @Nullable String json;
 
   /** The message typed. */
-  final Message message(ToolContext context) {
+  public final Message message(ToolContext context) {
     if (json == null && fields.isEmpty()) {
       throw wrong(EITHER);
     }

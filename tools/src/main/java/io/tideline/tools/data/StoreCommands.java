@@ -2,6 +2,7 @@ package io.tideline.tools.data;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.DeliverySettings;
 import io.tideline.client.IdentifierField;
 import io.tideline.client.RemovalEstimate;
 import io.tideline.client.SequenceMode;
@@ -25,9 +26,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -121,7 +124,17 @@ public final class StoreCommands {
     @Option(names = "--storage", hidden = true, description = "Deprecated: use --storage-type.")
     private @Nullable StorageType storage;
 
+    @Option(
+        names = "--changes",
+        paramLabel = "DURATION|off",
+        converter = RetentionConverter.class,
+        description = "Let programs follow the store's changes, and fall so far behind: 1s to 30d.")
+    private @Nullable Duration changes;
+
     void applyTo(StoreSettings<?> store) {
+      if (changes != null) {
+        store.changes(changes);
+      }
       if (ttl != null) {
         store.ttl(ttl);
       }
@@ -166,6 +179,16 @@ public final class StoreCommands {
     }
   }
 
+  /** A duration, or "off" for zero. */
+  static final class RetentionConverter implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return text.equals("off")
+          ? Duration.ZERO
+          : new ConnectionOptions.DurationConverter().convert(text);
+    }
+  }
+
   /** Creates a store. */
   @Command(
       name = "create",
@@ -185,6 +208,7 @@ public final class StoreCommands {
     @Mixin private ConnectionOptions connection;
     @Mixin private OutputOptions outputOptions;
     @Mixin private AlterableOptions options;
+    @Mixin private DeliveryFlags delivery;
     @Spec private CommandSpec spec;
 
     @Parameters(
@@ -253,7 +277,9 @@ public final class StoreCommands {
                 + " partition"
                 + (created.partitions().size() == 1 ? "" : "s")
                 + ".",
-            described(created));
+            options.changes != null || delivery.areGiven()
+                ? StoreJson.addChangesAndDelivery(described(created), client)
+                : described(created));
       }
       return ExitCode.OK;
     }
@@ -265,6 +291,9 @@ public final class StoreCommands {
         fields.forEach(field -> builder.identifierField(field.name(), field.type()));
         splits.forEach(split -> builder.splitPoint(IdentifierText.parse(split, fields)));
         options.applyTo(builder);
+        if (delivery.areGiven()) {
+          builder.delivery(delivery.over(Optional.empty()));
+        }
         if (!messageIndex.isEmpty()) {
           builder.messageIndex(SchemaText.parse(messageIndex));
         }
@@ -340,7 +369,9 @@ public final class StoreCommands {
       Output output = target.output(context);
       try (TidelineClient client = target.connect()) {
         StoreDescription description = client.stores().describe(target.store());
-        output.record(StoreJson.DETAIL_COLUMNS, described(description));
+        output.record(
+            StoreJson.DETAIL_COLUMNS,
+            StoreJson.addChangesAndDelivery(described(description), client));
         if (!output.isJson()) {
           output.gap();
           output.list(
@@ -366,15 +397,23 @@ public final class StoreCommands {
         "Examples:",
         "  tideline store alter inbox --ttl 7d --yes",
         "  tideline store alter conversations --dedup-window 48h",
+        "  tideline store alter conversations --changes 3d",
         "  tideline store alter library --storage-type any",
       })
   public static final class Alter implements Callable<Integer> {
     private final ToolContext context;
     @Mixin private StoreTarget target;
     @Mixin private AlterableOptions options;
+    @Mixin private DeliveryFlags delivery;
 
     @Option(names = "--yes", description = "Required to confirm that the store keeps less.")
     private boolean yes;
+
+    @Option(
+        names = "--no-delivery",
+        description =
+            "Switch delivery off. Edits and recalls then no longer reach the copies in inboxes.")
+    private boolean noDelivery;
 
     public Alter(ToolContext context) {
       this.context = context;
@@ -382,13 +421,21 @@ public final class StoreCommands {
 
     @Override
     public Integer call() {
-      StoreAlteration alteration = alteration();
+      if (noDelivery && delivery.areGiven()) {
+        throw target.wrong("--no-delivery excludes the other options of delivery");
+      }
+      StoreAlteration alteration =
+          alteration(delivery.areGiven() ? presentDelivery() : Optional.empty());
       try (TidelineClient client = target.connect()) {
         if (!yes && options.namesALimit()) {
           requireNoLoss(client, alteration);
         }
         StoreInfo altered = client.stores().alter(target.store(), alteration);
-        target.output(context).record(StoreJson.DETAIL_COLUMNS, StoreJson.write(altered));
+        target
+            .output(context)
+            .record(
+                StoreJson.DETAIL_COLUMNS,
+                StoreJson.addChangesAndDelivery(StoreJson.write(altered), client));
       }
       return ExitCode.OK;
     }
@@ -421,10 +468,21 @@ public final class StoreCommands {
               Humans.size(estimate.bytes()));
     }
 
-    private StoreAlteration alteration() {
+    private Optional<DeliverySettings> presentDelivery() {
+      try (TidelineClient client = target.connect()) {
+        return client.stores().delivery(target.store());
+      }
+    }
+
+    private StoreAlteration alteration(Optional<DeliverySettings> present) {
       StoreAlteration.Builder builder = StoreAlteration.builder();
       try {
         options.applyTo(builder);
+        if (noDelivery) {
+          builder.noDelivery();
+        } else if (delivery.areGiven()) {
+          builder.delivery(delivery.over(present));
+        }
         return builder.build();
       } catch (IllegalArgumentException | IllegalStateException wrong) {
         throw target.wrong(wrong);

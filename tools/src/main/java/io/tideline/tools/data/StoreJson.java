@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.StoreOptions;
+import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
@@ -35,6 +36,12 @@ final class StoreJson {
               COLUMNS.stream(),
               Stream.of(
                   Column.text("AUDIT", "audit"),
+                  duration("CHANGES", "changes_retention_ms"),
+                  Column.text("INBOXES", "inbox_store"),
+                  Column.text("MEMBERSHIPS", "membership_store"),
+                  Column.text("SENDER FIELD", "sender_field"),
+                  Column.number("FAN-OUT MAX", "fan_out_members_max"),
+                  Column.number("BACKLOG MAX", "backlog_entries_max"),
                   Column.text("MESSAGE INDEX", "message_index"),
                   Column.text("META INDEX", "meta_index")))
           .toList();
@@ -82,6 +89,27 @@ final class StoreJson {
     json.put("create_time_ms", store.createTime().toEpochMilli());
     store.dropTime().ifPresent(time -> json.put("drop_time_ms", time.toEpochMilli()));
     return json;
+  }
+
+  /** Asks for the options that a {@link StoreInfo} lacks. */
+  static ObjectNode addChangesAndDelivery(ObjectNode store, TidelineClient client) {
+    String name = store.path("name").asText();
+    client
+        .stores()
+        .changeRetention(name)
+        .ifPresent(retention -> store.put("changes_retention_ms", retention.toMillis()));
+    client
+        .stores()
+        .delivery(name)
+        .ifPresent(
+            delivery ->
+                store
+                    .put("inbox_store", delivery.inboxStore())
+                    .put("membership_store", delivery.membershipStore())
+                    .put("sender_field", delivery.senderField())
+                    .put("fan_out_members_max", delivery.fanOutMembersMax())
+                    .put("backlog_entries_max", delivery.backlogEntriesMax()));
+    return store;
   }
 
   static ObjectNode write(PartitionInfo partition) {

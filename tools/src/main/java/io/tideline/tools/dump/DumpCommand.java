@@ -102,6 +102,7 @@ public final class DumpCommand implements Callable<Integer> {
     }
     try (TidelineClient client = connection.connect()) {
       DumpHeader header = describe(client);
+      UncopiedOptions.warnings(client, store).forEach(output::warn);
       if (toStandardOutput) {
         // Standard output is not this command's to close.
         read(

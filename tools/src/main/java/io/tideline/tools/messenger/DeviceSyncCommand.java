@@ -1,0 +1,134 @@
+package io.tideline.tools.messenger;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.DeviceEvent;
+import io.tideline.client.DevicePage;
+import io.tideline.client.DevicePosition;
+import io.tideline.client.DeviceTail;
+import io.tideline.client.Messenger;
+import io.tideline.tools.cli.Column;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.Output;
+import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.data.EntryJson;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Prints what is new for a user's device. */
+@Command(
+    name = "sync",
+    description = "Print what is new for a user's device, and its next position.",
+    footer = {
+      "",
+      "With --output json: one object a page, with its events and the position after them.",
+      "",
+      "Examples:",
+      "  tideline messenger sync chat bob",
+      "  tideline messenger sync chat bob --position now --follow",
+    })
+public final class DeviceSyncCommand extends MessengerCommand {
+  private static final Duration POLL = Duration.ofSeconds(1);
+
+  private static final List<Column> COLUMNS =
+      List.of(
+          Column.text("CONVERSATION", "conversation"),
+          Column.number("ID", "sequence_id"),
+          Column.text("EVENT", "kind"),
+          new Column("CONTENT", false, DeviceSyncCommand::content));
+
+  @Parameters(index = "1", paramLabel = "USER", description = "Name of the user.")
+  private String user;
+
+  @Option(
+      names = "--position",
+      paramLabel = "POSITION",
+      defaultValue = "start",
+      description = "What an earlier sync has printed, or now, or start (default).")
+  private String position;
+
+  @Option(names = "--follow", description = "Go on printing events as they come.")
+  private boolean follow;
+
+  public DeviceSyncCommand(ToolContext context) {
+    super(context);
+  }
+
+  @Override
+  int run(Messenger chat, Output output) throws InterruptedException {
+    DevicePosition next = start();
+    if (follow) {
+      follow(chat, next, output);
+      return ExitCode.OK;
+    }
+    DevicePage page;
+    do {
+      page = chat.sync(user, next);
+      print(page, output);
+      next = page.position();
+    } while (page.hasMore());
+    if (!output.isJson()) {
+      output.note("Go on with --position=" + text(next));
+    }
+    return ExitCode.OK;
+  }
+
+  private void follow(Messenger chat, DevicePosition start, Output output)
+      throws InterruptedException {
+    try (DeviceTail tail = chat.tail(user, start)) {
+      while (!tail.isClosed()) {
+        tail.next(POLL).ifPresent(page -> print(page, output));
+      }
+    }
+  }
+
+  private DevicePosition start() {
+    try {
+      return switch (position) {
+        case "start" -> DevicePosition.START;
+        case "now" -> DevicePosition.NOW;
+        default -> DevicePosition.fromBytes(Base64.getUrlDecoder().decode(position));
+      };
+    } catch (IllegalArgumentException malformed) {
+      throw wrong("--position is not one that a sync has printed: " + malformed.getMessage());
+    }
+  }
+
+  private static String text(DevicePosition position) {
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(position.toBytes());
+  }
+
+  private static void print(DevicePage page, Output output) {
+    List<ObjectNode> events = page.events().stream().map(DeviceSyncCommand::json).toList();
+    if (output.isJson()) {
+      ObjectNode json = Json.object();
+      json.putArray("events").addAll(events);
+      output.done("", json.put("position", text(page.position())));
+    } else if (!events.isEmpty()) {
+      output.list(COLUMNS, events.stream(), "");
+    }
+  }
+
+  private static ObjectNode json(DeviceEvent event) {
+    ObjectNode json =
+        Json.object()
+            .put("kind", event.kind().name().toLowerCase(Locale.ROOT))
+            .put("conversation", event.conversation())
+            .put("sequence_id", event.sequenceId());
+    event.entry().ifPresent(entry -> json.set("entry", EntryJson.write(entry)));
+    event.expireTime().ifPresent(time -> json.put("expire_time_ms", time.toEpochMilli()));
+    return event.isWithheld() ? json.put("withheld", true) : json;
+  }
+
+  private static String content(ObjectNode event) {
+    if (event.has("withheld")) {
+      return "(edited after the user left)";
+    }
+    return event.get("entry") instanceof ObjectNode entry ? EntryJson.content(entry) : "";
+  }
+}

@@ -83,6 +83,7 @@ final class ArchitectureTest {
           .layer("records", "conversation")
           .layer("multiplex", "local")
           .layer("write")
+          .layer("repair")
           .layer("read")
           .layer("routing")
           .layer("validate")

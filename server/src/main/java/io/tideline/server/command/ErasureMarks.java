@@ -163,6 +163,11 @@ public final class ErasureMarks {
     return millis;
   }
 
+  /** The DENSE id through which a timeline was erased; 0 if it never was. */
+  public static long erasedThrough(ReadView view, byte[] timeline) throws IOException {
+    return erasedAtMillis(view, Salt.read(view), timeline) * IdFloor.IDS_PER_MILLI;
+  }
+
   /** Adds the marks of a right neighbour to a merged partition, which has those of the left one. */
   static void merge(ReadView left, ReadView right, byte[] boundary, WriteBatch out)
       throws IOException {

@@ -8,6 +8,7 @@ import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
 import io.tideline.proto.internal.v1.NodeHeatServiceGrpc;
 import io.tideline.proto.internal.v1.NodeMemberServiceGrpc;
+import io.tideline.proto.internal.v1.NodeRepairServiceGrpc;
 import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
 import io.tideline.proto.internal.v1.SeedServiceGrpc;
@@ -64,6 +65,7 @@ import io.tideline.server.service.admin.OperatorCalls;
 import io.tideline.server.service.admin.PartitionListing;
 import io.tideline.server.service.admin.RemovalEstimates;
 import io.tideline.server.service.admin.RestoreCalls;
+import io.tideline.server.service.admin.RestoredDelivery;
 import io.tideline.server.service.admin.RestoredIndexes;
 import io.tideline.server.service.admin.SplitCalls;
 import io.tideline.server.service.admin.StoreCalls;
@@ -98,6 +100,9 @@ import io.tideline.server.service.records.CursorWrites;
 import io.tideline.server.service.records.MetaBatches;
 import io.tideline.server.service.records.MetaCalls;
 import io.tideline.server.service.records.MetaListing;
+import io.tideline.server.service.repair.Inspections;
+import io.tideline.server.service.repair.RepairStatus;
+import io.tideline.server.service.repair.Repairer;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.NodeInfo;
 import io.tideline.server.service.routing.StoreProtos;
@@ -158,6 +163,7 @@ public final class GrpcServices {
   private final BatchReads batchReads;
   private final Multiplexer multiplexer;
   private final RestoreCalls restoreCalls;
+  private final Repairer repairer;
   private final VersionGate versions;
   private final List<ServerServiceDefinition> definitions;
 
@@ -171,6 +177,7 @@ public final class GrpcServices {
       BatchReads batchReads,
       Multiplexer multiplexer,
       RestoreCalls restoreCalls,
+      Repairer repairer,
       VersionGate versions,
       List<ServerServiceDefinition> definitions) {
     this.tails = tails;
@@ -182,6 +189,7 @@ public final class GrpcServices {
     this.batchReads = batchReads;
     this.multiplexer = multiplexer;
     this.restoreCalls = restoreCalls;
+    this.repairer = repairer;
     this.versions = versions;
     this.definitions = definitions;
   }
@@ -215,12 +223,14 @@ public final class GrpcServices {
   /** Waits for what calls have left running, after the server has stopped. */
   public void close() {
     restoreCalls.close();
+    repairer.close();
     searches.close();
   }
 
   /** Ends what does not end by itself, before the server stops. */
   public void endStreams() {
     restoreCalls.stop();
+    repairer.stop();
     lateRefusals.close();
     multiplexer.stop();
     tails.stop();
@@ -278,6 +288,8 @@ public final class GrpcServices {
     Stores stores = new Stores(catalog, router, localReplicas, members, protos);
     Forwarding.Peer peer = calls::call;
     Forwarding forwarding = new Forwarding(members, peer, monotonic);
+    Inspections inspections = new Inspections(catalog, stores, forwarding);
+    RepairStatus repairs = new RepairStatus(catalog, inspections);
     MessageValidator messages =
         new MessageValidator(
             messageBytesMax,
@@ -362,6 +374,7 @@ public final class GrpcServices {
             new VersionGate(catalog, stores),
             cluster,
             new RestoredIndexes(catalog, descriptions, monotonic),
+            new RestoredDelivery(catalog, repairs, monotonic),
             monotonic,
             jobs);
     HeatCalls heat = new HeatCalls(catalog, stores, members, calls, controller.heat());
@@ -379,6 +392,7 @@ public final class GrpcServices {
         batchReads,
         multiplexer,
         restoreCalls,
+        new Repairer(catalog, router, inspections, repairs, runner.memory(), monotonic),
         new VersionGate(catalog, stores),
         List.of(
             newsCalls.bindService(),
@@ -416,6 +430,9 @@ public final class GrpcServices {
             new ServiceTable(NodeErasureServiceGrpc.getServiceDescriptor(), runner, false)
                 .on(NodeErasureServiceGrpc.getClearFilesMethod(), erasures::clearFiles)
                 .build(),
+            new ServiceTable(NodeRepairServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(NodeRepairServiceGrpc.getInspectMethod(), inspections::inspect)
+                .build(),
             new ServiceTable(NodeHeatServiceGrpc.getServiceDescriptor(), runner, false)
                 .on(NodeHeatServiceGrpc.getReadHeatMethod(), heat::readOwn)
                 .build(),
@@ -426,6 +443,7 @@ public final class GrpcServices {
                 runner),
             timelineService(
                 stores,
+                inspections,
                 forwarding,
                 new VersionGate(catalog, stores),
                 messages,
@@ -495,6 +513,7 @@ public final class GrpcServices {
 
   private static ServerServiceDefinition timelineService(
       Stores stores,
+      Inspections inspections,
       Forwarding forwarding,
       VersionGate versions,
       MessageValidator messages,
@@ -521,7 +540,8 @@ public final class GrpcServices {
             stores, forwarding, new Summaries(stores, forwarding), versions, clock);
     MetaCalls metas = new MetaCalls(stores, forwarding, messages, operations);
     DeliveryCalls delivery =
-        new DeliveryCalls(stores, reads, many, metas, new CursorCalls(stores, forwarding), clock);
+        new DeliveryCalls(
+            stores, reads, many, metas, new CursorCalls(stores, forwarding), inspections, clock);
     UserSyncs userSyncs = new UserSyncs(gate, validator, sync, reads);
     UserTails userTails = new UserTails(validator, userSyncs, tails);
     return new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)

@@ -30,6 +30,7 @@ import picocli.CommandLine.Spec;
       "",
       "Checks the message, the membership, the inbox and the cursors, and says what to do. It shows no",
       "content. Without --store it uses the stores of 'tideline im', or those of 'demo' and 'import'.",
+      "A store with delivery names its memberships and inboxes itself.",
       "The exit code is 1 if the verdict's status is unknown.",
       "",
       "Examples:",

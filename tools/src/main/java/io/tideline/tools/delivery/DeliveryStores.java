@@ -1,5 +1,6 @@
 package io.tideline.tools.delivery;
 
+import io.tideline.client.DeliverySettings;
 import io.tideline.client.IdentifierField;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
@@ -31,7 +32,13 @@ record DeliveryStores(String conversations, String memberships, String inboxes) 
         client.stores().list().stream()
             .collect(Collectors.toMap(StoreInfo::name, StoreInfo::identifierSchema));
     String chosen = store == null ? choose(client, schemas, conversation) : store;
-    for (DeliveryStores usual : List.of(IM, IMPORTED)) {
+    List<DeliveryStores> known = List.of(IM, IMPORTED);
+    DeliverySettings delivery = client.stores().delivery(chosen).orElse(null);
+    if (delivery != null) {
+      known =
+          List.of(new DeliveryStores(chosen, delivery.membershipStore(), delivery.inboxStore()));
+    }
+    for (DeliveryStores usual : known) {
       if (usual.conversations.equals(chosen)) {
         return new DeliveryStores(
             chosen,

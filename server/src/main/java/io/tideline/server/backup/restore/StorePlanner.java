@@ -69,7 +69,9 @@ final class StorePlanner {
         }
         name = freeName(name, stores);
       }
-      StoreOptions options = fitted(name, withTtl(name, source));
+      StoreOptions options = RestoredOptions.withNewStream(fitted(name, withTtl(name, source)));
+      boolean isCopy = !name.equals(source.name()) || request.getTimelinesCount() > 0;
+      options = RestoredOptions.withSafeDelivery(name, options, isCopy, live.list(true), warnings);
       if (!options.getLoading().isEmpty()) {
         warnings.accept(
             "store %s is incomplete: it was being loaded at that time. Repeat the load to finish it"

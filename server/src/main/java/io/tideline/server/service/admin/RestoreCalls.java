@@ -33,6 +33,7 @@ public final class RestoreCalls {
   private final VersionGate gate;
   private final ClusterNodes cluster;
   private final RestoredIndexes indexes;
+  private final RestoredDelivery delivery;
   private final MonotonicClock monotonic;
   private final Jobs jobs;
 
@@ -42,6 +43,7 @@ public final class RestoreCalls {
       VersionGate gate,
       ClusterNodes cluster,
       RestoredIndexes indexes,
+      RestoredDelivery delivery,
       MonotonicClock monotonic,
       Jobs jobs) {
     this.restores = restores;
@@ -49,6 +51,7 @@ public final class RestoreCalls {
     this.gate = gate;
     this.cluster = cluster;
     this.indexes = indexes;
+    this.delivery = delivery;
     this.monotonic = monotonic;
     this.jobs = jobs;
   }
@@ -69,7 +72,8 @@ public final class RestoreCalls {
             schema -> RestoreValidator.encodeTimelines(request, schema),
             cluster.answering());
     try {
-      return new RunningRestore(restores, indexes, monotonic, order, out).start(jobs, context);
+      return new RunningRestore(restores, indexes, delivery, monotonic, order, out)
+          .start(jobs, context);
     } catch (RejectedExecutionException _) {
       throw Failure.of(ERROR_REASON_SHUTTING_DOWN, "the node is shutting down").toException();
     }

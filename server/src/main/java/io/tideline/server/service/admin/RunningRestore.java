@@ -38,6 +38,7 @@ final class RunningRestore {
 
   private final Restores restores;
   private final RestoredIndexes indexes;
+  private final RestoredDelivery delivery;
   private final MonotonicClock monotonic;
   private final RestoreOrder order;
   private final RestoreRequest request;
@@ -51,11 +52,13 @@ final class RunningRestore {
   RunningRestore(
       Restores restores,
       RestoredIndexes indexes,
+      RestoredDelivery delivery,
       MonotonicClock monotonic,
       RestoreOrder order,
       Outbound out) {
     this.restores = restores;
     this.indexes = indexes;
+    this.delivery = delivery;
     this.monotonic = monotonic;
     this.order = order;
     this.request = order.request();
@@ -101,7 +104,8 @@ final class RunningRestore {
         return plan;
       }
       job.warn(plan.getWarningsList());
-      RestorePlan indexed = indexes.await(plan, out, report -> report(job, report));
+      RestorePlan repaired = delivery.await(plan, out, job);
+      RestorePlan indexed = indexes.await(repaired, out, report -> report(job, report));
       job.warn(indexed.getWarningsList());
       job.report(Progress.of("restored as of " + Instant.ofEpochMilli(plan.getTimeMs())));
       return indexed;

@@ -10,6 +10,7 @@ import io.tideline.server.service.read.ManyTimelineReads;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.records.CursorCalls;
 import io.tideline.server.service.records.MetaCalls;
+import io.tideline.server.service.repair.Inspections;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.DeliveryValidator;
 import java.time.InstantSource;
@@ -32,9 +33,10 @@ public final class DeliveryCalls {
       ManyTimelineReads heads,
       MetaCalls metas,
       CursorCalls cursors,
+      Inspections inspections,
       InstantSource clock) {
     this.stores = stores;
-    this.handlers = new Lookups.Handlers(reads, heads, metas, cursors);
+    this.handlers = new Lookups.Handlers(reads, heads, metas, cursors, inspections);
     this.clock = clock;
   }
 
@@ -50,6 +52,15 @@ public final class DeliveryCalls {
     CheckDeliveryResponse.Builder report =
         CheckDeliveryResponse.newBuilder().setMessage(original.step());
     if (original.step().hasSequenceId()) {
+      CourierCheck courier = null;
+      DeliveryStep unknown = null;
+      if (inboxes != null && inboxes.name().equals(store.options().getDelivery().getInboxStore())) {
+        try {
+          courier = CourierCheck.read(request, store, original, lookups);
+        } catch (Lookups.Unanswered why) {
+          unknown = Steps.unknown("The state of the delivery", why).build();
+        }
+      }
       report.setMembership(
           memberships == null
               ? Steps.skipped("No store of memberships was named.")
@@ -58,12 +69,18 @@ public final class DeliveryCalls {
           inboxes == null
               ? Steps.skipped("No store of inboxes was named.")
               : new InboxCheck(request, inboxes, original, lookups, clock.millis()).run());
+      if (courier != null) {
+        report.setMembership(courier.membership(report.getMembership()));
+        report.setInbox(courier.inbox(report.getInbox()));
+      } else if (unknown != null && !report.getInbox().hasSequenceId()) {
+        report.setInbox(unknown);
+      }
       new CursorCheck(request, lookups).addTo(report);
     } else {
       DeliveryStep skipped = Steps.skipped("There is no message to look for.");
       report.setMembership(skipped).setInbox(skipped).setReading(skipped);
     }
-    Verdicts.addTo(report);
+    Verdicts.addTo(report, store.options().hasDelivery());
     return Reply.of(report.build(), context);
   }
 

@@ -3,6 +3,8 @@ package io.tideline.server.service.delivery;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_META_NOT_FOUND;
 
 import com.google.protobuf.Message;
+import io.tideline.proto.internal.v1.InspectRequest;
+import io.tideline.proto.internal.v1.InspectResponse;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.GetMetaRequest;
 import io.tideline.proto.v1.GetMetaResponse;
@@ -29,6 +31,7 @@ import io.tideline.server.service.read.ManyTimelineReads;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.records.CursorCalls;
 import io.tideline.server.service.records.MetaCalls;
+import io.tideline.server.service.repair.Inspections;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +48,11 @@ final class Lookups {
   static final Projection IDS_ONLY = Projection.newBuilder().setIdsOnly(true).build();
 
   record Handlers(
-      TimelineReads reads, ManyTimelineReads heads, MetaCalls metas, CursorCalls cursors) {}
+      TimelineReads reads,
+      ManyTimelineReads heads,
+      MetaCalls metas,
+      CursorCalls cursors,
+      Inspections inspections) {}
 
   /** A partition could not be read. That ends a step, but not the call. */
   static final class Unanswered extends Exception {
@@ -95,6 +102,10 @@ final class Lookups {
             .setFromSequenceId(id)
             .setToSequenceId(id + 1)
             .setProjection(fields));
+  }
+
+  InspectResponse inspect(InspectRequest request) throws Exception {
+    return read(handlers.inspections()::inspect, request, InspectResponse.getDefaultInstance());
   }
 
   Optional<Meta> meta(GetMetaRequest request) throws Exception {

@@ -4,8 +4,10 @@ import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_COPY;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_DELETED;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_DEVICE_BEHIND;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_EXPIRED;
+import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_HISTORY;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_INBOX_EXPIRED;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_JOINED_LATER;
+import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_LARGE_GROUP;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_LEFT_BEFORE;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_LOST;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_MALFORMED_MEMBERSHIP;
@@ -25,6 +27,7 @@ import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_UNKNOWN;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_UNREAD;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_UNRECOGNIZABLE;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_UNSPECIFIED;
+import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_WAITING;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_WRITTEN;
 import static io.tideline.proto.v1.DeliveryStatus.DELIVERY_STATUS_FAILED;
 import static io.tideline.proto.v1.DeliveryStatus.DELIVERY_STATUS_PASSED;
@@ -68,10 +71,13 @@ final class Steps {
           DELIVERY_FINDING_MEMBER,
           DELIVERY_FINDING_COPY,
           DELIVERY_FINDING_NOTICE,
+          DELIVERY_FINDING_LARGE_GROUP,
+          DELIVERY_FINDING_HISTORY,
           DELIVERY_FINDING_READ,
           DELIVERY_FINDING_RECEIVED ->
           DELIVERY_STATUS_PASSED;
       case DELIVERY_FINDING_INBOX_EXPIRED,
+          DELIVERY_FINDING_WAITING,
           DELIVERY_FINDING_DEVICE_BEHIND,
           DELIVERY_FINDING_UNREAD ->
           DELIVERY_STATUS_WARNING;

@@ -4,8 +4,10 @@ import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_COPY;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_DELETED;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_DEVICE_BEHIND;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_EXPIRED;
+import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_HISTORY;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_INBOX_EXPIRED;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_JOINED_LATER;
+import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_LARGE_GROUP;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_LEFT_BEFORE;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_LOST;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_MALFORMED_MEMBERSHIP;
@@ -25,6 +27,7 @@ import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_UNKNOWN;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_UNREAD;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_UNRECOGNIZABLE;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_UNSPECIFIED;
+import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_WAITING;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_WRITTEN;
 import static io.tideline.proto.v1.DeliveryStatus.DELIVERY_STATUS_FAILED;
 import static io.tideline.proto.v1.DeliveryStatus.DELIVERY_STATUS_PASSED;
@@ -50,15 +53,37 @@ final class Verdicts {
 
   private Verdicts() {}
 
-  /** The report has all its steps. */
-  static void addTo(CheckDeliveryResponse.Builder report) {
+  /**
+   * The report has all its steps.
+   *
+   * @param isByCluster whether the cluster delivers, and not the application
+   */
+  static void addTo(CheckDeliveryResponse.Builder report, boolean isByCluster) {
     DeliveryStep deciding = deciding(report);
     Words words = words(deciding.getFinding(), report);
     report
         .setVerdict(deciding.getFinding())
         .setStatus(deciding.getStatus())
         .setSummary(words.summary())
-        .setAdvice(words.advice());
+        .setAdvice(
+            isByCluster
+                ? adviceIfByCluster(deciding.getFinding(), words.advice())
+                : words.advice());
+  }
+
+  private static String adviceIfByCluster(DeliveryFinding verdict, String usual) {
+    return switch (verdict) {
+      case DELIVERY_FINDING_RECALLED -> "Its content is gone for everybody.";
+      case DELIVERY_FINDING_JOINED_LATER,
+          DELIVERY_FINDING_LEFT_BEFORE,
+          DELIVERY_FINDING_REJOINED_LATER ->
+          BY_DESIGN + "have the user join anew, with history.";
+      case DELIVERY_FINDING_NOT_IN_INBOX ->
+          "The entry was removed, or is from before the cluster delivered to this user. Have the device read the conversation.";
+      case DELIVERY_FINDING_INBOX_EXPIRED ->
+          "The conversation still has it, and the device's next sync reads it there.";
+      default -> usual;
+    };
   }
 
   private static DeliveryStep deciding(CheckDeliveryResponse.Builder report) {
@@ -137,6 +162,10 @@ final class Verdicts {
               "The membership record is malformed, so it lets the user read nothing.",
               "Write it again: after and through are integers, and earlier is a list of strings such as 7-12.");
       case DELIVERY_FINDING_NOT_IN_INBOX -> notInInbox(report);
+      case DELIVERY_FINDING_WAITING ->
+          new Words(
+              "The message waits for delivery.",
+              "Check again in a moment. If it still waits, 'tideline cluster health' names the cause.");
       case DELIVERY_FINDING_INBOX_EXPIRED ->
           new Words(
               "The inbox no longer reaches back to the message.",
@@ -173,6 +202,8 @@ final class Verdicts {
           DELIVERY_FINDING_MEMBER,
           DELIVERY_FINDING_COPY,
           DELIVERY_FINDING_NOTICE,
+          DELIVERY_FINDING_LARGE_GROUP,
+          DELIVERY_FINDING_HISTORY,
           DELIVERY_FINDING_UNSPECIFIED,
           UNRECOGNIZED ->
           throw new IllegalArgumentException("not a verdict: " + verdict);

@@ -1,6 +1,6 @@
 /**
- * Finds out why a user does not see a message. It makes the reads that any caller could make, and
- * knows the names of no application's stores or fields.
+ * Finds out why a user does not see a message. It knows the names of no application's stores or
+ * fields.
  *
  * <p>Start reading at {@link io.tideline.server.service.delivery.DeliveryCalls}.
  */

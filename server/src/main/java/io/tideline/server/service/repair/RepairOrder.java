@@ -1,0 +1,53 @@
+package io.tideline.server.service.repair;
+
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.proto.v1.DeliveryOptions;
+import io.tideline.server.catalog.Catalog;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The repair that a conversation store and its two targets need. It follows from the catalog alone.
+ *
+ * @param stamp what a repaired partition has
+ * @param affected the stores whose partitions need it
+ */
+record RepairOrder(
+    StoreDescriptor conversations,
+    StoreDescriptor inboxes,
+    long stamp,
+    List<StoreDescriptor> affected) {
+
+  /** Empty if nothing can have been lost, and while a target is missing. */
+  static Optional<RepairOrder> of(StoreDescriptor conversations, Catalog catalog) {
+    if (conversations.state() != StoreState.LIVE || !conversations.options().hasDelivery()) {
+      return Optional.empty();
+    }
+    DeliveryOptions delivery = conversations.options().getDelivery();
+    StoreDescriptor inboxes = catalog.find(delivery.getInboxStore()).orElse(null);
+    StoreDescriptor memberships = catalog.find(delivery.getMembershipStore()).orElse(null);
+    if (inboxes == null || memberships == null) {
+      return Optional.empty();
+    }
+    List<StoreDescriptor> all = List.of(conversations, memberships, inboxes);
+    long recovery = catalog.image().nodes().getRecovery().getGeneration();
+    if (recovery != 0 || all.stream().anyMatch(store -> store.facts().hasRestore())) {
+      return Optional.of(new RepairOrder(conversations, inboxes, stamp(all, recovery), all));
+    }
+    // A target that was created later may have replaced one, and has to be filled.
+    return Math.max(inboxes.storeId(), memberships.storeId()) > conversations.storeId()
+        ? Optional.of(
+            new RepairOrder(conversations, inboxes, stamp(all, recovery), List.of(conversations)))
+        : Optional.empty();
+  }
+
+  /** With the stores' times, because a rebuilt cluster gives their ids again. Never 0. */
+  private static long stamp(List<StoreDescriptor> stores, long recovery) {
+    Hasher hash = Hashing.sha256().newHasher().putLong(recovery);
+    stores.forEach(store -> hash.putLong(store.storeId()).putLong(store.createTimeMillis()));
+    return hash.hash().asLong() | 1;
+  }
+}

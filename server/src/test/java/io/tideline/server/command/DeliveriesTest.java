@@ -65,7 +65,8 @@ final class DeliveriesTest {
   @BeforeEach
   void open() throws IOException {
     fixture = new MachineFixture();
-    use(SequenceMode.SEQUENCE_MODE_DENSE);
+    fixture.apply(
+        1, MachineFixture.options(SequenceMode.SEQUENCE_MODE_DENSE, 0, MachineFixture.DAY));
   }
 
   @AfterEach
@@ -252,6 +253,8 @@ final class DeliveriesTest {
       assertThat(view.record(RecordTables.PARTITION, new byte[] {0x30}).map(hex::formatHex))
           .contains("0000000000000102");
     }
+    String names =
+        "0a080a016312030a0174" + "0a1e0a18636f6e766572736174696f6e5f73657175656e63655f696412021002";
     assertThat(
             List.of(hex.formatHex(copy(TEAM, 1)), hex.formatHex(ROWS.reference(origin(TEAM, 1)))))
         .containsExactly(
@@ -260,6 +263,8 @@ final class DeliveriesTest {
   }
 
   private void use(SequenceMode mode) throws IOException {
+    fixture.close();
+    fixture = new MachineFixture();
     fixture.apply(1, MachineFixture.options(mode, 0, MachineFixture.DAY));
   }
 

@@ -18,6 +18,7 @@ import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.command.ErasureMarks;
+import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.RepairStamp;
@@ -91,9 +92,14 @@ public final class Inspections {
     return facts;
   }
 
-  long stamp(StoreDescriptor store, PartitionDescriptor partition, CallContext context)
+  /** The answer without probes. */
+  InspectResponse state(StoreDescriptor store, PartitionDescriptor partition, CallContext context)
       throws Exception {
-    return ask(store, partition, List.of(), context).getRepairedStamp();
+    return ask(store, partition, List.of(), context);
+  }
+
+  boolean isOnlyHere(PartitionDescriptor partition) {
+    return partition.replicas().size() == 1 && forwarding.hasReplica(partition);
   }
 
   /** A linearizable view of a replica on this node; the caller closes it. */
@@ -123,7 +129,9 @@ public final class Inspections {
     try (ReadView view = view(stores.partition(store, partition), context);
         Pace pace = new Pace(context)) {
       InspectResponse.Builder answer =
-          InspectResponse.newBuilder().setRepairedStamp(RepairStamp.read(view));
+          InspectResponse.newBuilder()
+              .setRepairedStamp(RepairStamp.read(view))
+              .setFloorTimeMs(IdFloor.read(view).timeMillis());
       for (ConversationProbe probe : probes) {
         answer.addFacts(read(view, probe, pace));
       }

@@ -12,16 +12,17 @@ import java.util.Optional;
 /**
  * The repair that a conversation store and its two targets need. It follows from the catalog alone.
  *
- * @param stamp what a repaired partition has
+ * @param stamp changes with each restore, recovery and replaced store
  * @param affected the stores whose partitions need it
  */
 record RepairOrder(
     StoreDescriptor conversations,
     StoreDescriptor inboxes,
+    StoreDescriptor memberships,
     long stamp,
     List<StoreDescriptor> affected) {
 
-  /** Empty if nothing can have been lost, and while a target is missing. */
+  /** Empty without delivery, and while a target is missing. */
   static Optional<RepairOrder> of(StoreDescriptor conversations, Catalog catalog) {
     if (conversations.state() != StoreState.LIVE || !conversations.options().hasDelivery()) {
       return Optional.empty();
@@ -34,14 +35,23 @@ record RepairOrder(
     }
     List<StoreDescriptor> all = List.of(conversations, memberships, inboxes);
     long recovery = catalog.image().nodes().getRecovery().getGeneration();
+    List<StoreDescriptor> affected = List.of();
     if (recovery != 0 || all.stream().anyMatch(store -> store.facts().hasRestore())) {
-      return Optional.of(new RepairOrder(conversations, inboxes, stamp(all, recovery), all));
+      affected = all;
+    } else if (Math.max(inboxes.storeId(), memberships.storeId()) > conversations.storeId()) {
+      // A target that was created later may have replaced one, and has to be filled.
+      affected = List.of(conversations);
     }
-    // A target that was created later may have replaced one, and has to be filled.
-    return Math.max(inboxes.storeId(), memberships.storeId()) > conversations.storeId()
-        ? Optional.of(
-            new RepairOrder(conversations, inboxes, stamp(all, recovery), List.of(conversations)))
-        : Optional.empty();
+    return Optional.of(
+        new RepairOrder(conversations, inboxes, memberships, stamp(all, recovery), affected));
+  }
+
+  List<StoreDescriptor> stores() {
+    return List.of(conversations, memberships, inboxes);
+  }
+
+  boolean affects(StoreDescriptor store) {
+    return affected.stream().anyMatch(one -> one.storeId() == store.storeId());
   }
 
   /** With the stores' times, because a rebuilt cluster gives their ids again. Never 0. */

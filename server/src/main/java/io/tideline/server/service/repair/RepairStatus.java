@@ -2,12 +2,14 @@ package io.tideline.server.service.repair;
 
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.InspectResponse;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.command.delivery.RepairStamp;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.FailureException;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -17,7 +19,7 @@ public final class RepairStatus {
   private final Catalog catalog;
   private final Inspections inspections;
 
-  /** The stamps that were seen, by partition. */
+  /** By partition, the stamp of the last order for which it was seen to need nothing. */
   private final Map<Long, Long> stamps = new ConcurrentHashMap<>();
 
   public RepairStatus(Catalog catalog, Inspections inspections) {
@@ -36,14 +38,16 @@ public final class RepairStatus {
     }
     Set<Long> unrepaired = new HashSet<>();
     try (CallContext.Part part = context.part(context.millisLeft() / 2)) {
-      for (StoreDescriptor store : order.affected()) {
+      for (StoreDescriptor store : order.stores()) {
         for (PartitionDescriptor partition : store.partitions()) {
           try {
-            if (!isRepaired(order, store, partition, part.context())) {
+            if (missingStamp(order, store, partition, part.context()).isPresent()) {
               unrepaired.add(partition.partitionId());
             }
           } catch (FailureException unreadable) {
-            unrepaired.add(partition.partitionId());
+            if (order.affects(store)) {
+              unrepaired.add(partition.partitionId());
+            }
           }
         }
       }
@@ -51,17 +55,29 @@ public final class RepairStatus {
     return unrepaired;
   }
 
-  boolean isKnownRepaired(RepairOrder order, PartitionDescriptor partition) {
-    return stamps.getOrDefault(partition.partitionId(), RepairStamp.NONE) == order.stamp();
+  /**
+   * Reads nothing. The catalog does not know that a single node has lost its log, so sole replicas
+   * are asked for their id floor in any case.
+   */
+  boolean mayNeedRepair(RepairOrder order, StoreDescriptor store, PartitionDescriptor partition) {
+    return stamps.getOrDefault(partition.partitionId(), RepairStamp.NONE) != order.stamp()
+        && (order.affects(store) || inspections.isOnlyHere(partition));
   }
 
-  boolean isRepaired(
+  /** The stamp that a partition gets after its repair; empty if it needs none. */
+  OptionalLong missingStamp(
       RepairOrder order, StoreDescriptor store, PartitionDescriptor partition, CallContext context)
       throws Exception {
-    if (!isKnownRepaired(order, partition)) {
-      stamps.put(partition.partitionId(), inspections.stamp(store, partition, context));
+    if (mayNeedRepair(order, store, partition)) {
+      InspectResponse state = inspections.state(store, partition, context);
+      long due = order.stamp() ^ (state.getFloorTimeMs() << 1);
+      if (state.getRepairedStamp() != due
+          && (order.affects(store) || state.getFloorTimeMs() != 0)) {
+        return OptionalLong.of(due);
+      }
+      stamps.put(partition.partitionId(), order.stamp());
     }
-    return isKnownRepaired(order, partition);
+    return OptionalLong.empty();
   }
 
   void forgetEndedPartitions() {

@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -103,12 +104,12 @@ public final class Repairer implements AutoCloseable {
   }
 
   private void repairLed(RepairOrder order, Set<Key> due) throws InterruptedException {
-    for (StoreDescriptor store : order.affected()) {
+    for (StoreDescriptor store : order.stores()) {
       for (PartitionDescriptor descriptor : store.partitions()) {
         Partition led =
-            status.isKnownRepaired(order, descriptor)
-                ? null
-                : router.route(descriptor).filter(Partition::leads).orElse(null);
+            status.mayNeedRepair(order, store, descriptor)
+                ? router.route(descriptor).filter(Partition::leads).orElse(null)
+                : null;
         if (led == null) {
           continue;
         }
@@ -149,12 +150,14 @@ public final class Repairer implements AutoCloseable {
       throws Exception {
     CallContext context = new CallContext(null, WAIT_MILLIS_MAX, memory);
     try {
-      if (status.isRepaired(order, store, descriptor, context)) {
+      OptionalLong missing = status.missingStamp(order, store, descriptor, context);
+      if (missing.isEmpty()) {
         return false;
       }
       Walk.Progress progress = walk.step(partition, order.conversations(), context);
       if (progress == Walk.Progress.DONE) {
-        DeliveryWrite stamp = DeliveryWrite.newBuilder().setRepairedStamp(order.stamp()).build();
+        DeliveryWrite stamp =
+            DeliveryWrite.newBuilder().setRepairedStamp(missing.getAsLong()).build();
         Walk.write(partition, List.of(stamp), context);
         LOG.info(
             "partition {} of store {} is checked for delivery",

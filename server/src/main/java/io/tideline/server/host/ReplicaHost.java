@@ -51,6 +51,7 @@ import io.tideline.server.recovery.LocalCopies;
 import io.tideline.server.recovery.RecoveryCalls;
 import io.tideline.server.recovery.RecoveryCoordinator;
 import io.tideline.server.replica.Admission;
+import io.tideline.server.replica.ChangeListener;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.replica.ReplicaContext;
@@ -139,6 +140,7 @@ public final class ReplicaHost implements AutoCloseable {
   private final PeerClocks clocks;
   private final SnapshotTransfers transfers;
   private final TimelineWatchers watchers = new TimelineWatchers();
+  private final ChangeListeners listeners = new ChangeListeners(watchers);
   private final WrittenEntries written = new WrittenEntries();
   private final NodeIndexes indexes;
   private final PartitionHost partitions;
@@ -226,7 +228,7 @@ public final class ReplicaHost implements AutoCloseable {
             settings.engineOptions().flushLogBytes(),
             () -> settings.thresholds().get().timelineEntriesMax(),
             settings.reads(),
-            watchers,
+            listeners,
             written,
             this::replicaFailed,
             monotonic);
@@ -535,6 +537,11 @@ public final class ReplicaHost implements AutoCloseable {
   /** Who waits for news in timelines of this node's replicas. */
   public TimelineWatchers watchers() {
     return watchers;
+  }
+
+  /** From now on the listener hears of what this node's replicas apply. */
+  public void addListener(ChangeListener listener) {
+    listeners.add(listener);
   }
 
   /** What the other nodes tell. */

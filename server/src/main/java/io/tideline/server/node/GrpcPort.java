@@ -17,6 +17,7 @@ import io.tideline.server.backup.restore.Restores;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.courier.Courier;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.http.HttpPort;
@@ -116,6 +117,7 @@ final class GrpcPort {
       Doorkeeper door,
       Reloads reloads,
       Eraser eraser,
+      Courier courier,
       CallRunner runner,
       InboundBudget inbound,
       NodeMetrics metrics,
@@ -180,6 +182,7 @@ final class GrpcPort {
             door,
             host.clock(),
             eraser,
+            courier,
             config.count(ConfigKey.MESSAGE_BYTES_MAX),
             config.count(ConfigKey.GRPC_CALLS_PER_CONNECTION),
             searchMillisMax,
@@ -192,6 +195,7 @@ final class GrpcPort {
                         host.warnings(),
                         backups.warnings(),
                         eraser.warnings(),
+                        courier.warnings(),
                         tls.map(NodeTls::warnings).orElse(List.of()),
                         door.warnings())
                     .flatMap(List::stream)

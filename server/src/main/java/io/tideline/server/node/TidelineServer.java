@@ -22,6 +22,7 @@ import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
 import io.tideline.server.console.ConsoleAddress;
+import io.tideline.server.courier.Courier;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.erasure.ErasureJobs;
 import io.tideline.server.host.ClosingStack;
@@ -262,6 +263,16 @@ public final class TidelineServer implements AutoCloseable {
             audit -> opened("audit log", audit),
             monotonic);
     Eraser eraser = opened("eraser", ErasureSetup.eraser(live, host, door, slowLog, monotonic));
+    Courier courier =
+        opened(
+            "courier",
+            new Courier(
+                host.catalog(),
+                host.router(),
+                host.localReplicas(),
+                host.clock()::passed,
+                monotonic));
+    host.addListener(courier.listener());
     InboundBudget inbound = new InboundBudget(memory.networkBytes(), monotonic);
     Jobs jobs =
         new Jobs(
@@ -286,6 +297,7 @@ public final class TidelineServer implements AutoCloseable {
             door,
             reloads,
             eraser,
+            courier,
             runner,
             inbound,
             metrics,
@@ -309,6 +321,7 @@ public final class TidelineServer implements AutoCloseable {
             new NodePlace(config.text(ConfigKey.NODE_ZONE), config.text(ConfigKey.NODE_RACK)));
 
     eraser.start();
+    courier.start(this::onFatal);
     metrics.observe(resources);
     memory.bindTo(metrics);
     replicaMetrics.observe(host.localReplicas()::partitions);
@@ -317,6 +330,7 @@ public final class TidelineServer implements AutoCloseable {
     callMemory.bindTo(metrics);
     runner.bindTo(metrics);
     door.bindTo(metrics);
+    courier.bindTo(metrics);
     NodeInfo node = describe(host.members(), grpc.port(), http.port(), memory);
     if (tablestore.isPresent()) {
       TablestorePort port = tablestore.get();

@@ -81,6 +81,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   private final Wakefulness wakefulness = new Wakefulness();
   private final ReplicaFlushes flushes;
   private final ReplicaPressure pressure;
+  private volatile @Nullable Refusal appendRefusal;
 
   private PartitionReplica(
       long partitionId,
@@ -302,6 +303,10 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   /** Null if a client's write is admitted; else why not. */
   private @Nullable Refusal admit(PendingWrite<?> write) {
     Refusal refusal = write.isRemoval() ? pressure.removalRefusal() : pressure.refusal();
+    Command first = write.commands().getFirst();
+    if (refusal == null && (first instanceof Command.Append || first instanceof Command.FanOut)) {
+      refusal = appendRefusal;
+    }
     if (refusal == null) {
       refusal = damagedWrites.refusal(write.commands(), group);
     }
@@ -311,6 +316,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return write.isRemoval()
         ? context.admission().tryAcquireForRemoval(write.bytes())
         : context.admission().tryAcquire(write.bytes());
+  }
+
+  /** Refuses appends while other writes go on, or with null takes them again. */
+  public void refuseAppends(@Nullable Refusal refusal) {
+    appendRefusal = refusal;
   }
 
   /** The index of the last entry that may have removed data; 0 for none since it was opened. */

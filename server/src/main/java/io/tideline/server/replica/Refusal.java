@@ -26,6 +26,8 @@ public record Refusal(Reason reason, String detail, long used, long limit, long 
     LOG_BACKLOG,
     /** Too many writes wait to be indexed. */
     INDEX_LAG,
+    /** Entries wait too long for delivery to inboxes. */
+    DELIVERY_BACKLOG,
     /** The disk is full or nearly so. */
     DISK_FULL,
     /** One timeline gets more entries than it may. */

@@ -5,6 +5,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.CursorPageServiceGrpc;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
 import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
+import io.tideline.proto.internal.v1.NodeDeliveryServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
 import io.tideline.proto.internal.v1.NodeHeatServiceGrpc;
 import io.tideline.proto.internal.v1.NodeMemberServiceGrpc;
@@ -16,6 +17,7 @@ import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.InboxServiceGrpc;
@@ -39,6 +41,7 @@ import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.controller.Controller;
+import io.tideline.server.courier.Courier;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.job.Jobs;
 import io.tideline.server.metrics.NodeMetrics;
@@ -70,6 +73,8 @@ import io.tideline.server.service.admin.RestoredIndexes;
 import io.tideline.server.service.admin.SplitCalls;
 import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.admin.UpgradeCalls;
+import io.tideline.server.service.backlog.BacklogCalls;
+import io.tideline.server.service.backlog.DeliveryWaits;
 import io.tideline.server.service.conversation.ConversationCalls;
 import io.tideline.server.service.conversation.Summaries;
 import io.tideline.server.service.delivery.DeliveryCalls;
@@ -274,6 +279,7 @@ public final class GrpcServices {
       Doorkeeper door,
       InstantSource clock,
       Eraser eraser,
+      Courier courier,
       int messageBytesMax,
       int callsPerConnection,
       LongSupplier searchMillisMax,
@@ -290,6 +296,9 @@ public final class GrpcServices {
     Forwarding forwarding = new Forwarding(members, peer, monotonic);
     Inspections inspections = new Inspections(catalog, stores, forwarding);
     RepairStatus repairs = new RepairStatus(catalog, inspections);
+    DeliveryWaits waits = new DeliveryWaits(catalog, router, members, calls, courier, monotonic);
+    BacklogCalls backlog =
+        new BacklogCalls(stores, router, members, calls, courier, waits, repairs);
     MessageValidator messages =
         new MessageValidator(
             messageBytesMax,
@@ -402,12 +411,19 @@ public final class GrpcServices {
             new ServiceTable(MemberServiceGrpc.getServiceDescriptor(), runner, true)
                 .on(
                     MemberServiceGrpc.getChangeMembersMethod(),
-                    new MemberCalls(stores, forwarding, messages)::change)
+                    new MemberCalls(stores, waits, messages)::change)
                 .on(MemberServiceGrpc.getListMembersMethod(), rosters::list)
                 .on(
                     MemberServiceGrpc.getSetConversationTtlMethod(),
                     new ConversationTtls(stores, forwarding, clock)::set)
                 .on(MemberServiceGrpc.getAdoptMembersMethod(), new Adoptions(stores, metas)::adopt)
+                .build(),
+            new ServiceTable(DeliveryServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(DeliveryServiceGrpc.getAwaitDeliveryMethod(), backlog::await)
+                .on(DeliveryServiceGrpc.getDescribeBacklogMethod(), backlog::describe)
+                .build(),
+            new ServiceTable(NodeDeliveryServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(NodeDeliveryServiceGrpc.getPollDeliveryMethod(), waits::poll)
                 .build(),
             new ServiceTable(NodeRosterServiceGrpc.getServiceDescriptor(), runner, true)
                 .on(NodeRosterServiceGrpc.getReadRosterMethod(), rosters::readForNode)

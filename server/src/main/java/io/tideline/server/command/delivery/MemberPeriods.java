@@ -7,7 +7,7 @@ import io.tideline.proto.internal.v1.MemberState;
 public final class MemberPeriods {
 
   /** As many as the readers of a membership record look at. */
-  private static final int PERIODS_MAX = 100;
+  public static final int PERIODS_MAX = 100;
 
   private MemberPeriods() {}
 

@@ -37,6 +37,7 @@ public final class Outcomes {
       case COMPACTION_BACKLOG -> ErrorReason.ERROR_REASON_COMPACTION_BACKLOG;
       case LOG_BACKLOG -> ErrorReason.ERROR_REASON_LOG_BACKLOG;
       case INDEX_LAG -> ErrorReason.ERROR_REASON_INDEX_LAG;
+      case DELIVERY_BACKLOG -> ErrorReason.ERROR_REASON_DELIVERY_BACKLOG;
       case DISK_FULL -> ErrorReason.ERROR_REASON_DISK_FULL;
       case HOT_TIMELINE -> ErrorReason.ERROR_REASON_HOT_TIMELINE;
       case DAMAGED -> ErrorReason.ERROR_REASON_CORRUPTION;

@@ -8,7 +8,7 @@ import io.tideline.proto.internal.v1.MembersChange;
 import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.ChangeMembersResponse;
 import io.tideline.proto.v1.IdentifierValue;
-import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.server.service.backlog.DeliveryWaits;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Check;
@@ -16,23 +16,21 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.DeliveryStores;
-import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.MemberValidator;
 import io.tideline.server.service.validate.MessageValidator;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** MemberService.ChangeMembers. */
 public final class MemberCalls {
   private final Stores stores;
-  private final Forwarding forwarding;
+  private final DeliveryWaits waits;
   private final MessageValidator messages;
 
-  public MemberCalls(Stores stores, Forwarding forwarding, MessageValidator messages) {
+  public MemberCalls(Stores stores, DeliveryWaits waits, MessageValidator messages) {
     this.stores = stores;
-    this.forwarding = forwarding;
+    this.waits = waits;
     this.messages = messages;
   }
 
@@ -47,18 +45,14 @@ public final class MemberCalls {
             .addAllRemove(users(FieldPath.of("remove"), request.getRemoveList(), all, conversation))
             .setWithHistory(request.getWithHistory())
             .setRequestId(request.getRequestIdBytes());
-    Optional<Reply> elsewhere =
-        forwarding.write(
-            conversation.partition(), MemberServiceGrpc.getChangeMembersMethod(), request, context);
-    if (elsewhere.isPresent()) {
-      return elsewhere.get();
-    }
+
     if (request.hasMessage()) {
       change.setEntry(UnsafeByteOperations.unsafeWrap(StoredEntry.ofMessage(request.getMessage())));
     }
     Conversation.Written written =
         conversation.write(stores, ConversationWrite.newBuilder().setChange(change), context);
     ConversationOutcome outcome = written.outcome();
+    waits.published(all.conversations(), conversation.key(), outcome.getMembersVersion(), context);
     return Reply.of(
         ChangeMembersResponse.newBuilder()
             .setSequenceId(outcome.getSequenceId())

@@ -1,0 +1,180 @@
+package io.tideline.server.courier;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
+import io.tideline.proto.internal.v1.DueWork;
+import io.tideline.proto.v1.PartitionBacklog;
+import io.tideline.server.catalog.Catalog;
+import io.tideline.server.catalog.LocalReplicas;
+import io.tideline.server.catalog.Router;
+import io.tideline.server.clock.Scheduler;
+import io.tideline.server.command.delivery.ConversationRecords;
+import io.tideline.server.metrics.NodeMetrics;
+import io.tideline.server.replica.ChangeListener;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Delivers for the conversation partitions that this node leads, on one thread.
+ *
+ * <p>Threading: safe for many threads.
+ */
+public final class Courier implements AutoCloseable {
+  /** Longer than an election, and than reactions are held. */
+  private static final long WARNING_LAG_MILLIS = 30_000;
+
+  /** Counting stops at so many waiting conversations of a partition. */
+  private static final int COUNTED_MAX = 100_000;
+
+  private final Cluster cluster;
+  private final Scheduler scheduler;
+  private final Dispatcher dispatcher;
+  private final Thread thread = Thread.ofPlatform().name("courier").daemon().unstarted(this::run);
+  private volatile boolean isClosed;
+
+  /**
+   * @param passed the time by which entries expire
+   */
+  public Courier(
+      Catalog catalog,
+      Router router,
+      LocalReplicas replicas,
+      InstantSource passed,
+      Scheduler scheduler) {
+    this(new NodeCluster(catalog, router, replicas, passed), scheduler, Residents.WEIGHT_MAX);
+  }
+
+  Courier(Cluster cluster, Scheduler scheduler, int weightMax) {
+    this.cluster = cluster;
+    this.scheduler = scheduler;
+    this.dispatcher = new Dispatcher(cluster, scheduler, weightMax);
+  }
+
+  /** Must hear of what this node's replicas apply, from before {@link #start}. */
+  public ChangeListener listener() {
+    return dispatcher;
+  }
+
+  /** For tests, which take the steps themselves. */
+  Dispatcher dispatcher() {
+    return dispatcher;
+  }
+
+  /**
+   * @param fatal told if an error ends the thread: the node must not go on leading then
+   */
+  public void start(Consumer<Throwable> fatal) {
+    thread.setUncaughtExceptionHandler((_, error) -> fatal.accept(error));
+    thread.start();
+  }
+
+  private void run() {
+    try {
+      while (!isClosed) {
+        long millis = dispatcher.step();
+        if (millis > 0 && !isClosed) {
+          scheduler.await(dispatcher.mailbox.posted(), millis);
+        }
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** How far delivery must come for all that a conversation has in a view. */
+  public static Progress goal(ReadView view, byte[] conversation) throws IOException {
+    return Due.read(
+            view,
+            conversation,
+            ConversationRecords.due(view, conversation).orElse(DueWork.getDefaultInstance()))
+        .goal();
+  }
+
+  /**
+   * Completes with true once delivery has come so far, and with false if the caller has to ask
+   * again. A caller who gives up completes it.
+   *
+   * @param wanted at most the {@link #goal} in an earlier view of this node's replica
+   * @param isForMembers whether only membership records count
+   */
+  public CompletableFuture<Boolean> await(
+      long partitionId, ByteString conversation, Progress wanted, boolean isForMembers) {
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    dispatcher.await(new Waiter(partitionId, conversation, wanted, isForMembers, done));
+    return done;
+  }
+
+  /** What holds up delivery from a partition; empty for nothing. */
+  public String problem(long partitionId) {
+    Source source = dispatcher.sources().get(partitionId);
+    return source == null ? "" : source.problem();
+  }
+
+  /** Counts what waits in a view of a partition, on the caller's thread. */
+  public PartitionBacklog.Builder backlog(long partitionId, ReadView view) throws IOException {
+    Source source = dispatcher.sources().get(partitionId);
+    Backlog backlog = new Backlog();
+    ByteString from = ByteString.EMPTY;
+    while (from != null && backlog.conversations() < COUNTED_MAX) {
+      DuePage page = DuePage.read(view, from);
+      for (ByteString name : page.conversations()) {
+        byte[] key = name.toByteArray();
+        Due due = Objects.requireNonNull(Due.read(view, key));
+        if (!due.hasWork()) {
+          continue;
+        }
+        Conversation resident = source == null ? null : source.resident(name);
+        if (resident == null) {
+          backlog.add(due, view, key, cluster.timeMillis());
+        } else {
+          backlog.add(due, resident.status(), scheduler.millis());
+        }
+      }
+      from = page.next();
+    }
+    return backlog.toProto().setPartitionId(partitionId).setProblem(problem(partitionId));
+  }
+
+  /** What an operator should see to: at most one line for each store. */
+  public List<String> warnings() {
+    Map<String, String> byStore = new TreeMap<>();
+    for (Source source : dispatcher.sources().values()) {
+      String store = source.route.store().name();
+      PartitionBacklog backlog = source.walk.backlog();
+      String problem = source.problem();
+      if (!source.route.isOpen()) {
+        byStore.put(store, "delivery from store %s has stopped: %s".formatted(store, problem));
+      } else if (backlog.getLagMs() >= WARNING_LAG_MILLIS) {
+        byStore.put(
+            store,
+            "delivery from store %s is %d s behind, with %d entries in partition %d: %s"
+                .formatted(
+                    store,
+                    backlog.getLagMs() / 1_000,
+                    backlog.getEntries(),
+                    source.partitionId,
+                    problem.isEmpty() ? "send less, or add nodes" : problem));
+      }
+    }
+    return List.copyOf(byStore.values());
+  }
+
+  public void bindTo(NodeMetrics metrics) {
+    metrics.beforeScrape(new CourierMetrics(dispatcher, metrics.registry())::followStores);
+  }
+
+  /** Does not interrupt the thread, which would close the files that it reads. */
+  @Override
+  public void close() {
+    isClosed = true;
+    dispatcher.mailbox.post(_ -> {});
+    Uninterruptibles.joinUninterruptibly(thread);
+  }
+}

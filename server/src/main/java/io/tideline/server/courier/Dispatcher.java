@@ -1,0 +1,213 @@
+package io.tideline.server.courier;
+
+import io.tideline.manager.PartitionDescriptor;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.server.clock.Scheduler;
+import io.tideline.server.command.Command;
+import io.tideline.server.replica.ChangeListener;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The courier without its thread: follows stores and leaderships, and moves all work on in steps.
+ *
+ * <p>Threading: one thread calls {@link #step}. Any thread may call the other methods.
+ */
+final class Dispatcher implements ChangeListener {
+  private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
+
+  /** How often leaderships, lanes and held reactions are looked at. */
+  private static final long TICK_MILLIS = 200;
+
+  /** The same, while no store has delivery. */
+  private static final long UNUSED_TICK_MILLIS = 1_000;
+
+  final Mailbox mailbox = new Mailbox();
+
+  private final Cluster cluster;
+  private final Scheduler scheduler;
+  private final Residents residents;
+  private final Map<Long, Source> sources = new ConcurrentHashMap<>();
+  private final Map<String, LongAdder> sentRows = new ConcurrentHashMap<>();
+
+  private Lanes lanes;
+  private List<StoreDescriptor> stores = List.of();
+
+  /** By store id. An unchanged route stays the same object. */
+  private Map<Long, Route> routes = Map.of();
+
+  private long tickMillis = Long.MIN_VALUE;
+
+  Dispatcher(Cluster cluster, Scheduler scheduler, int weightMax) {
+    this.cluster = cluster;
+    this.scheduler = scheduler;
+    this.residents = new Residents(weightMax);
+    this.lanes = new Lanes(scheduler);
+  }
+
+  Map<Long, Source> sources() {
+    return Collections.unmodifiableMap(sources);
+  }
+
+  /** Has every store with delivery, by name. */
+  Map<String, LongAdder> sentRows() {
+    return Collections.unmodifiableMap(sentRows);
+  }
+
+  @Override
+  public void applied(long partitionId, List<Command> commands) {
+    Source source = sources.get(partitionId);
+    if (source == null || commands.isEmpty()) {
+      return; // A new source begins with a walk.
+    }
+    if (commands.getFirst() instanceof Command.Erase) {
+      replaced(partitionId); // No settlement may bring an erased name back into the log.
+    } else if (source.news.add(commands)) {
+      mailbox.post(
+          step -> {
+            if (sources.get(partitionId) == source) {
+              source.takeNews(step);
+            }
+          });
+    }
+  }
+
+  @Override
+  public void replaced(long partitionId) {
+    if (sources.containsKey(partitionId)) {
+      mailbox.post(
+          step -> {
+            close(partitionId, step);
+            findSources(step);
+          });
+    }
+  }
+
+  @Override
+  public void split(long partitionId, List<Long> successors) {
+    replaced(partitionId);
+  }
+
+  void await(Waiter waiter) {
+    mailbox.post(
+        step -> {
+          if (!sources.containsKey(waiter.partitionId())) {
+            findSources(step);
+          }
+          Source source = sources.get(waiter.partitionId());
+          if (source == null) {
+            waiter.done().complete(false);
+          } else {
+            source.look(waiter.conversation(), waiter, step);
+          }
+        });
+  }
+
+  /** Does what can be done now. Returns the milliseconds until the next step, unless mail comes. */
+  long step() {
+    List<Consumer<Step>> tasks = mailbox.take();
+    try (Step step = new Step(cluster, mailbox, lanes, residents, scheduler.millis())) {
+      try {
+        return Math.max(step.nowMillis, work(tasks, step)) - step.nowMillis;
+      } catch (RuntimeException defect) {
+        LOG.error("delivery has failed, and starts again from what is settled", defect);
+        List.copyOf(sources.keySet()).forEach(id -> close(id, step));
+        lanes = new Lanes(scheduler);
+        tickMillis = step.nowMillis + UNUSED_TICK_MILLIS;
+        return UNUSED_TICK_MILLIS;
+      }
+    }
+  }
+
+  private long work(List<Consumer<Step>> tasks, Step step) {
+    boolean ticks = followCatalog() || step.nowMillis >= tickMillis;
+    if (ticks) {
+      tickMillis = step.nowMillis + (routes.isEmpty() ? UNUSED_TICK_MILLIS : TICK_MILLIS);
+      findSources(step);
+      sources.values().forEach(source -> source.releaseReactions(step));
+    }
+    tasks.forEach(task -> task.accept(step));
+    long next = tickMillis;
+    for (Source source : sources.values()) {
+      try {
+        source.walk.advanceIfDue(step);
+      } catch (IOException | RuntimeException e) {
+        source.failed(e, step);
+      }
+      next = Math.min(next, source.walk.dueMillis());
+    }
+    step.reviewChanged();
+    next = Math.min(next, lanes.send(step));
+    sources.values().forEach(source -> source.settlements.sendIfDue(step));
+    if (ticks) {
+      lanes.reportTo(sources.values(), step);
+    }
+    return next;
+  }
+
+  /** Returns whether the catalog has changed. */
+  private boolean followCatalog() {
+    List<StoreDescriptor> present = cluster.stores();
+    List<StoreDescriptor> before = stores;
+    stores = present;
+    if (present.equals(before)) {
+      return false;
+    }
+    Map<String, StoreDescriptor> byName = new HashMap<>();
+    stores.forEach(store -> byName.put(store.name(), store));
+    Map<Long, Route> found = new HashMap<>();
+    for (StoreDescriptor store : stores) {
+      if (store.options().hasDelivery()) {
+        Route route = Route.of(store, byName);
+        Route known = routes.get(store.storeId());
+        found.put(store.storeId(), known != null && known.isLike(route) ? known : route);
+      }
+    }
+    routes = found;
+    lanes.retain(found.values());
+    sentRows.keySet().retainAll(found.values().stream().map(it -> it.store().name()).toList());
+    return true;
+  }
+
+  private void findSources(Step step) {
+    Set<Long> lost = new HashSet<>(sources.keySet());
+    for (StoreDescriptor store : stores) {
+      Route route = routes.get(store.storeId());
+      if (route == null) {
+        continue;
+      }
+      LongAdder rows = sentRows.computeIfAbsent(store.name(), _ -> new LongAdder());
+      for (PartitionDescriptor partition : store.partitions()) {
+        long id = partition.partitionId();
+        long term = cluster.ledTerm(id);
+        if (term == 0) {
+          continue;
+        }
+        lost.remove(id);
+        Source known = sources.get(id);
+        if (known == null || known.term != term || !known.route.equals(route)) {
+          close(id, step);
+          sources.put(id, new Source(id, term, route, rows));
+        }
+      }
+    }
+    lost.forEach(id -> close(id, step));
+  }
+
+  private void close(long partitionId, Step step) {
+    Source source = sources.remove(partitionId);
+    if (source != null) {
+      source.close(step);
+    }
+  }
+}

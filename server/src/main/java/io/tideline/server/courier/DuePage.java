@@ -1,0 +1,40 @@
+package io.tideline.server.courier;
+
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RecordCursor;
+import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.format.RecordTables;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Some conversations of the table DUE, in key order.
+ *
+ * @param next where the next page begins; null after the last
+ */
+record DuePage(List<ByteString> conversations, @Nullable ByteString next) {
+  /** Takes some milliseconds to work through. */
+  private static final int RECORDS_MAX = 500;
+
+  /** An empty {@code from} stands for the first conversation. */
+  static DuePage read(ReadView view, ByteString from) throws IOException {
+    List<ByteString> found = new ArrayList<>();
+    try (RecordCursor records =
+        view.records(RecordTables.DUE, from.isEmpty() ? null : from.toByteArray(), null)) {
+      for (int count = 1; records.next(); count++) {
+        byte[] key = records.key();
+        byte[] conversation = TaggedKeys.timeline(key);
+        if (conversation.length == key.length) {
+          found.add(ByteString.copyFrom(conversation));
+        }
+        if (count == RECORDS_MAX) {
+          return new DuePage(found, ByteString.copyFrom(TaggedKeys.membersEnd(conversation)));
+        }
+      }
+    }
+    return new DuePage(found, null);
+  }
+}

@@ -1,0 +1,60 @@
+package io.tideline.server.courier;
+
+import io.tideline.lsm.ReadView;
+import io.tideline.proto.internal.v1.NamedMember;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+
+/** The first page of members of the legs that were used last. Most legs have no other. */
+final class Rosters {
+  private static final long BYTES_MAX = 8L << 20;
+
+  // What the parsed messages take of the heap.
+  private static final int MEMBER_BYTES = 200;
+  private static final int PERIOD_BYTES = 56;
+
+  private record Cached(long version, MemberPage page, long bytes) {}
+
+  private final LinkedHashMap<Leg, Cached> pages = new LinkedHashMap<>(16, 0.75f, true);
+  private long bytes;
+
+  /** The members as of this version of them, or a later one. */
+  MemberPage page(ReadView view, Leg leg, UserRange users, long version) throws IOException {
+    boolean isFirst = Arrays.equals(users.start(), leg.users.start());
+    Cached cached = isFirst ? pages.get(leg) : null;
+    if (cached != null && cached.version >= version) {
+      return cached.page;
+    }
+    MemberPage page =
+        MemberPage.read(
+            view, MemberPage.Of.ALL, leg.conversation.key, users, MemberPage.MEMBERS_MAX);
+    if (isFirst) {
+      keep(leg, page, version);
+    }
+    return page;
+  }
+
+  private void keep(Leg leg, MemberPage page, long version) {
+    remove(leg);
+    long size = 0;
+    for (NamedMember member : page.members()) {
+      size +=
+          MEMBER_BYTES
+              + member.getUser().size()
+              + (long) PERIOD_BYTES * member.getState().getPeriodsCount();
+    }
+    pages.put(leg, new Cached(version, page, size));
+    bytes += size;
+    while (bytes > BYTES_MAX) {
+      bytes -= pages.pollFirstEntry().getValue().bytes;
+    }
+  }
+
+  void remove(Leg leg) {
+    Cached cached = pages.remove(leg);
+    if (cached != null) {
+      bytes -= cached.bytes;
+    }
+  }
+}

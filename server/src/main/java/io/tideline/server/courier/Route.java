@@ -1,0 +1,91 @@
+package io.tideline.server.courier;
+
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.v1.DeliveryOptions;
+import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.delivery.InboxRows;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where a conversation store delivers to. Immutable.
+ *
+ * @param inboxes null if the store is missing or does not fit; likewise {@code memberships}
+ */
+record Route(
+    StoreDescriptor store,
+    @Nullable StoreDescriptor inboxes,
+    @Nullable StoreDescriptor memberships,
+    InboxRows rows) {
+
+  static Route of(StoreDescriptor store, Map<String, StoreDescriptor> byName) {
+    DeliveryOptions options = store.options().getDelivery();
+    StoreDescriptor inboxes = byName.get(options.getInboxStore());
+    StoreDescriptor memberships = byName.get(options.getMembershipStore());
+    if (memberships != null && !types(memberships, 1).equals(types(store, 0))) {
+      memberships = null;
+    }
+    if (inboxes != null && !fits(inboxes, memberships)) {
+      inboxes = null;
+    }
+    return new Route(
+        store,
+        inboxes,
+        memberships,
+        new InboxRows(store.schema().stream().map(IdentifierField::getName).toList()));
+  }
+
+  private static boolean fits(StoreDescriptor inboxes, @Nullable StoreDescriptor memberships) {
+    return inboxes.options().getSequenceMode() != SequenceMode.SEQUENCE_MODE_MANUAL
+        && (memberships == null || types(inboxes, 0).equals(types(memberships, 0).subList(0, 1)));
+  }
+
+  private static List<Integer> types(StoreDescriptor store, int from) {
+    return store.schema().stream().skip(from).map(IdentifierField::getTypeValue).toList();
+  }
+
+  boolean isOpen() {
+    return inboxes != null && memberships != null;
+  }
+
+  /** Why it is not open. */
+  String problem() {
+    DeliveryOptions options = store.options().getDelivery();
+    return "the %s is missing or does not fit; recover it, or create it again"
+        .formatted(
+            inboxes == null
+                ? "inbox store " + options.getInboxStore()
+                : "membership store " + options.getMembershipStore());
+  }
+
+  StoreDescriptor inboxStore() {
+    return Objects.requireNonNull(inboxes, "the route is not open");
+  }
+
+  StoreDescriptor membershipStore() {
+    return Objects.requireNonNull(memberships, "the route is not open");
+  }
+
+  /** Whether a conversation with so many unsettled entries would soon refuse appends. */
+  boolean isUrgent(long entries) {
+    return 2 * entries >= store.options().getDelivery().getBacklogEntriesMax();
+  }
+
+  /** Whether work that was planned for this route holds for the other. */
+  boolean isLike(Route other) {
+    return store.options().equals(other.store.options())
+        && isLike(inboxes, other.inboxes)
+        && isLike(memberships, other.memberships);
+  }
+
+  private static boolean isLike(@Nullable StoreDescriptor one, @Nullable StoreDescriptor other) {
+    if (one == null || other == null) {
+      return one == null && other == null;
+    }
+    return one.options().equals(other.options())
+        && one.partitions().stream().allMatch(it -> other.partition(it.partitionId()).isPresent());
+  }
+}

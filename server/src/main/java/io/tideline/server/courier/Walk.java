@@ -1,0 +1,148 @@
+package io.tideline.server.courier;
+
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
+import io.tideline.proto.v1.PartitionBacklog;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.OptionalLong;
+
+/**
+ * Goes round a partition's table DUE while that has records. It finds the work that is not in
+ * memory, proposes expiry, and measures the backlog.
+ */
+final class Walk {
+  private static final long ROUND_PAUSE_MILLIS = 2_000;
+
+  /** Conversations with a TTL stay in the table, so a walk must not take all the thread's time. */
+  private static final long PAGE_PAUSE_MILLIS = 100;
+
+  private final Source source;
+
+  private ByteString from = ByteString.EMPTY;
+  private Backlog counted = new Backlog();
+  private volatile PartitionBacklog backlog = PartitionBacklog.getDefaultInstance();
+
+  /** Whether the table may have records after this round. */
+  private boolean goesOn;
+
+  /** Whether work was turned away during this round. */
+  private boolean isHurried;
+
+  private long dueMillis = Long.MIN_VALUE;
+  private long stalledSinceMillis = Long.MAX_VALUE;
+
+  Walk(Source source) {
+    this.source = source;
+  }
+
+  /** As of the last round. Any thread. */
+  PartitionBacklog backlog() {
+    return backlog;
+  }
+
+  long dueMillis() {
+    return dueMillis;
+  }
+
+  boolean isStalled() {
+    return stalledSinceMillis != Long.MAX_VALUE;
+  }
+
+  /** For how long the present round has been short of room for conversations. */
+  long stalledMillis(Step step) {
+    return step.nowMillis - Math.min(step.nowMillis, stalledSinceMillis);
+  }
+
+  /** The table may have new records. */
+  void resume(Step step) {
+    goesOn = true;
+    dueMillis = Math.min(dueMillis, step.nowMillis + ROUND_PAUSE_MILLIS);
+  }
+
+  /** It has work that is not in memory. */
+  void hurry(Step step) {
+    isHurried = true;
+    dueMillis = Math.min(dueMillis, step.nowMillis + PAGE_PAUSE_MILLIS);
+  }
+
+  void advanceIfDue(Step step) throws IOException {
+    if (step.nowMillis < dueMillis) {
+      return;
+    }
+    dueMillis = step.nowMillis + PAGE_PAUSE_MILLIS;
+    DuePage page = DuePage.read(step.view(source), from);
+    long before = source.admissions();
+    for (ByteString name : page.conversations()) {
+      goesOn = true;
+      try {
+        if (!visit(name, step)) {
+          from = name;
+          stalledSinceMillis = Math.min(stalledSinceMillis, step.nowMillis);
+          return;
+        }
+      } catch (IOException | RuntimeException e) {
+        source.failed(name, e, step);
+      }
+    }
+    if (page.next() == null) {
+      endRound(step);
+    } else {
+      from = page.next();
+      if (source.admissions() > before && source.problem().isEmpty()) {
+        dueMillis = step.nowMillis;
+      }
+    }
+  }
+
+  private void endRound(Step step) {
+    backlog = counted.toProto().build();
+    if (!isHurried) {
+      dueMillis = goesOn ? step.nowMillis + ROUND_PAUSE_MILLIS : Long.MAX_VALUE;
+    }
+    from = ByteString.EMPTY;
+    counted = new Backlog();
+    goesOn = false;
+    isHurried = false;
+    stalledSinceMillis = Long.MAX_VALUE;
+  }
+
+  /** False if the conversation needs room in memory, and there is none. */
+  private boolean visit(ByteString name, Step step) throws IOException {
+    Conversation resident = source.resident(name);
+    if (resident != null
+        && resident.due().state().getTtlMs() == 0
+        && source.settlements.willSettle(name)) {
+      counted.add(resident.due(), resident.status(), step.nowMillis);
+      return true;
+    }
+    ReadView view = step.view(source);
+    byte[] key = name.toByteArray();
+    Due due = Objects.requireNonNull(Due.read(view, key));
+    long ttl = due.state().getTtlMs();
+    OptionalLong oldest = ttl > 0 ? Due.timeAfter(view, key, 0) : OptionalLong.empty();
+    if (oldest.isPresent() && oldest.getAsLong() < step.expiredBefore(ttl)) {
+      source.settlements.expire(name);
+    }
+    if (!due.hasWork()) {
+      if (oldest.isEmpty()) {
+        source.settlements.settle(name, due.goal(), false);
+      }
+    } else if (resident != null) {
+      counted.add(due, resident.status(), step.nowMillis);
+      source.advance(resident, due, step);
+      if (resident.status().progress().delivered() > due.work().getDeliveredThrough()) {
+        source.settlements.settle(
+            name, resident.status().progress(), false); // One may have been lost.
+      }
+    } else {
+      if (source.route.isOpen()
+          && !source.settlements.willSettle(name)
+          && source.admit(name, due, step) == null) {
+        return false;
+      }
+      counted.add(due, view, key, step.timeMillis);
+    }
+    return true;
+  }
+}

@@ -1,0 +1,38 @@
+package io.tideline.server.host;
+
+import io.tideline.server.command.Command;
+import io.tideline.server.replica.ChangeListener;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * Tells several listeners, in the order in which they were added.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class ChangeListeners implements ChangeListener {
+  private final List<ChangeListener> all = new CopyOnWriteArrayList<>();
+
+  ChangeListeners(ChangeListener first) {
+    all.add(first);
+  }
+
+  void add(ChangeListener listener) {
+    all.add(listener);
+  }
+
+  @Override
+  public void applied(long partitionId, List<Command> commands) {
+    all.forEach(listener -> listener.applied(partitionId, commands));
+  }
+
+  @Override
+  public void replaced(long partitionId) {
+    all.forEach(listener -> listener.replaced(partitionId));
+  }
+
+  @Override
+  public void split(long partitionId, List<Long> successors) {
+    all.forEach(listener -> listener.split(partitionId, successors));
+  }
+}

@@ -76,6 +76,28 @@ class TortureIT {
   }
 
   @Test
+  @Tag("long")
+  void devicesEndEqualToTheModelThroughEachTroubleOfANode() throws IOException {
+    requireRoot();
+    assertDelivered(torture("kill,pause,cut,cut-leader,slow,wipe,full-disk,clock", "--messenger"));
+  }
+
+  @Test
+  @Tag("long")
+  void devicesDoWhileCallsAreLostAndReplicasMove() throws IOException {
+    assertDelivered(
+        torture("lose,delay,split,merge,move,leave,join", "--nodes", "5", "--messenger"));
+  }
+
+  private static void assertDelivered(Cli.Result run) throws IOException {
+    JsonNode done = figures(run).path("messenger");
+    for (String kind :
+        new String[] {"sent", "joined", "left", "edited", "recalled", "events", "splits"}) {
+      assertThat(done.path(kind).asLong()).as(kind).isPositive();
+    }
+  }
+
+  @Test
   void threeNodesOf02AreUpgradedUnderLoad() throws IOException {
     assertFinalized(upgrade(PreviousRelease.V0_2, "none"));
   }

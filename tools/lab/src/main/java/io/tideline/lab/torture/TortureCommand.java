@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,8 @@ import picocli.CommandLine.Option;
       "appends are retried, and first attempts arrive after their retries. They need Linux.",
       "With --upgrade-from, the nodes begin with that release. Between the faults they are upgraded",
       "one by one, one goes back, and the cluster is finalized, while that release's client works too.",
+      "With --messenger, users also join, leave, send, edit and recall in a store with delivery.",
+      "Each inbox and each device must end with exactly its user's messages.",
       "Exit code 0 says that all this held.",
       "",
       "Examples:",
@@ -168,6 +171,15 @@ public final class TortureCommand extends LabCommand {
           "A new or empty directory for data and logs (default: a temporary one, removed if all was well).")
   private @Nullable Path directory;
 
+  @Option(
+      names = "--messenger",
+      description =
+          "Also run a messenger, whose stores are split and merged, and check its devices.")
+  private boolean messenger;
+
+  /** What the messenger has done, by kind. */
+  private Map<String, Long> messengerCounts = Map.of();
+
   public TortureCommand(ToolContext context) {
     super(context);
   }
@@ -181,6 +193,8 @@ public final class TortureCommand extends LabCommand {
     Output output = output();
     List<Fault> faults = faults(output);
     if (earlierRelease != null) {
+      require(
+          !messenger, "--messenger does not go with --upgrade-from: it needs cluster version 0.5");
       require(
           RollingUpgrade.toolsJar(earlierRelease).isPresent(),
           "--upgrade-from "
@@ -243,10 +257,14 @@ public final class TortureCommand extends LabCommand {
     try (Progress progress = new Progress(context, "torture", "appends")) {
       Consumer<String> diary = line -> progress.interject(() -> context.err().println(line));
       if (earlierRelease == null) {
-        return run(cluster, faults, Torture.Errand.NONE, diary, progress);
+        cluster.startAll();
+        return messenger
+            ? runWithMessenger(cluster, faults, diary, progress)
+            : run(cluster, faults, Torture.Errand.NONE, diary, progress);
       }
       Path jar = RollingUpgrade.toolsJar(earlierRelease).orElseThrow();
       try (RollingUpgrade upgrade = new RollingUpgrade(cluster, jar, diary)) {
+        cluster.startAll();
         return run(cluster, faults, upgrade, diary, progress);
       }
     }
@@ -259,7 +277,6 @@ public final class TortureCommand extends LabCommand {
       Consumer<String> diary,
       Progress progress)
       throws IOException, InterruptedException {
-    cluster.startAll();
     return new Torture(
             cluster,
             Duration.ofSeconds(seconds),
@@ -270,6 +287,19 @@ public final class TortureCommand extends LabCommand {
             Pace.FULL.withRestMillis(thinkMillis),
             context.nanoClock())
         .run(faults, eachFault, errand, diary, progress::update, new CountDownLatch(1));
+  }
+
+  private Torture.Result runWithMessenger(
+      TortureCluster cluster, List<Fault> faults, Consumer<String> diary, Progress progress)
+      throws IOException, InterruptedException {
+    Tally tally = new Tally(diary);
+    try (MessengerWorkload workload = new MessengerWorkload(cluster, tally, context.nanoClock())) {
+      workload.start(seed, thinkMillis, diary);
+      Torture.Result result = run(cluster, faults, workload, diary, progress);
+      messengerCounts = tally.counts();
+      diary.accept("the messenger: " + messengerCounts);
+      return result;
+    }
   }
 
   private TortureWorld world() {
@@ -360,6 +390,9 @@ public final class TortureCommand extends LabCommand {
     json.put("seed", seed);
     json.put("world", world().toString());
     json.put("lease_reads", leaseReads);
+    if (messenger) {
+      messengerCounts.forEach(json.putObject("messenger")::put);
+    }
     ArrayNode findings = json.putArray("findings");
     result.findings().forEach(findings::add);
     if (!output.isJson()) {

@@ -1,0 +1,188 @@
+package io.tideline.lab.torture;
+
+import io.tideline.client.Identifier;
+import io.tideline.client.Messenger;
+import io.tideline.client.PartitionInfo;
+import io.tideline.client.RetryPolicy;
+import io.tideline.client.TidelineClient;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Runs a {@link MessengerWorld} beside the faults: writers, senders who go away in the middle of a
+ * call, devices, and splits and merges of its three stores.
+ *
+ * <p>Lifetime: {@link #start}, {@link #finish}, {@link #close}.
+ */
+final class MessengerWorkload implements Torture.Errand, AutoCloseable {
+  /** Far longer than any fault. */
+  private static final Duration DEADLINE = Duration.ofSeconds(120);
+
+  private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration WRITER_PAUSE = Duration.ofMillis(10);
+  private static final Duration DEVICE_PAUSE = Duration.ofMillis(50);
+  private static final Duration SENDER_PAUSE = Duration.ofSeconds(1);
+  private static final Duration RESHAPE_PAUSE = Duration.ofSeconds(5);
+  private static final int WRITERS = 4;
+
+  /** About as long as a send takes, so that a sender ends before, during or after it. */
+  private static final int SENDER_LIFE_MILLIS_MAX = 20;
+
+  private final TortureCluster cluster;
+  private final Tally tally;
+  private final LongSupplier nanoClock;
+  private final TidelineClient client;
+  private final MessengerWorld world;
+  private final Actors actors;
+  private final Map<String, PartitionChanges> stores = new LinkedHashMap<>();
+
+  MessengerWorkload(TortureCluster cluster, Tally tally, LongSupplier nanoClock) {
+    this.cluster = cluster;
+    this.tally = tally;
+    this.nanoClock = nanoClock;
+    this.client = connect();
+    try {
+      this.world = new MessengerWorld(client, tally);
+    } catch (RuntimeException e) {
+      client.close();
+      throw e;
+    }
+    this.actors = new Actors(tally);
+  }
+
+  private TidelineClient connect() {
+    return TidelineClient.builder()
+        .addresses(cluster.clientEndpoints().toArray(String[]::new))
+        .deadline(DEADLINE)
+        .retryPolicy(RetryPolicy.defaults().withAttemptTimeout(ATTEMPT_TIMEOUT))
+        .build();
+  }
+
+  /**
+   * @param restMillis added to each pause of writers and devices
+   */
+  void start(long seed, long restMillis, Consumer<String> diary) {
+    Random seeds = new Random(seed);
+    for (int i = 0; i < WRITERS; i++) {
+      Random random = new Random(seeds.nextLong());
+      actors.start(
+          "messenger-" + i,
+          WRITER_PAUSE.plusMillis(restMillis),
+          () -> tally.add(world.anyTalk(random).step(random), 1));
+    }
+    for (ModelDevice device : world.devices()) {
+      Random random = new Random(seeds.nextLong());
+      actors.start(
+          device.toString(), DEVICE_PAUSE.plusMillis(restMillis), () -> device.step(random));
+    }
+    Random ofSenders = new Random(seeds.nextLong());
+    actors.start("killed-sender", SENDER_PAUSE, () -> killSender(ofSenders));
+    reshape(
+        client.messenger(MessengerWorld.PREFIX).store(),
+        random -> Identifier.of(world.anyTalk(random).name()),
+        seeds.nextLong(),
+        diary);
+    reshape(
+        MessengerWorld.INBOXES, random -> Identifier.of(anyUser(random)), seeds.nextLong(), diary);
+    reshape(
+        MessengerWorld.MEMBERSHIPS,
+        random -> Identifier.of(anyUser(random), world.anyTalk(random).name()),
+        seeds.nextLong(),
+        diary);
+  }
+
+  private static String anyUser(Random random) {
+    return MessengerWorld.USERS.get(random.nextInt(MessengerWorld.USERS.size()));
+  }
+
+  /** To the cluster, this is a sender that was killed: its call and its connection end. */
+  private void killSender(Random random) {
+    try (TidelineClient doomed = connect()) {
+      var _ = doomed.stores().describe(MessengerWorld.INBOXES); // Connects.
+      Duration life = Duration.ofMillis(1 + random.nextInt(SENDER_LIFE_MILLIS_MAX));
+      Messenger messenger = doomed.withDeadline(life).messenger(MessengerWorld.PREFIX);
+      tally.add(world.anyTalk(random).sendOnce(messenger, random), 1);
+    }
+  }
+
+  private void reshape(
+      String store, Function<Random, Identifier> anyTimeline, long seed, Consumer<String> diary) {
+    PartitionChanges changes = cluster.changes(store, line -> diary.accept(store + ": " + line));
+    stores.put(store, changes);
+    Random random = new Random(seed);
+    actors.start(
+        "reshaping-" + store,
+        RESHAPE_PAUSE,
+        () -> {
+          if (random.nextBoolean() && changes.merge(random.nextInt())) {
+            tally.add("merges", 1);
+          } else if (changes.split(anyTimeline.apply(random))) {
+            tally.add("splits", 1);
+          }
+        });
+  }
+
+  /** It works in threads of its own, and never keeps the run going. */
+  @Override
+  public boolean goesOn() {
+    return false;
+  }
+
+  @Override
+  public void step() {
+    throw new IllegalStateException("the messenger has no steps between faults");
+  }
+
+  @Override
+  public List<String> finish() throws InterruptedException {
+    actors.close();
+    world.judge().forEach(tally::find);
+    if (tally.count("sent") == 0) {
+      tally.find("the messenger has sent nothing; give the run more --seconds");
+    }
+    for (Map.Entry<String, PartitionChanges> store : stores.entrySet()) {
+      store.getValue().findings().forEach(tally::find);
+      compareReplicas(store.getKey());
+    }
+    return tally.examples();
+  }
+
+  private void compareReplicas(String store) throws InterruptedException {
+    Supplier<List<PartitionInfo>> partitions = () -> client.stores().describe(store).partitions();
+    ReplicaComparison comparison =
+        new ReplicaComparison(
+            id ->
+                partitions.get().stream()
+                    .filter(partition -> partition.partitionId() == id)
+                    .findFirst()
+                    .map(cluster::endpoints)
+                    .orElseGet(cluster::endpoints),
+            nanoClock);
+    for (PartitionInfo partition : partitions.get()) {
+      String difference = comparison.difference(partition.partitionId());
+      if (!difference.isEmpty()) {
+        tally.find(difference);
+      }
+    }
+  }
+
+  /** None, for they need not be on every node. {@link #finish} compares them. */
+  @Override
+  public List<Long> partitions() {
+    return List.of();
+  }
+
+  @Override
+  public void close() {
+    actors.close();
+    world.close();
+    client.close();
+  }
+}

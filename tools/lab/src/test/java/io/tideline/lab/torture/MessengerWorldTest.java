@@ -1,0 +1,81 @@
+package io.tideline.lab.torture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tideline.client.MemberChange;
+import io.tideline.client.Message;
+import io.tideline.client.Messenger;
+import io.tideline.client.ScanSpec;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+final class MessengerWorldTest {
+  @Test
+  void devicesEqualTheModelUntilADeliveryIsLost(@TempDir Path directory) throws Exception {
+    Tally tally = new Tally(_ -> {});
+    Network network = Network.readyFor(List.of(), 1, _ -> {});
+    try (TortureCluster node =
+        new TortureCluster(
+            directory, 1, network, List.of(), List.of(), Pace.STEADY, System::nanoTime)) {
+      node.startAll();
+      try (TidelineClient client = node.processes().connect(Duration.ofMinutes(1));
+          MessengerWorld world = new MessengerWorld(client, tally)) {
+        Random random = new Random(Long.getLong("seed", 1));
+        for (int step = 0; step < 300; step++) {
+          tally.add(world.anyTalk(random).step(random), 1);
+          if (step % 4 == 0) {
+            world.devices().get(random.nextInt(world.devices().size())).step(random);
+          }
+        }
+        assertThat(world.judge()).isEmpty();
+        assertThat(tally.examples()).isEmpty();
+        assertThat(tally.counts()).containsKeys("sent", "left", "edited", "recalled", "deleted");
+
+        long lost = loseADelivery(client, "talk-3", "user-0");
+
+        assertThat(world.judge())
+            .containsExactly(
+                "a device of user-0 lacks id " + lost + " of talk-3",
+                "the inbox of user-0 lacks the ids [" + lost + "] of talk-3");
+      }
+    }
+  }
+
+  /** Has a stranger join, and deletes the copy of the announcement. */
+  private static long loseADelivery(TidelineClient client, String talk, String user) {
+    Messenger messenger = client.messenger(MessengerWorld.PREFIX);
+    // Else the stranger might make it a large group.
+    String leaver = messenger.members(talk).iterator().next();
+    var _ =
+        messenger.changeMembers(
+            talk,
+            MemberChange.builder()
+                .leave(leaver)
+                .message(Message.builder().put(Talk.LEFT, leaver).build())
+                .build());
+    long id =
+        messenger
+            .changeMembers(
+                talk,
+                MemberChange.builder()
+                    .join(user)
+                    .message(Message.builder().put(Talk.JOINED, user).build())
+                    .build())
+            .sequenceId()
+            .orElseThrow();
+    messenger.awaitDelivery(talk);
+    TimelineKey inbox = TimelineKey.of(MessengerWorld.INBOXES, user);
+    var _ =
+        client.delete(
+            inbox, client.scanPage(ScanSpec.of(inbox)).coverage().lastSequenceId(), false);
+    return id;
+  }
+}

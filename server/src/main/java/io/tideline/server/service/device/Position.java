@@ -230,7 +230,12 @@ final class Position {
         next.getConversationsCount(),
         CONVERSATIONS_MAX,
         "follow so many conversations with the store's change stream");
-    ByteString body = next.build().toByteString();
+    return seal(next.build());
+  }
+
+  /** The bytes that a device gets. */
+  static ByteString seal(DevicePosition position) {
+    ByteString body = position.toByteString();
     return body.concat(checksum(body));
   }
 

@@ -1,0 +1,247 @@
+package io.tideline.server.service.device;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REQUIRED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.tideline.proto.internal.v1.DevicePosition;
+import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.InboxServiceGrpc;
+import io.tideline.proto.v1.SyncInboxRequest;
+import io.tideline.proto.v1.SyncInboxResponse;
+import io.tideline.server.node.TestCluster;
+import io.tideline.server.node.TestNode;
+import io.tideline.server.service.Refusals;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Devices on three nodes, of which one has each partition. */
+@Tag("slow")
+final class SyncInboxTest {
+  private static final int FAN_OUT_MEMBERS_MAX = 3;
+
+  private static TestCluster cluster;
+  private static Chat chat;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws Exception {
+    cluster = TestCluster.start(directory, 3).manual();
+    chat = new Chat(cluster.node(0), "chat", FAN_OUT_MEMBERS_MAX);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  /** Through a node that depends on the page size. */
+  private static List<String> pull(SyncInboxRequest.Builder device) {
+    return Chat.pull(cluster.node(device.getLimit() % 3).channel(), device);
+  }
+
+  /** Each page size gives these events, in this order within each conversation. */
+  private static void assertNext(SyncInboxRequest.Builder device, String... expected) {
+    ByteString position = device.getPosition();
+    for (int limit = 1; limit <= expected.length + 1; limit++) {
+      List<String> events = pull(device.setPosition(position).setLimit(limit));
+      events.sort(Comparator.comparing(event -> event.substring(0, event.indexOf(' '))));
+      assertThat(events).as("in pages of %d", limit).containsExactly(expected);
+      assertThat(pull(device)).isEmpty();
+    }
+  }
+
+  @Test
+  void theFallBackIsExactAtEveryPageSize() {
+    chat.send("a", "before");
+    chat.join("a", "ana");
+    chat.join("x", "ana");
+    chat.send("a", "one");
+    chat.send("x", "two");
+    SyncInboxRequest.Builder device = chat.device("ana");
+    assertNext(device, "a 2 MESSAGE one", "x 1 MESSAGE two");
+
+    chat.send("a", "three");
+    chat.edit("a", 2, "one!");
+    chat.edit("a", 1, "before!");
+    chat.delete("x", 1);
+    chat.leave("x", "ana");
+    chat.send("x", "between");
+    chat.join("x", "ana");
+    chat.send("x", "four", "five");
+    chat.awaitDelivery("a", "x");
+    String[] news = {
+      "a 3 MESSAGE three", "a 2 CHANGED one!", "x 1 DELETED", "x 4 MESSAGE four", "x 5 MESSAGE five"
+    };
+    long last = chat.inbox("ana").getLast().getSequenceId();
+
+    assertNext(device.clone(), news);
+    chat.trimInbox("ana", last - 1);
+    assertNext(device.clone(), news);
+    chat.trimInbox("ana", last);
+    assertNext(device, news);
+    chat.send("a", "six");
+    chat.awaitDelivery("a");
+    assertNext(device, "a 6 MESSAGE six");
+  }
+
+  @Test
+  void aFormerMemberGetsRecallsButNoLaterTextUntilTheyReturn() {
+    chat.join("b", "bob");
+    SyncInboxRequest.Builder away = chat.device("bob");
+    assertNext(away);
+    chat.send("b", "kept", "secret");
+    chat.awaitDelivery("b");
+    SyncInboxRequest.Builder online = away.clone();
+    assertNext(online, "b 1 MESSAGE kept", "b 2 MESSAGE secret");
+
+    chat.leave("b", "bob");
+    chat.edit("b", 1, "later");
+    chat.recall("b", 2);
+    chat.awaitDelivery("b");
+
+    assertThat(chat.inbox("bob").toString()).doesNotContain("secret", "later");
+    assertNext(online, "b 2 CHANGED (recalled)");
+    assertNext(away, "b 1 MESSAGE (withheld)", "b 2 MESSAGE (recalled)", "b 2 CHANGED (recalled)");
+
+    chat.join("b", "bob");
+    chat.send("b", "back");
+    chat.awaitDelivery("b");
+    assertNext(away, "b 1 CHANGED later", "b 2 CHANGED (recalled)", "b 5 MESSAGE back");
+  }
+
+  @Test
+  void aDeviceFromNowSkipsWhatWasSentAlsoInManyConversations() {
+    String[] conversations =
+        IntStream.range(100, 203).mapToObj(i -> "c" + i).toArray(String[]::new);
+    for (String conversation : conversations) {
+      chat.join(conversation, "cat");
+    }
+    List.of("c100", "c199", "c200", "c202").forEach(conversation -> chat.send(conversation, "old"));
+    SyncInboxRequest.Builder device = chat.device("cat").setFromNow(true);
+    assertNext(device);
+    assertNext(
+        chat.device("cat"),
+        "c100 1 MESSAGE old",
+        "c199 1 MESSAGE old",
+        "c200 1 MESSAGE old",
+        "c202 1 MESSAGE old");
+
+    chat.send("c202", "new");
+    chat.awaitDelivery("c100", "c199", "c200", "c202");
+    chat.trimInbox("cat", 5);
+    assertNext(device, "c202 2 MESSAGE new");
+  }
+
+  @Test
+  void aGroupGrowsUnderTrafficWithoutGapOrDuplicate() throws Exception {
+    grow("town", 1);
+  }
+
+  @Test
+  @Tag("long")
+  void aGroupGrowsTo20000() throws Exception {
+    grow("city", 1_000);
+  }
+
+  private static void grow(String group, int joinersPerStep) throws Exception {
+    String user = group + "-first";
+    chat.join(group, user);
+    SyncInboxRequest.Builder device = chat.device(user);
+    List<String> sent = new ArrayList<>();
+    List<String> pulled = new ArrayList<>();
+    try (Context.CancellableContext call = Context.current().withCancellation()) {
+      List<Iterator<SyncInboxResponse>> tails = new ArrayList<>();
+      for (TestNode node : cluster.nodes()) {
+        tails.add(
+            call.call(
+                () -> InboxServiceGrpc.newBlockingStub(node.channel()).tailInbox(device.build())));
+        assertThat(tails.getLast().next().getEventsList()).isEmpty();
+      }
+      for (int step = 1; step <= 20; step++) {
+        chat.send(group, "words");
+        sent.add(group + " " + step + " MESSAGE words");
+        chat.join(
+            group,
+            IntStream.range(step * joinersPerStep, (step + 1) * joinersPerStep)
+                .mapToObj(i -> group + i)
+                .toArray(String[]::new));
+        pulled.addAll(pull(device));
+        for (Iterator<SyncInboxResponse> tail : tails) {
+          assertThat(nextEvents(tail)).containsExactly(sent.getLast());
+        }
+      }
+    }
+    chat.awaitDelivery(group);
+    pulled.addAll(pull(device));
+    assertThat(pulled).isEqualTo(sent);
+    assertThat(pull(chat.device(user).setLimit(1))).isEqualTo(sent);
+    assertThat(pull(chat.device(group + 19 * joinersPerStep))).containsExactly(sent.getLast());
+    assertThat(chat.inbox(user)).hasSizeLessThanOrEqualTo(FAN_OUT_MEMBERS_MAX + 1);
+  }
+
+  private static List<String> nextEvents(Iterator<SyncInboxResponse> tail) {
+    return Stream.generate(tail::next)
+        .map(Chat::describe)
+        .filter(events -> !events.isEmpty())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  void aDeviceThatIsAheadOfItsConversationIsRewound() throws Exception {
+    chat.join("d", "dan");
+    chat.send("d", "kept");
+    SyncInboxRequest.Builder device = chat.device("dan");
+    assertNext(device, "d 1 MESSAGE kept");
+    // As after a restore that has lost the ids 2 to 9.
+    ByteString position = device.getPosition();
+    DevicePosition ahead =
+        DevicePosition.parseFrom(position.substring(0, position.size() - Integer.BYTES)).toBuilder()
+            .setSequenceIds(0, 9)
+            .setStores(2)
+            .build();
+
+    assertNext(device.setPosition(Position.seal(ahead)), "d 1 REWOUND");
+  }
+
+  @Test
+  void wrongRequestsAreRefusedByName() {
+    SyncInboxRequest.Builder device = chat.device("eve");
+    assertNext(device);
+    ByteString position = device.getPosition();
+    Chat other = new Chat(cluster.node(0), "other", FAN_OUT_MEMBERS_MAX);
+
+    assertRefused(ERROR_REASON_INVALID_TOKEN, "position", chat.device("fay").setPosition(position));
+    assertRefused(
+        ERROR_REASON_INVALID_TOKEN, "position", other.device("eve").setPosition(position));
+    assertRefused(
+        ERROR_REASON_INVALID_TOKEN,
+        "position",
+        chat.device("eve").setPosition(position.substring(0, 18)));
+    assertRefused(ERROR_REASON_OUT_OF_RANGE, "limit", chat.device("eve").setLimit(0));
+    assertRefused(ERROR_REASON_REQUIRED, "user", chat.device("eve").clearUser());
+  }
+
+  private static void assertRefused(
+      ErrorReason reason, String field, SyncInboxRequest.Builder request) {
+    var stub = InboxServiceGrpc.newBlockingStub(cluster.node(0).channel());
+    assertThat(Refusals.assertRefused(reason, () -> stub.syncInbox(request.build())).getField())
+        .isEqualTo(field);
+    assertThat(
+            Refusals.assertRefused(reason, () -> stub.tailInbox(request.build()).next()).getField())
+        .isEqualTo(field);
+  }
+}

@@ -18,6 +18,7 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServiceResponse;
 import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.node.TestNode;
@@ -57,6 +58,7 @@ final class Visitor {
     static List<Way> of(MethodDescriptor<?, ?> method) {
       return method.equals(TimelineServiceGrpc.getTailMethod())
               || method.equals(CursorServiceGrpc.getTailCursorsMethod())
+              || method.equals(InboxServiceGrpc.getTailInboxMethod())
           ? List.of(values())
           : List.of(GRPC, CONNECT);
     }

@@ -18,7 +18,6 @@ import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
-import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.records.MetaListing;
@@ -75,7 +74,7 @@ final class ClusterSources implements Sources, AutoCloseable {
     SyncResult result =
         SyncResponse.parser().parseFrom(reply.bytes(), 0, reply.size()).getResults(0);
     if (result.hasError()) {
-      throw ErrorMapper.fromItemError(result.getError()).toException();
+      throw Sources.failure("the inbox", result.getError()).toException();
     }
     return result;
   }

@@ -3,7 +3,6 @@ package io.tideline.server.service.device;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.ItemError;
-import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -44,7 +43,7 @@ final class EventPage {
 
   void fail(ItemError error) {
     if (failure == null) {
-      failure = ErrorMapper.fromItemError(error);
+      failure = Sources.failure("a conversation", error);
     }
   }
 

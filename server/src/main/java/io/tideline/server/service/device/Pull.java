@@ -7,7 +7,6 @@ import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.SyncResult;
-import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
 import java.util.ArrayList;
@@ -58,7 +57,7 @@ final class Pull {
       for (int i = 0; i < heads.size(); i++) {
         MemberPage head = heads.get(i);
         if (head.hasError()) {
-          throw ErrorMapper.fromItemError(head.getError()).toException();
+          throw Sources.failure("a conversation", head.getError()).toException();
         }
         position.move(conversations.get(i), head.getLastSequenceId());
         if (head.getFollowed()) {

@@ -3,7 +3,10 @@ package io.tideline.server.service.device;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
+import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.SyncResult;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.Failure;
 import java.util.List;
 
 /** What a pull reads for one user. Every read is linearizable. */
@@ -21,4 +24,19 @@ interface Sources {
 
   /** A page or an error for each read. The first read makes progress, however small the room. */
   List<MemberPage> conversations(List<MemberRead> reads, Room room) throws Exception;
+
+  /**
+   * The failure of a pull for the error of one read, which has no words.
+   *
+   * @param what could not be read
+   */
+  static Failure failure(String what, ItemError error) {
+    Failure cause = ErrorMapper.fromItemError(error);
+    return Failure.of(
+            cause.reason(),
+            what
+                + " of the user cannot be read; nothing was skipped, so retry with the same position. If it lasts, see `tideline cluster health`")
+        .withStore(cause.store())
+        .withRetryAfterMillis(cause.retryAfterMillis());
+  }
 }

@@ -77,7 +77,8 @@ final class PullTest {
 
     assertThat(pull(10)).containsExactly("a 1 MESSAGE copy");
     assertThat(hasMore).isTrue();
-    assertThatThrownBy(() -> pull(10)).hasMessageContaining("is away");
+    assertThatThrownBy(() -> pull(10))
+        .hasMessageContaining("a conversation of the user cannot be read");
     sources.away.clear();
     assertThat(pull(10)).containsExactly("a 2 MESSAGE", "a 3 MESSAGE");
   }
@@ -112,7 +113,10 @@ final class PullTest {
     assertThat(pull(3)).hasSize(3);
     byte[] sound = position.toByteArray();
 
-    assertThat(HexFormat.of().formatHex(sound)).isEqualTo("GOLDEN");
+    assertThat(HexFormat.of().formatHex(sound))
+        .isEqualTo(
+            "090ac09c6b4e72f533112bd38fef8e1c70c818042a1057e993233240eab909cc4be851bca9c1"
+                + "320201023a0302670021b1eb8d");
     for (int i = 0; i < sound.length; i++) {
       byte[] damaged = sound.clone();
       damaged[i] ^= 1;

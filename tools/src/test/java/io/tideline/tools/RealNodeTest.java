@@ -111,6 +111,74 @@ class RealNodeTest {
         .contains("Removed 3 cursors.");
   }
 
+  @Tag("slow")
+  @Test
+  void aMessengerRunsFromTheCommandLine() {
+    typed(ExitCode.OK, "messenger create chat --no-index");
+    assertThat(typed(ExitCode.OK, "messenger join chat team ana bob eve"))
+        .contains("3 joined; team has 3 members.");
+    typed(ExitCode.OK, "messenger leave chat team eve --text=bye");
+    assertThat(typed(ExitCode.OK, "messenger members chat team"))
+        .contains("ana", "bob")
+        .doesNotContain("eve");
+    typed(ExitCode.FAILED, "messenger send chat team eve -f=text=no");
+    assertThat(typed(ExitCode.OK, "messenger send chat team ana -f=text=lunch --wait"))
+        .contains("Sent as id 2.");
+    String page = typed(ExitCode.OK, "messenger sync chat bob -o=json");
+    assertThat(page).contains("bye", "lunch");
+    typed(ExitCode.OK, "messenger send chat team ana -f=text=noon --wait");
+    String position = page.replaceFirst("(?s).*\"position\":\"([^\"]+).*", "$1");
+    assertThat(typed(ExitCode.OK, "messenger sync chat bob --position=" + position))
+        .contains("noon")
+        .doesNotContain("lunch");
+    typed(ExitCode.USAGE, "messenger sync chat bob --position=?");
+    assertThat(typed(ExitCode.OK, "messenger unread chat bob"))
+        .contains("3 unread in 1 conversation.");
+    typed(ExitCode.OK, "messenger ttl chat team 7d");
+    assertThat(typed(ExitCode.OK, "messenger ttl chat team")).contains("after 7d");
+    assertThat(typed(ExitCode.OK, "messenger backlog chat")).contains("ENTRIES");
+    typed(ExitCode.USAGE, "messenger erase-user chat ana");
+    typed(ExitCode.OK, "messenger erase-user chat ana --with-messages --yes");
+    assertThat(typed(ExitCode.OK, "messenger sync chat bob"))
+        .contains("(recalled)")
+        .doesNotContain("lunch");
+  }
+
+  @Tag("slow")
+  @Test
+  void aLoadedMessengerGetsItsDeliveryAndMembersBack() {
+    typed(ExitCode.OK, "messenger create chat --no-index");
+    typed(ExitCode.OK, "messenger join chat team ana bob --text=welcome");
+    typed(ExitCode.OK, "messenger send chat team ana -f=text=lunch --wait");
+    typed(ExitCode.OK, "store alter chat_conversations --backlog-entries=7 --changes=3d");
+    assertThat(
+            typed(
+                ExitCode.OK,
+                "store alter chat_conversations --fan-out-members=5 --changes=off -o=json"))
+        .contains("\"fan_out_members_max\":5,\"backlog_entries_max\":7")
+        .doesNotContain("changes");
+    typed(ExitCode.USAGE, "store create half --id=c --inboxes=chat_inboxes");
+    for (String store : List.of("_conversations", "_inboxes", "_memberships")) {
+      String file = directory.resolve(store + ".jsonl").toString();
+      assertThat(run("store", "dump", "chat" + store, file).err().contains("are left out"))
+          .isEqualTo(store.equals("_conversations"));
+      run(ExitCode.OK, "store", "load", file, "--as=copy" + store);
+    }
+    assertThat(typed(ExitCode.OK, "store describe copy_conversations")).doesNotContain("INBOXES");
+
+    typed(ExitCode.OK, "messenger create copy");
+    typed(ExitCode.OK, "messenger send copy team ana -f=text=noon --wait");
+    assertThat(typed(ExitCode.OK, "messenger sync copy bob"))
+        .containsSubsequence("welcome", "lunch", "noon")
+        .containsOnlyOnce("lunch");
+    assertThat(typed(ExitCode.OK, "store alter copy_conversations --no-delivery"))
+        .doesNotContain("INBOXES");
+  }
+
+  private String typed(int exitCode, String line) {
+    return run(exitCode, line.split(" ", -1));
+  }
+
   @Test
   void scriptsFor01KeepTheirFlagAndTheirField() {
     assertThat(run(ExitCode.OK, "store", "create", "old", "--id=user", "--storage=ssd", "-o=json"))

@@ -91,6 +91,7 @@ class BadInputIT {
             BadErasures.all(),
             BadJobRequests.all(),
             BadLoads.all(),
+            BadMembers.all(),
             BadTails.all(),
             BadEdits.all(),
             BadOperations.all(),

@@ -18,7 +18,9 @@ import io.grpc.Status;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.Annotations;
+import io.tideline.proto.v1.ChangeStreamOptions;
 import io.tideline.proto.v1.CreateStoreRequest;
+import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DropStoreRequest;
 import io.tideline.proto.v1.EstimateRemovalRequest;
@@ -45,7 +47,8 @@ final class BadStoreRequests {
   private BadStoreRequests() {}
 
   static Stream<BadRequest> all() {
-    return Stream.of(names(), schemas(), options(), partitions(), states()).flatMap(rows -> rows);
+    return Stream.of(names(), schemas(), options(), deliveries(), partitions(), states())
+        .flatMap(rows -> rows);
   }
 
   private static Stream<BadRequest> names() {
@@ -111,6 +114,47 @@ final class BadStoreRequests {
             "describe without a name",
             w -> w.stores().describeStore(DescribeStoreRequest.getDefaultInstance()),
             "name"));
+  }
+
+  private static Stream<BadRequest> deliveries() {
+    return Stream.of(
+        invalid(
+            "change stream without a retention",
+            create(
+                r ->
+                    r.setOptions(
+                        StoreOptions.newBuilder()
+                            .setChanges(ChangeStreamOptions.getDefaultInstance()))),
+            ERROR_REASON_OUT_OF_RANGE,
+            "options.changes.retention_ms",
+            "0",
+            "1000..2592000000"),
+        missing(
+            "delivery without inboxes",
+            deliver(d -> d.clearInboxStore()),
+            "options.delivery.inbox_store"),
+        invalid(
+            "fan-out to 10,001 members",
+            deliver(d -> d.setFanOutMembersMax(10_001)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "options.delivery.fan_out_members_max",
+            "10001",
+            "0..10000"),
+        invalid(
+            "negative backlog",
+            deliver(d -> d.setBacklogEntriesMax(-1)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "options.delivery.backlog_entries_max",
+            "-1",
+            "0..1000000"));
+  }
+
+  private static Consumer<Wire> deliver(UnaryOperator<DeliveryOptions.Builder> spoil) {
+    DeliveryOptions delivery =
+        spoil
+            .apply(DeliveryOptions.newBuilder().setInboxStore("a").setMembershipStore("b"))
+            .build();
+    return create(r -> r.setOptions(StoreOptions.newBuilder().setDelivery(delivery)));
   }
 
   private static Stream<BadRequest> schemas() {
@@ -270,7 +314,7 @@ final class BadStoreRequests {
             ERROR_REASON_INVALID_NAME,
             "update_fields[0]",
             "sequence_mode",
-            "annotations, audit_all, dedup_window_ms, loading, message_index, meta_index, replicas, retention_max_bytes, retention_max_entries, storage_type,"
+            "annotations, audit_all, changes, dedup_window_ms, delivery, loading, message_index, meta_index, replicas, retention_max_bytes, retention_max_entries, storage_type,"
                 + " ttl_ms"));
   }
 

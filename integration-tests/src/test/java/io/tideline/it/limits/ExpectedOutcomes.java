@@ -76,7 +76,7 @@ final class ExpectedOutcomes {
     outcomes.add(REPEATED.getOrDefault(method, alone(method)));
     outcomes.addAll(
         switch (method) {
-          case "Tail", "TailCursors" -> Set.of("TOO_MANY_TAILS");
+          case "Tail", "TailCursors", "TailInbox" -> Set.of("TOO_MANY_TAILS");
           // The node limits the time of a search, of which it may have waited nearly all.
           case "SearchMessages", "SearchMeta", "Aggregate" ->
               Set.of("SEARCH_BUSY", "DEADLINE_EXCEEDED");

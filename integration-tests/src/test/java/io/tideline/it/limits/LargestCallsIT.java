@@ -118,6 +118,21 @@ class LargestCallsIT {
 
   @Tag("long")
   @Test
+  void theCallsOfAMessengerAreAnsweredOrRefusedByName() {
+    LargestRequests.prepare(node.wire(), 0, 0);
+    LargestDeliveries.prepare(node.wire());
+    try (Wire other = new Wire(ServerProcess.HOST, node.grpcPort())) {
+      LargestDeliveries.requests()
+          .forEach(
+              (method, request) -> {
+                callAlone(method, request);
+                callInACrowd(method, request, AT_ONCE, () -> assertServed(other));
+              });
+    }
+  }
+
+  @Tag("long")
+  @Test
   void othersWaitLittleBesideLargerCrowds() {
     LargestRequests requests = prepare(LargestSearches.MESSAGES);
     try (OtherCaller others = new OtherCaller(node)) {

@@ -35,6 +35,11 @@ final class Conversations {
     return context.state().options().store().hasDelivery();
   }
 
+  /** Also while delivery is switched off, so that it catches up when it is on again. */
+  boolean areTracked() {
+    return areDelivered() || context.state().options().store().getDeliveryId() != 0;
+  }
+
   DeliveryOptions options() {
     return context.state().options().store().getDelivery();
   }
@@ -83,12 +88,14 @@ final class Conversations {
 
   /** Delivery has yet to read the rows above this id, so no cap or sweep may remove them. */
   long removableThrough(byte[] timeline) throws IOException {
-    return isDelivered(timeline) ? due(timeline).getDeliveredThrough() : Long.MAX_VALUE;
+    return areDelivered() && isTracked(timeline)
+        ? due(timeline).getDeliveredThrough()
+        : Long.MAX_VALUE;
   }
 
   /** Has the copies withdrawn of the rows that a command trims. */
   void withdraw(byte[] timeline, long through) throws IOException {
-    if (!isDelivered(timeline)) {
+    if (!isTracked(timeline)) {
       return;
     }
     // The first retained row would not do: a cap leaves copies, and a deletion may be undelivered.
@@ -106,7 +113,7 @@ final class Conversations {
 
   /** After the last command: notes the conversations that got a row as due. */
   void noteAppends() throws IOException {
-    if (!areDelivered()) {
+    if (!areTracked()) {
       return;
     }
     int end = context.out.size();
@@ -124,7 +131,7 @@ final class Conversations {
     }
   }
 
-  private boolean isDelivered(byte[] timeline) throws IOException {
-    return areDelivered() && records(timeline).hasState();
+  private boolean isTracked(byte[] timeline) throws IOException {
+    return areTracked() && records(timeline).hasState();
   }
 }

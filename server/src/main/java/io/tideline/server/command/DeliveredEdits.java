@@ -20,7 +20,7 @@ final class DeliveredEdits {
    */
   static Command.@Nullable Announcement announcement(
       ApplyContext context, Command.@Nullable Announcement given, long target, ChangeType type) {
-    if (given != null || !context.conversations().areDelivered()) {
+    if (given != null || !context.conversations().areTracked()) {
       return given;
     }
     Entry change =
@@ -34,7 +34,7 @@ final class DeliveredEdits {
 
   /** The value of an edited row. Of a field that comes twice, protobuf takes the last. */
   static byte[] edited(ApplyContext context, byte[] value, long changeSequenceId) {
-    return context.conversations().areDelivered()
+    return context.conversations().areTracked()
         ? Bytes.concat(
             value, Entry.newBuilder().setEditSequenceId(changeSequenceId).build().toByteArray())
         : value;

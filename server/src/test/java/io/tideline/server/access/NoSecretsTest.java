@@ -69,11 +69,17 @@ final class NoSecretsTest {
   private static final String SETUP =
       """
       CreateStore {"name":"im","identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"messageIndex":$X,"metaIndex":$X}}
+      CreateStore {"name":"im_in","identifierSchema":[{"name":"u","type":"IDENTIFIER_TYPE_STRING"}]}
+      CreateStore {"name":"im_of","identifierSchema":[{"name":"u","type":"IDENTIFIER_TYPE_STRING"},{"name":"c","type":"IDENTIFIER_TYPE_STRING"}]}
+      CreateStore {"name":"im_chat","identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"changes":{"retentionMs":3600000},"delivery":{"inboxStore":"im_in","membershipStore":"im_of"}}}
       Append {$S,$T,"message":$M}
       PutMeta {$S,$T,"fields":$M}
       """;
 
-  /** $S is the store, $T a timeline, $M a message, $V a value, $W a word, $C a false condition. */
+  /**
+   * $S is the store, $T a timeline, $M a message, $V a value, $W a word, $C a false condition. $D
+   * is a store with delivery, $U a user.
+   */
   private static final String DIALOGUE =
       """
       Append {$S,$T,"message":$M}
@@ -113,6 +119,18 @@ final class NoSecretsTest {
       GetCursors {$S,"reader":"ana","timelines":[$I]}
       ListCursors {$S,$T}
       CountUnread {$S,"reader":"ana","timelines":[$I]}
+      ChangeMembers {$D,$T,"join":[$U],"message":$M}
+      Append {$D,$T,"memberMessage":{"sender":$U,"message":$M}}
+      SetConversationTtl {$D,$T,"ttlMs":86400000}
+      AwaitDelivery {$D,$T}
+      ListMembers {$D,$T}
+      SyncInbox {$D,"user":$U}
+      TailInbox {$D,"user":$U}
+      ReadHistory {$D,$T,"user":$U}
+      ListUserConversations {$D,"user":$U}
+      TotalUnread {$D,"user":$U}
+      ReadChanges {$D,"start":"CHANGE_START_SNAPSHOT","limit":1}
+      LeaseShares {$D,"consumer":"push","worker":"w","start":"CHANGE_START_NOW"}
       Recall {$S,$T,"sequenceId":1}
       Delete {$S,$T,"sequenceId":1}
       Trim {$S,$T,"throughSequenceId":2}
@@ -310,6 +328,8 @@ final class NoSecretsTest {
 
   private static String json(String line, String word) {
     return line.substring(line.indexOf(' '))
+        .replace("$D", "'store':'im_chat'")
+        .replace("$U", "{'stringValue':'c'}")
         .replace("$S", "'store':'im'")
         .replace("$T", "'timeline':$I")
         .replace("$I", "{'fields':[{'stringValue':'c'}]}")

@@ -91,6 +91,9 @@ final class ArchiveMaker {
         new SampleNode(data, scratch.resolve("certs"), () -> requireNonNull(now.get()))) {
       ArchiveMaker maker = new ArchiveMaker(node);
       long partition = maker.createStores();
+      ArchivedMessenger messenger = new ArchivedMessenger(maker::call);
+      messenger.create();
+      messenger.write("tables");
       maker.createAccess("tables");
       maker.write("a-tables");
       maker.write("z-tables");
@@ -106,12 +109,14 @@ final class ArchiveMaker {
       maker.createAccess("log");
       maker.write("a-log");
       maker.write("z-log");
+      messenger.write("log");
 
       Archive archive = Archive.of(data, UpgradeTest.DATA);
       maker.requireTablesAndLog();
       assertThat(archive.names()).as("a commit of an index").anyMatch(n -> n.contains("segments_"));
       maker.isRecording = true;
       maker.ask();
+      messenger.askAndWriteOn(List.of("tables", "log"));
       maker.writeOn();
       archive.add(UpgradeTest.DIALOGUE, maker.dialogue.toString().getBytes(StandardCharsets.UTF_8));
       archive.writeTo(zip);

@@ -16,15 +16,21 @@ import io.grpc.stub.MetadataUtils;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.BackupServiceGrpc;
+import io.tideline.proto.v1.ChangeServiceGrpc;
+import io.tideline.proto.v1.ConsumerServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.HistoryServiceGrpc;
+import io.tideline.proto.v1.InboxServiceGrpc;
+import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.Transient;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.TestCertificates;
@@ -58,6 +64,12 @@ final class SampleNode implements AutoCloseable {
               BackupServiceGrpc.getServiceDescriptor(),
               CursorServiceGrpc.getServiceDescriptor(),
               ErasureServiceGrpc.getServiceDescriptor(),
+              MemberServiceGrpc.getServiceDescriptor(),
+              DeliveryServiceGrpc.getServiceDescriptor(),
+              InboxServiceGrpc.getServiceDescriptor(),
+              UserServiceGrpc.getServiceDescriptor(),
+              ChangeServiceGrpc.getServiceDescriptor(),
+              ConsumerServiceGrpc.getServiceDescriptor(),
               HistoryServiceGrpc.getServiceDescriptor(),
               MetaServiceGrpc.getServiceDescriptor(),
               RestoreServiceGrpc.getServiceDescriptor(),

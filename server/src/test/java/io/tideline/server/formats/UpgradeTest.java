@@ -152,6 +152,25 @@ final class UpgradeTest {
           .hasMessageContaining("annotating a store needs cluster version 0.4");
       assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "AlterStore", alter))
           .hasMessageContaining("annotating a store needs cluster version 0.4");
+      for (String option :
+          List.of(
+              "changes { retention_ms: 1000 }",
+              "delivery { inbox_store: 'a' membership_store: 'b' }")) {
+        String options = " options { " + option + " }";
+        String field = option.substring(0, option.indexOf(' '));
+        assertThatThrownBy(
+                () ->
+                    node.call(
+                        SampleNode.ADMIN, "CreateStore", create.replace(annotations, options)))
+            .hasMessageContaining("needs cluster version 0.5");
+        assertThatThrownBy(
+                () ->
+                    node.call(
+                        SampleNode.ADMIN,
+                        "AlterStore",
+                        "name: 'dense' update_fields: '" + field + "'" + options))
+            .hasMessageContaining("needs cluster version 0.5");
+      }
       assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "UpdateMeta", count))
           .hasMessageContaining("needs cluster version 0.4, but 0.3 is active");
       assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "CreateAccessKey", "account: 'log'"))

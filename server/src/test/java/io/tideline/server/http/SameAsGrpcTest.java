@@ -60,8 +60,9 @@ final class SameAsGrpcTest {
 
   /**
    * $N is the name of the store, the account and the issuer, $O that of another store. $S is the
-   * store, $T a timeline of it, $I its identifier, $M a message, $K a public key. {@code
-   * <Method.a.0.b>} is that field of the method's last reply.
+   * store, $T a timeline of it, $I its identifier, $M a message, $K a public key. $D is a store
+   * with delivery, $U a user, $P a prefix of names. {@code <Method.a.0.b>} is that field of the
+   * method's last reply.
    *
    * <p>Hot timelines and operators come and go, so they are listed while there are none.
    */
@@ -139,6 +140,26 @@ final class SameAsGrpcTest {
       DropStore {"name":$O}
       RecoverStore {"name":$O}
       PurgeStore {"name":$N}
+      CreateStore {"name":"$P_in","identifierSchema":[{"name":"u","type":"IDENTIFIER_TYPE_STRING"}]}
+      CreateStore {"name":"$P_of","identifierSchema":[{"name":"u","type":"IDENTIFIER_TYPE_STRING"},{"name":"c","type":"IDENTIFIER_TYPE_STRING"}]}
+      CreateStore {"name":"$P_chat","identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"changes":{"retentionMs":3600000},"delivery":{"inboxStore":"$P_in","membershipStore":"$P_of"}}}
+      DescribeBacklog {$D}
+      AdoptMembers {$D}
+      ChangeMembers {$D,$T,"join":[$U],"message":$M}
+      Append {$D,$T,"memberMessage":{"sender":$U,"message":$M}}
+      SetConversationTtl {$D,$T,"ttlMs":86400000}
+      AwaitDelivery {$D,$T}
+      ListMembers {$D,$T}
+      SyncInbox {$D,"user":$U}
+      TailInbox {$D,"user":$U}
+      ReadHistory {$D,$T,"user":$U}
+      ListUserConversations {$D,"user":$U}
+      TotalUnread {$D,"user":$U}
+      ReadChanges {$D,"start":"CHANGE_START_SNAPSHOT","limit":1}
+      LeaseShares {$D,"consumer":"push","worker":"w","start":"CHANGE_START_NOW"}
+      ListConsumers {$D}
+      DeleteConsumer {$D,"consumer":"push"}
+      EraseUser {$D,"user":$U,"requestId":$N}
       DescribeCaller {}
       CreateAccount {"name":$N,"kind":"ACCOUNT_KIND_PERSON","grants":[{"stores":"im_*","rights":["RIGHT_READ","RIGHT_EDIT"]}],"limits":{"tails":0}}
       AlterAccount {"name":$N,"grant":[{"rights":["RIGHT_MONITOR"]}],"limits":{"bytesPerSecond":1099511627776}}
@@ -191,7 +212,8 @@ final class SameAsGrpcTest {
       Pattern.compile(
           "(?!ttl_).*(_ms|_micros|token|token_id|secret|access_key_id|store_id|partition_id)"
               + "|(disk_|free_|log_|memtable_|table_)?bytes|table_files"
-              + "|applied_index|flushed_index|backlog|load|scrub|warnings");
+              + "|applied_index|flushed_index|backlog|load|scrub|warnings"
+              + "|member_version|position|(delivery|stream|lease)_id");
 
   private static final Pattern EARLIER_FIELD = Pattern.compile("<(\\w+)\\.([\\w.]+)>");
 
@@ -307,6 +329,9 @@ final class SameAsGrpcTest {
           EARLIER_FIELD
               .matcher(line.substring(line.indexOf(' ')))
               .replaceAll(found -> earlier(found.group(1), found.group(2)))
+              .replace("$D", "\"store\":\"$P_chat\"")
+              .replace("$P", name)
+              .replace("$U", "{\"stringValue\":\"ana\"}")
               .replace("$S", "\"store\":$N")
               .replace("$N", "\"" + name + "\"")
               .replace("$O", "\"" + name + "_other\"")
@@ -349,6 +374,12 @@ final class SameAsGrpcTest {
   }
 
   private static Message lasting(Message message) {
+    if (message.getDescriptorForType().getOptions().getMapEntry()
+        && FLEETING
+            .matcher(message.getAllFields().values().iterator().next().toString())
+            .matches()) {
+      return message.getDefaultInstanceForType();
+    }
     Message.Builder kept = message.toBuilder().clear();
     for (Map.Entry<FieldDescriptor, Object> set : message.getAllFields().entrySet()) {
       FieldDescriptor field = set.getKey();

@@ -26,14 +26,19 @@ import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
+import io.tideline.proto.v1.ChangeServiceGrpc;
+import io.tideline.proto.v1.ConsumerServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DeleteRequest;
+import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.HistoryServiceGrpc;
+import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.ListMetaRequest;
+import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.RestoreServiceGrpc;
@@ -46,6 +51,7 @@ import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.error.ErrorMapper;
@@ -340,6 +346,12 @@ final class HostileRequestTest {
             MetaServiceGrpc.getServiceDescriptor(),
             CursorServiceGrpc.getServiceDescriptor(),
             ErasureServiceGrpc.getServiceDescriptor(),
+            MemberServiceGrpc.getServiceDescriptor(),
+            DeliveryServiceGrpc.getServiceDescriptor(),
+            InboxServiceGrpc.getServiceDescriptor(),
+            UserServiceGrpc.getServiceDescriptor(),
+            ChangeServiceGrpc.getServiceDescriptor(),
+            ConsumerServiceGrpc.getServiceDescriptor(),
             HistoryServiceGrpc.getServiceDescriptor(),
             SearchServiceGrpc.getServiceDescriptor(),
             RestoreServiceGrpc.getServiceDescriptor(),

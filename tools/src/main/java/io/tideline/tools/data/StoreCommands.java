@@ -411,8 +411,7 @@ public final class StoreCommands {
 
     @Option(
         names = "--no-delivery",
-        description =
-            "Switch delivery off. Edits and recalls then no longer reach the copies in inboxes.")
+        description = "Switch delivery off. If it is set again, it catches up.")
     private boolean noDelivery;
 
     public Alter(ToolContext context) {

@@ -8,12 +8,15 @@ import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
 import io.tideline.proto.v1.CallCounts;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.HistoryServiceGrpc;
+import io.tideline.proto.v1.InboxServiceGrpc;
+import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.NeedsOption;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TrafficStep;
+import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.metrics.CallTotals;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +44,9 @@ final class TrafficTotals {
               MetaServiceGrpc.getServiceDescriptor(),
               CursorServiceGrpc.getServiceDescriptor(),
               SearchServiceGrpc.getServiceDescriptor(),
+              MemberServiceGrpc.getServiceDescriptor(),
+              InboxServiceGrpc.getServiceDescriptor(),
+              UserServiceGrpc.getServiceDescriptor(),
               HistoryServiceGrpc.getServiceDescriptor())
           .flatMap(TrafficTotals::methods)
           .filter(method -> !method.isServerStreaming() && need(method) != Need.NEED_ANY_RIGHT)

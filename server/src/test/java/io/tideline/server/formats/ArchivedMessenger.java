@@ -1,0 +1,93 @@
+package io.tideline.server.formats;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.tideline.proto.v1.ReadChangesResponse;
+import io.tideline.proto.v1.SyncInboxResponse;
+import java.io.IOException;
+import java.util.List;
+
+/** The part of an archive with members, inboxes, a change stream, and the positions of readers. */
+final class ArchivedMessenger {
+  private static final String FIELD =
+      "identifier_schema { name: '?' type: IDENTIFIER_TYPE_STRING } ";
+  private static final String AT = "store: 'chat' timeline { fields { string_value: '?' } } ";
+  private static final String TEXT =
+      "message { fields { key: 'text' value { string_value: 'hi' } } } ";
+  private static final String SYNC = "store: 'chat' user { string_value: '?' } position: '?'";
+
+  /** Makes a call, with the values in the place of its question marks. */
+  interface Calls {
+    Message call(String method, String request, Object... values) throws IOException;
+  }
+
+  private final Calls node;
+  private ByteString devicePosition = ByteString.EMPTY;
+  private ByteString streamPosition = ByteString.EMPTY;
+
+  ArchivedMessenger(Calls node) {
+    this.node = node;
+  }
+
+  void create() throws IOException {
+    node.call("CreateStore", "name: 'chat_in' " + FIELD, "user");
+    node.call("CreateStore", "name: 'chat_of' " + FIELD + FIELD, "user", "conversation");
+    node.call(
+        "CreateStore",
+        "name: 'chat' options { changes { retention_ms: 86400000 } delivery { inbox_store: 'chat_in' membership_store: 'chat_of' } } "
+            + FIELD,
+        "conversation");
+    streamPosition =
+        ((ReadChangesResponse) node.call("ReadChanges", "store: 'chat' start: CHANGE_START_NOW"))
+            .getPosition();
+  }
+
+  void write(String conversation) throws IOException {
+    join(conversation);
+    node.call("SetConversationTtl", AT + "ttl_ms: 86400000", conversation);
+    send(conversation, "first");
+    devicePosition = ((SyncInboxResponse) node.call("SyncInbox", SYNC, "ana", "")).getPosition();
+    node.call("ChangeMembers", AT + "remove { string_value: 'bob' }", conversation);
+    node.call(
+        "Update",
+        AT + "sequence_id: 2 set_fields { key: 'text' value { string_value: 'edited' } }",
+        conversation);
+    send(conversation, "second");
+    node.call(
+        "LeaseShares",
+        "store: 'chat' consumer: '?' worker: 'w' start: CHANGE_START_NOW",
+        conversation);
+  }
+
+  void askAndWriteOn(List<String> conversations) throws IOException {
+    node.call("ReadChanges", "store: 'chat' position: '?'", TextFormat.escapeBytes(streamPosition));
+    node.call("ListMeta", "store: 'chat_of'");
+    for (String conversation : conversations) {
+      join(conversation);
+      node.call("ListMembers", AT, conversation);
+      node.call("DeleteConsumer", "store: 'chat' consumer: '?'", conversation);
+      send(conversation, "third");
+    }
+    node.call("Scan", "store: 'chat_in' timeline { fields { string_value: 'ana' } }");
+    node.call("SyncInbox", SYNC, "ana", TextFormat.escapeBytes(devicePosition));
+    node.call("SyncInbox", SYNC, "bob", "");
+  }
+
+  private void join(String conversation) throws IOException {
+    node.call(
+        "ChangeMembers",
+        AT + TEXT + "join { string_value: 'ana' } join { string_value: 'bob' } request_id: 'join'",
+        conversation);
+  }
+
+  private void send(String conversation, String key) throws IOException {
+    node.call(
+        "Append",
+        AT + "member_message { sender { string_value: 'ana' } ? } message_key: '?'",
+        conversation,
+        TEXT,
+        key);
+    node.call("AwaitDelivery", AT, conversation);
+  }
+}

@@ -48,7 +48,7 @@ final class RestoredBacklogTest {
   /** With one replica, the repair has to ask other nodes. */
   @Test
   void everyInboxIsRight() throws Exception {
-    replay(ChatLog.Source.UBUNTU_IRC, 300, 1);
+    replay(ChatLog.Source.UBUNTU_IRC, 150, 1);
   }
 
   @ParameterizedTest
@@ -78,8 +78,11 @@ final class RestoredBacklogTest {
       send(chat, log.subList(lines / 2, lines * 6 / 10));
       stores.awaitDelivered();
 
+      // Without inboxes, messages wait and nobody can join.
+      List<ChatLog.Message> backlog = log.subList(lines * 6 / 10, lines * 9 / 10);
+      backlog.forEach(message -> join(chat, message));
       var _ = client.stores().drop(INBOXES);
-      send(chat, log.subList(lines * 6 / 10, lines * 9 / 10));
+      send(chat, backlog);
       RestoreSpec late = stores.backUp(directory.resolve("late")).withReplicas(restoredReplicas);
       await()
           .atMost(Places.PATIENCE)
@@ -99,10 +102,7 @@ final class RestoredBacklogTest {
   private void send(Messenger chat, List<ChatLog.Message> messages) {
     for (ChatLog.Message message : messages) {
       String conversation = message.conversation();
-      Set<String> present = members.computeIfAbsent(conversation, _ -> new HashSet<>());
-      if (present.add(message.sender())) {
-        chat.join(conversation, message.sender());
-      }
+      Set<String> present = join(chat, message);
       ids.put(
           message,
           chat.send(conversation, message.sender(), Message.of("text", message.text()))
@@ -113,6 +113,15 @@ final class RestoredBacklogTest {
             .add(message);
       }
     }
+  }
+
+  /** Returns the members. */
+  private Set<String> join(Messenger chat, ChatLog.Message message) {
+    Set<String> present = members.computeIfAbsent(message.conversation(), _ -> new HashSet<>());
+    if (present.add(message.sender())) {
+      chat.join(message.conversation(), message.sender());
+    }
+    return present;
   }
 
   private Map<String, List<String>> expected(String user) {

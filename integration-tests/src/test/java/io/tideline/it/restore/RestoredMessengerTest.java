@@ -19,7 +19,10 @@ import io.tideline.client.PartitionBacklog;
 import io.tideline.client.RestoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.it.harness.InProcessCli;
+import io.tideline.server.node.Recovery;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.node.TidelineServer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,6 +58,7 @@ final class RestoredMessengerTest {
     chat.join("team", "ana", "bob");
     chat.join("crowd", "ana", "eve");
     chat.join("erased", "ana", "bob");
+    chat.join("silent", "ana");
     send("erased", "secret");
     send("team", "kept");
     long recalled = send("team", "recalled");
@@ -67,7 +71,10 @@ final class RestoredMessengerTest {
     send("team", "later");
     send("crowd", "to all");
     late = stores.backUp(directory.resolve("late"));
-    var _ = client.stores().erase(ErasureSpec.of(CONVERSATIONS).withTimeline("erased"));
+    var _ =
+        client
+            .stores()
+            .erase(ErasureSpec.of(CONVERSATIONS).withTimeline("erased").withTimeline("silent"));
   }
 
   @AfterAll
@@ -86,6 +93,7 @@ final class RestoredMessengerTest {
     assertThat(stores.copies("cyd")).isEqualTo(Map.of("team", List.of("later")));
     assertThat(check("team", "bob").verdict()).isEqualTo("LEFT_BEFORE");
     assertThat(check("team", "cyd").membership().finding()).isEqualTo("MEMBER");
+    assertThat(chat.members("silent")).isEmpty();
     assertThat(check("crowd", "x").inbox().finding()).isEqualTo("LARGE_GROUP");
     chat.changeMembers("team", MemberChange.builder().join("dan").withHistory().build());
     assertThat(
@@ -134,6 +142,56 @@ final class RestoredMessengerTest {
 
     assertThat(stores.copies("bob")).isEqualTo(Map.of("team", List.of("kept")));
     assertThat(check("team", "bob").verdict()).isEqualTo("LEFT_BEFORE");
+  }
+
+  @Test
+  @Tag("long")
+  void aUserWhoCameBackAfterAnErasureStaysAMember(@TempDir Path own) throws Exception {
+    try (TestNode alone = TestNode.start(own.resolve("data"));
+        TidelineClient other = connect(alone)) {
+      ChatStores all = new ChatStores(other);
+      Messenger team = all.chat().createStores(MessengerSettings.defaults().withoutIndex());
+      team.join("team", "ana", "bob");
+      RestoreSpec backup = all.backUp(own.resolve("backup"));
+      team.leave("team", "bob");
+      var _ = other.stores().erase(ErasureSpec.of(MEMBERSHIPS).withPrefix("bob"));
+      team.join("team", "bob");
+      var _ = other.stores().erase(ErasureSpec.of(MEMBERSHIPS).withPrefix("ana"));
+
+      var _ = other.stores().drop(MEMBERSHIPS);
+      other.stores().purge(MEMBERSHIPS);
+      var _ = all.restore(backup, MEMBERSHIPS);
+      all.awaitDelivered();
+
+      assertThat(team.members("team")).containsExactly("bob");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void aNodeThatLostItsLogFillsTheInboxesThatWereNotFlushed(@TempDir Path own) throws Exception {
+    Path data = own.resolve("data");
+    long inboxes;
+    try (TestNode alone = TestNode.start(data);
+        TidelineClient before = connect(alone)) {
+      Messenger first =
+          before.messenger("chat").createStores(MessengerSettings.defaults().withoutIndex());
+      first.join("team", "ana", "bob");
+      first.send("team", "ana", Message.of("text", "flushed"));
+      new ChatStores(before).awaitDelivered();
+      var _ = before.admin().flushPartitions();
+      inboxes = before.stores().describe(INBOXES).partitions().getFirst().partitionId();
+    }
+    Files.move(data.resolve("log"), own.resolve("log"));
+    Files.move(data.resolve("partitions/" + inboxes), own.resolve("inboxes"));
+    TidelineServer.start(TestNode.config(data), Recovery.ACCEPT_LOSS).close();
+
+    try (TestNode alone = TestNode.start(data);
+        TidelineClient after = connect(alone)) {
+      ChatStores recovered = new ChatStores(after);
+      recovered.awaitDelivered();
+      assertThat(recovered.copies("bob")).isEqualTo(Map.of("team", List.of("flushed")));
+    }
   }
 
   private static void restore(RestoreSpec conversations, RestoreSpec targets) {

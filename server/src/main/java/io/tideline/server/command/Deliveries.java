@@ -103,7 +103,7 @@ final class Deliveries {
     ApplyContext.Timeline inbox = context.timeline(user);
     // An inbox that was written again after an erasure has its time in its epoch.
     boolean mayBeErased = !inbox.head().exists() || inbox.head().epoch() != 0;
-    long erasedAtMillis = mayBeErased ? context.erasedAtMillis(user) : 0;
+    long erasedAtMillis = mayBeErased ? erasedAtMillis(user) : 0;
     for (int i = 0; i < values.size(); i++) {
       InboxItem item = append.getItems(i);
       boolean isErased = erasedAtMillis != 0 && item.getTimeMs() <= erasedAtMillis;
@@ -153,6 +153,13 @@ final class Deliveries {
     }
   }
 
+  /** When the erasure was ordered; 0 for none. A restore applies it again at a later time. */
+  private long erasedAtMillis(byte[] timeline) throws IOException {
+    return context.erasedAtMillis(timeline) == 0
+        ? 0
+        : ErasureMarks.orderedAtMillis(context.view, timeline);
+  }
+
   private static HashCode hash(DeliveryWrite write) {
     return TaggedKeys.hash(write.getDeliveryId(), write.getConversation().toByteArray());
   }
@@ -177,7 +184,7 @@ final class Deliveries {
     for (NamedMember member : write.getPublish().getMembersList()) {
       byte[] key = MembershipRecords.key(member.getUser(), write.getConversation());
       MetaRecord present = context.meta(key);
-      if (context.erasedAtMillis(key) > member.getState().getJoinTimeMs()) {
+      if (erasedAtMillis(key) > member.getState().getJoinTimeMs()) {
         outcome.addErasedUsers(member.getUser());
       } else if (version(present, write) < member.getState().getVersion()) {
         putMembership(key, present, member.getState(), write);

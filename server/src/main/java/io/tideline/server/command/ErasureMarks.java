@@ -163,6 +163,18 @@ public final class ErasureMarks {
     return millis;
   }
 
+  /**
+   * As {@link #erasedAtMillis}, of {@link Mark#erasureMillis}, which a restore does not put off.
+   */
+  static long orderedAtMillis(ReadView view, byte[] timeline) throws IOException {
+    Salt salt = Salt.read(view);
+    long millis = 0;
+    for (byte[] prefix : IdentifierCodec.prefixes(timeline)) {
+      millis = Math.max(millis, read(view, key(ErasureHash.of(salt.bytes, prefix))).erasureMillis);
+    }
+    return millis;
+  }
+
   /** The DENSE id through which a timeline was erased; 0 if it never was. */
   public static long erasedThrough(ReadView view, byte[] timeline) throws IOException {
     return erasedAtMillis(view, Salt.read(view), timeline) * IdFloor.IDS_PER_MILLI;

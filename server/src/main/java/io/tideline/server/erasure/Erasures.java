@@ -1,5 +1,6 @@
 package io.tideline.server.erasure;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.LogPosition;
@@ -14,6 +15,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.command.TimelineStateMachine;
+import io.tideline.server.command.delivery.TaggedKeys;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.io.IOException;
@@ -28,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -88,15 +91,29 @@ public final class Erasures {
    * @return how many identifiers and prefixes were erased
    */
   public int applyTo(Engine engine) throws IOException, InterruptedException {
+    return applyTo(engine, false);
+  }
+
+  /**
+   * As above.
+   *
+   * @param withOwnTimes whether each mark gets the time of its own erasure, and not the newest.
+   *     That costs a flush for each erasure; delivery needs it to tell who has come back since
+   */
+  public int applyTo(Engine engine, boolean withOwnTimes) throws IOException, InterruptedException {
     int erased = 0;
     for (Map.Entry<ByteString, Map<ByteString, Long>> salted : times.entrySet()) {
       List<byte[]> due = due(engine, salted.getKey());
-      long timeMillis = salted.getValue().values().stream().mapToLong(t -> t).max().orElse(0);
-      for (int from = 0; from < due.size(); from += Command.Erase.PREFIXES_MAX) {
-        int to = Math.min(due.size(), from + Command.Erase.PREFIXES_MAX);
-        apply(
-            engine,
-            new Command.Erase(timeMillis, salted.getKey().toByteArray(), due.subList(from, to)));
+      long newest = salted.getValue().values().stream().mapToLong(t -> t).max().orElse(0);
+      Map<Long, List<byte[]>> byTime = new TreeMap<>();
+      for (byte[] prefix : due) {
+        long own = salted.getValue().getOrDefault(ErasureHash.of(salted.getKey(), prefix), newest);
+        byTime.computeIfAbsent(withOwnTimes ? own : newest, _ -> new ArrayList<>()).add(prefix);
+      }
+      for (Map.Entry<Long, List<byte[]>> one : byTime.entrySet()) {
+        for (List<byte[]> some : Lists.partition(one.getValue(), Command.Erase.PREFIXES_MAX)) {
+          apply(engine, new Command.Erase(one.getKey(), salted.getKey().toByteArray(), some));
+        }
       }
       erased += due.size();
     }
@@ -107,18 +124,27 @@ public final class Erasures {
     return erased;
   }
 
-  /** Every timeline has a head or a meta. */
+  /** Every timeline has a head, a meta, or tagged records such as members. */
   private List<byte[]> due(Engine engine, ByteString salt) throws IOException {
     SortedSet<byte[]> due = new TreeSet<>(Arrays::compareUnsigned);
     Map<ByteString, Long> byHash = times.getOrDefault(salt, Map.of());
     try (ReadView view = engine.view();
         TimelineCursor heads = view.timelines(null, null);
-        RecordCursor metas = view.records(RecordTables.META, null, null)) {
+        RecordCursor metas = view.records(RecordTables.META, null, null);
+        RecordCursor tagged = view.records(RecordTables.TAGGED, TaggedKeys.consumersEnd(), null)) {
       while (heads.next()) {
         addDue(view, heads.key(), salt, byHash, due);
       }
       while (metas.next()) {
         addDue(view, metas.key(), salt, byHash, due);
+      }
+      byte[] previous = {};
+      while (tagged.next()) {
+        byte[] timeline = TaggedKeys.timeline(tagged.key());
+        if (!Arrays.equals(timeline, previous)) {
+          addDue(view, timeline, salt, byHash, due);
+          previous = timeline;
+        }
       }
     }
     return new ArrayList<>(due);

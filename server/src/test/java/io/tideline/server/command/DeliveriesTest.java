@@ -171,7 +171,8 @@ final class DeliveriesTest {
   @Test
   void anErasedUserGetsNothingFromBeforeTheErasure() throws IOException {
     apply(append(TEAM, 0, 2));
-    fixture.apply(millis(2), new Command.Erase(1, new byte[16], List.of(ANA.toByteArray())));
+    fixture.apply(
+        millis(9), new Command.Erase(millis(2), new byte[16], List.of(ANA.toByteArray())));
 
     assertThat(apply(append(TEAM, 2, 3))).containsExactly(behind(0));
     apply(append(TEAM, 0, 3));

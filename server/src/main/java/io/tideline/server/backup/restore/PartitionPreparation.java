@@ -33,17 +33,21 @@ final class PartitionPreparation {
   private final StoreDescriptor store;
   private final Erasures erasures;
   private final long floorMillis;
+  private final boolean isDeliveredTo;
 
   /**
    * @param store as it is registered
    * @param floorMillis the same for all partitions, so that their timelines have one epoch
+   * @param isDeliveredTo whether the store has inboxes or memberships
    */
   PartitionPreparation(
       SeededPartitions engines,
       PlannedStore planned,
       StoreDescriptor store,
       Erasures erasures,
-      long floorMillis) {
+      long floorMillis,
+      boolean isDeliveredTo) {
+    this.isDeliveredTo = isDeliveredTo;
     this.erasures = erasures;
     this.engines = engines;
     this.planned = planned;
@@ -59,7 +63,7 @@ final class PartitionPreparation {
       throws IOException, InterruptedException {
     try (Engine engine = engines.openEngine(replayed, store)) {
       RestoredPartition.complete(engine, CatalogFollower.optionsOf(store), floorMillis);
-      var _ = erasures.applyTo(engine);
+      var _ = erasures.applyTo(engine, isDeliveredTo);
       if (piece.isOneTimeline()) {
         requireTimeline(engine, Objects.requireNonNull(piece.range().start()));
       }

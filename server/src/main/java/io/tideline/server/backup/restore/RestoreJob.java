@@ -292,8 +292,13 @@ final class RestoreJob {
       for (int i = 0; i < stores.size(); i++) {
         StoreDescriptor store = registered.get(i);
         Erasures erasures = Erasures.of(erased, stores.get(i).source().facts(), store.name());
+        String source = stores.get(i).source().name();
+        boolean isDeliveredTo =
+            replay.catalog().stores().stream()
+                .anyMatch(other -> RestoredOptions.targets(other.options()).contains(source));
         PartitionPreparation preparation =
-            new PartitionPreparation(node.seeded(), stores.get(i), store, erasures, floorMillis);
+            new PartitionPreparation(
+                node.seeded(), stores.get(i), store, erasures, floorMillis, isDeliveredTo);
         Iterator<Piece> pieces = stores.get(i).pieces().iterator();
         for (PartitionDescriptor partition : store.partitions()) {
           Piece piece = pieces.next();

@@ -54,7 +54,8 @@ final class RestoredOptions {
     return options.toBuilder().clearDelivery().build();
   }
 
-  private static List<String> targets(StoreOptions options) {
+  /** The stores to which a store delivers. */
+  static List<String> targets(StoreOptions options) {
     DeliveryOptions delivery = options.getDelivery();
     return options.hasDelivery()
         ? List.of(delivery.getInboxStore(), delivery.getMembershipStore())

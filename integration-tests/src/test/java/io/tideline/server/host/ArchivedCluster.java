@@ -89,6 +89,14 @@ final class ArchivedCluster implements AutoCloseable {
     this.cluster =
         new ClusterFixture(directory, size, files, ReadSettings.DEFAULTS, logBacklogBytesMax);
     resources.setBackgroundReadBytesPerSecond(1L << 40);
+    // As on real nodes, which make no backup under cluster version 0.2.
+    soon()
+        .until(
+            () ->
+                host().controller().finalizeVersion().get()
+                        instanceof WriteOutcome.Applied<Changed> done
+                    && done.result().outcome().hasNodes());
+    soon().until(() -> host().catalog().image().nodes().hasFounding());
   }
 
   static ConditionFactory soon() {

@@ -75,7 +75,7 @@ final class ArchitectureTest {
   private static final PackageOrder SERVICE =
       new PackageOrder(SERVER + ".service")
           .layer(PARENT)
-          .layer("device")
+          .layer("device", "person", "erase")
           .layer("user")
           .layer("monitor")
           .layer("admin")

@@ -9,6 +9,7 @@ import com.google.protobuf.TextFormat;
 import io.tideline.proto.v1.AdoptMembersRequest;
 import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.EraseUserRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.Need;
@@ -106,6 +107,7 @@ final class AuditLine {
           case EraseRequest erase ->
               "timelines: %d prefixes: %d"
                   .formatted(erase.getTimelinesCount(), erase.getPrefixesCount());
+          case EraseUserRequest erase -> "with_messages: " + erase.getWithMessages();
           case RemoveCursorsRequest remove ->
               remove.getAllTimelines()
                   ? "all_timelines: true"

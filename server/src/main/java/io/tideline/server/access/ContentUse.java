@@ -21,6 +21,7 @@ import io.tideline.proto.v1.SearchPage;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.TailCursorsRequest;
 import io.tideline.proto.v1.TailRequest;
+import io.tideline.proto.v1.TotalUnreadRequest;
 import java.util.Comparator;
 
 /** What a read can learn of messages and meta, in rising order. */
@@ -43,6 +44,7 @@ enum ContentUse {
           TailCursorsRequest _,
           CountUnreadRequest _ ->
           NONE;
+      case TotalUnreadRequest total -> total.hasMembershipFilter() ? SEARCHED : NONE;
       case ScanRequest scan -> of(scan.getProjection(), scan.hasFilter() ? SEARCHED : NONE);
       case GetRequest get -> of(get.getProjection(), NONE);
       case LatestRequest latest -> of(latest.getProjection(), NONE);

@@ -27,6 +27,7 @@ import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.backup.create.BackupDuty;
 import io.tideline.server.backup.create.BackupOverview;
@@ -76,13 +77,18 @@ import io.tideline.server.service.admin.UpgradeCalls;
 import io.tideline.server.service.backlog.BacklogCalls;
 import io.tideline.server.service.backlog.DeliveryWaits;
 import io.tideline.server.service.conversation.ConversationCalls;
+import io.tideline.server.service.conversation.MembershipWalks;
 import io.tideline.server.service.conversation.Summaries;
 import io.tideline.server.service.delivery.DeliveryCalls;
 import io.tideline.server.service.device.InboxCalls;
 import io.tideline.server.service.device.MemberReads;
+import io.tideline.server.service.erase.CleanupJobs;
+import io.tideline.server.service.erase.EraseCalls;
+import io.tideline.server.service.erase.Handlers;
 import io.tideline.server.service.member.Adoptions;
 import io.tideline.server.service.member.ConversationTtls;
 import io.tideline.server.service.member.MemberCalls;
+import io.tideline.server.service.member.RosterListing;
 import io.tideline.server.service.member.Rosters;
 import io.tideline.server.service.monitor.HealthCalls;
 import io.tideline.server.service.monitor.HeatCalls;
@@ -93,6 +99,8 @@ import io.tideline.server.service.monitor.TrafficCalls;
 import io.tideline.server.service.monitor.TrafficHistory;
 import io.tideline.server.service.monitor.UsageCalls;
 import io.tideline.server.service.multiplex.Multiplexer;
+import io.tideline.server.service.person.UserHistory;
+import io.tideline.server.service.person.UserLists;
 import io.tideline.server.service.read.BatchReads;
 import io.tideline.server.service.read.ManyTimelineReads;
 import io.tideline.server.service.read.SyncReads;
@@ -169,6 +177,7 @@ public final class GrpcServices {
   private final Multiplexer multiplexer;
   private final RestoreCalls restoreCalls;
   private final Repairer repairer;
+  private final CleanupJobs cleanups;
   private final VersionGate versions;
   private final List<ServerServiceDefinition> definitions;
 
@@ -183,6 +192,7 @@ public final class GrpcServices {
       Multiplexer multiplexer,
       RestoreCalls restoreCalls,
       Repairer repairer,
+      CleanupJobs cleanups,
       VersionGate versions,
       List<ServerServiceDefinition> definitions) {
     this.tails = tails;
@@ -195,6 +205,7 @@ public final class GrpcServices {
     this.multiplexer = multiplexer;
     this.restoreCalls = restoreCalls;
     this.repairer = repairer;
+    this.cleanups = cleanups;
     this.versions = versions;
     this.definitions = definitions;
   }
@@ -229,6 +240,7 @@ public final class GrpcServices {
   public void close() {
     restoreCalls.close();
     repairer.close();
+    cleanups.close();
     searches.close();
   }
 
@@ -236,6 +248,7 @@ public final class GrpcServices {
   public void endStreams() {
     restoreCalls.stop();
     repairer.stop();
+    cleanups.stop();
     lateRefusals.close();
     multiplexer.stop();
     tails.stop();
@@ -364,11 +377,13 @@ public final class GrpcServices {
             tailThreads.workers(),
             callsPerConnection,
             monotonic);
+    MembershipWalks walks = new MembershipWalks(stores, forwarding);
     SearchCalls search =
         new SearchCalls(
             stores,
             new VersionGate(catalog, stores),
-            new ScatterSearch.Ways(searches, new ReplicaSearches(members, peer, monotonic)));
+            new ScatterSearch.Ways(searches, new ReplicaSearches(members, peer, monotonic)),
+            walks);
     IndexDescriptions descriptions = new IndexDescriptions(members, stores, searches, calls);
     LateRefusals lateRefusals = new LateRefusals(monotonic, callsPerConnection);
     AdminCalls admin =
@@ -391,6 +406,35 @@ public final class GrpcServices {
         new TrafficHistory(clock, runner::totals, writtenEntries).recordBy(tailThreads.timer());
     MemberReads memberReads = new MemberReads(stores, forwarding, clock);
     InboxCalls inboxes = new InboxCalls(stores, gate, sync, metas, memberReads, tails, clock);
+    CompactCalls compactions = new CompactCalls(jobs, reclaimer, members, peers, stores);
+    RosterListing rosterListing = new RosterListing(stores, forwarding);
+    CleanupJobs cleanups = new CleanupJobs(jobs, runner.memory(), monotonic);
+    EraseCalls erase =
+        new EraseCalls(
+            new Handlers(
+                stores,
+                erasures,
+                compactions,
+                rosters,
+                rosterListing,
+                waits,
+                metas,
+                reads,
+                new TimelineEdits(stores, forwarding, validator, messages, operations),
+                new CursorRemovals(stores, forwarding, new VersionGate(catalog, stores))),
+            cleanups);
+    UserHistory userHistory = new UserHistory(stores, gate, rosters, reads, clock);
+    UserLists userLists =
+        new UserLists(
+            stores,
+            gate,
+            new ConversationCalls(
+                stores,
+                forwarding,
+                new Summaries(stores, forwarding),
+                new VersionGate(catalog, stores),
+                clock),
+            walks);
     return new GrpcServices(
         tails,
         newsElsewhere,
@@ -402,11 +446,24 @@ public final class GrpcServices {
         multiplexer,
         restoreCalls,
         new Repairer(catalog, router, inspections, repairs, runner.memory(), monotonic),
+        cleanups,
         new VersionGate(catalog, stores),
         List.of(
             newsCalls.bindService(),
             new ServiceTable(ErasureServiceGrpc.getServiceDescriptor(), runner, false)
-                .on(ErasureServiceGrpc.getEraseMethod(), erasures::erase)
+                .on(ErasureServiceGrpc.getEraseMethod(), erase::erase)
+                .build(),
+            new ServiceTable(UserServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(UserServiceGrpc.getReadHistoryMethod(), userHistory::read, userHistory::read)
+                .on(
+                    UserServiceGrpc.getListUserConversationsMethod(),
+                    userLists::list,
+                    userLists::list)
+                .on(
+                    UserServiceGrpc.getTotalUnreadMethod(),
+                    userLists::totalUnread,
+                    userLists::totalUnread)
+                .on(UserServiceGrpc.getEraseUserMethod(), erase::eraseUser)
                 .build(),
             new ServiceTable(MemberServiceGrpc.getServiceDescriptor(), runner, true)
                 .on(
@@ -427,6 +484,7 @@ public final class GrpcServices {
                 .build(),
             new ServiceTable(NodeRosterServiceGrpc.getServiceDescriptor(), runner, true)
                 .on(NodeRosterServiceGrpc.getReadRosterMethod(), rosters::readForNode)
+                .on(NodeRosterServiceGrpc.getListRostersMethod(), rosterListing::listForNode)
                 .build(),
             new ServiceTable(HistoryServiceGrpc.getServiceDescriptor(), runner, true)
                 .on(HistoryServiceGrpc.getLoadTimelinesMethod(), history::load)
@@ -511,7 +569,7 @@ public final class GrpcServices {
                 new ConfigCalls(members, cluster, calls, reloader),
                 new TrafficCalls(members, peers, traffic),
                 new SlowCalls(runner.slowLog(), catalog, members, calls),
-                new CompactCalls(jobs, reclaimer, members, peers, stores),
+                compactions,
                 new JobCalls(jobs, members, calls),
                 catalog,
                 localReplicas,

@@ -56,6 +56,8 @@ public final class Documents {
   private static final int ENTRY_MESSAGE = tag(Entry.MESSAGE_FIELD_NUMBER);
   private static final int ENTRY_RECALLED =
       (Entry.RECALLED_FIELD_NUMBER << 3) | WireFormat.WIRETYPE_VARINT;
+  private static final int ENTRY_EDIT_ID =
+      (Entry.EDIT_SEQUENCE_ID_FIELD_NUMBER << 3) | WireFormat.WIRETYPE_VARINT;
   private static final int MESSAGE_FIELD = tag(io.tideline.proto.v1.Message.FIELDS_FIELD_NUMBER);
   private static final int MAP_KEY = tag(1);
   private static final int MAP_VALUE = tag(2);
@@ -161,16 +163,22 @@ public final class Documents {
 
   /** Returns false for one that was recalled. */
   private boolean readEntry(CodedInputStream in, List<IndexableField> document) throws IOException {
+    long editId = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (tag == ENTRY_MESSAGE) {
         int outer = in.pushLimit(in.readRawVarint32());
         readMessage(in, document);
         in.popLimit(outer);
+      } else if (tag == ENTRY_EDIT_ID) {
+        editId = in.readSInt64();
       } else if (tag != ENTRY_RECALLED) {
         in.skipField(tag);
       } else if (in.readBool()) {
         return false;
       }
+    }
+    if (editId != 0) {
+      document.add(new NumericDocValuesField(Fields.EDIT_ID, editId));
     }
     return true;
   }

@@ -41,6 +41,9 @@ public final class Fields {
   /** The sequence id: numeric doc values. */
   public static final String ID = "_id";
 
+  /** The edit_sequence_id of a message that has one: numeric doc values. */
+  public static final String EDIT_ID = "_edit_id";
+
   /** Milliseconds: numeric doc values with a skip index. */
   public static final String TIME = "_time";
 

@@ -41,6 +41,7 @@ public final class CompiledSearch {
   private final Query query;
   private final boolean walksTerms;
   private final HitOrder order;
+  private final SightQuery sights;
   private final HitSearch hits;
   private final Grouping grouping;
 
@@ -55,7 +56,8 @@ public final class CompiledSearch {
     this.query = compiler.compile(plan.getQuery());
     this.walksTerms = TimedSearcher.walksTerms(query) || !plan.getPrefix().isEmpty();
     this.order = new HitOrder(plan.getKind(), plan.getHits().getPage().getSortList(), fields);
-    this.hits = new HitSearch(plan.getKind(), plan.getHits(), order, compiler.marks());
+    this.sights = new SightQuery(plan.getSightsList());
+    this.hits = new HitSearch(plan.getKind(), plan.getHits(), order, compiler.marks(), sights);
     this.grouping = new Grouping(plan.getGroups(), fields);
     if (plan.getHits().getAfterCount() > 0 && !order.fits(plan.getHits().getAfterList())) {
       throw PageTokens.altered();
@@ -145,6 +147,9 @@ public final class CompiledSearch {
     }
     if (!plan.getPrefix().isEmpty()) {
       scoped.add(beginningWith(plan.getPrefix().toByteArray()), BooleanClause.Occur.FILTER);
+    }
+    if (plan.getSightsCount() > 0) {
+      scoped.add(sights, BooleanClause.Occur.FILTER);
     }
     return scoped.build();
   }

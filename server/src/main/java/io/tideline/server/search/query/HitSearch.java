@@ -8,6 +8,7 @@ import io.tideline.proto.internal.v1.HitsPlan;
 import io.tideline.proto.internal.v1.PartitionHit;
 import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.SortValue;
+import io.tideline.proto.internal.v1.TimelineSight;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexKind;
@@ -29,6 +30,7 @@ import org.apache.lucene.search.FieldDoc;
 import org.apache.lucene.search.Query;
 import org.apache.lucene.search.ScoreDoc;
 import org.apache.lucene.search.TopFieldCollectorManager;
+import org.apache.lucene.util.BytesRef;
 
 /**
  * Finds the hits of one partition, and reads their rows.
@@ -50,11 +52,18 @@ final class HitSearch {
   private final HitsPlan plan;
   private final HitOrder order;
   private final Highlighter highlighter;
+  private final SightQuery sights;
 
-  HitSearch(IndexKind kind, HitsPlan plan, HitOrder order, Map<IndexField, Set<Query>> marks) {
+  HitSearch(
+      IndexKind kind,
+      HitsPlan plan,
+      HitOrder order,
+      Map<IndexField, Set<Query>> marks,
+      SightQuery sights) {
     this.kind = kind;
     this.plan = plan;
     this.order = order;
+    this.sights = sights;
     this.highlighter = new Highlighter(plan.getPage().getHighlight() ? marks : Map.of());
   }
 
@@ -137,12 +146,14 @@ final class HitSearch {
     long id = order.sequenceId(values);
     MessageHit.Builder hit =
         MessageHit.newBuilder().setTimeline(identifier(timeline)).setScore(order.score(values));
+    VisibleIds visible = sights.of(new BytesRef(timeline));
+    TimelineSight.Range range = visible.rangeOf(id).orElseThrow();
     long room = SearchLimits.NEIGHBOUR_BYTES_MAX;
     try (RowCursor row =
         rows.scan(
             timeline,
             id,
-            plan.getEntriesAfter() > 0 ? Long.MAX_VALUE : id + 1,
+            plan.getEntriesAfter() > 0 ? range.getThrough() + 1 : id + 1,
             Direction.FORWARD)) {
       if (!row.next() || row.sequenceId() != id) {
         throw new StrayDocumentException(timeline);
@@ -150,23 +161,28 @@ final class HitSearch {
       Entry entry = entry(row);
       hit.setEntry(project(entry))
           .addAllHighlights(highlighter.highlights(entry.getMessage(), requireTime));
-      hit.addAllAfter(neighbours(row, plan.getEntriesAfter(), room / 2, hit));
+      hit.addAllAfter(neighbours(row, visible, plan.getEntriesAfter(), room / 2, hit));
     }
     if (plan.getEntriesBefore() > 0) {
       room -= hit.getAfterList().stream().mapToLong(Entry::getSerializedSize).sum();
-      try (RowCursor row = rows.scan(timeline, Long.MIN_VALUE, id, Direction.BACKWARD)) {
-        hit.addAllBefore(neighbours(row, plan.getEntriesBefore(), room, hit).reversed());
+      try (RowCursor row = rows.scan(timeline, range.getAfter() + 1, id, Direction.BACKWARD)) {
+        hit.addAllBefore(neighbours(row, visible, plan.getEntriesBefore(), room, hit).reversed());
       }
     }
     return hit.build().toByteString();
   }
 
   /** The nearest first. */
-  private List<Entry> neighbours(RowCursor row, int count, long room, MessageHit.Builder hit)
+  private List<Entry> neighbours(
+      RowCursor row, VisibleIds visible, int count, long room, MessageHit.Builder hit)
       throws IOException {
     List<Entry> entries = new ArrayList<>();
-    for (long bytes = 0; entries.size() < count && row.next(); ) {
-      Entry entry = project(entry(row));
+    long bytes = 0;
+    for (int read = 0; read < count && row.next(); read++) {
+      Entry entry = visible.told(project(entry(row))).orElse(null);
+      if (entry == null) {
+        continue;
+      }
       bytes += entry.getSerializedSize();
       if (bytes > room) {
         hit.setNeighboursCut(true);

@@ -43,7 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** ErasureService, and what nodes ask each other for it. */
+/** The erasure of timelines in one store, and what nodes ask each other for it. */
 public final class ErasureCalls {
 
   private static final FieldPath TIMELINES = FieldPath.of("timelines");
@@ -53,7 +53,7 @@ public final class ErasureCalls {
   private static final int REQUEST_ID_BYTES_MAX = 128;
 
   /** They are one record of the catalog, and one entry of a log. */
-  private static final int KEYS_BYTES_MAX = 512 << 10;
+  public static final int KEYS_BYTES_MAX = 512 << 10;
 
   private final Catalog catalog;
   private final Stores stores;
@@ -67,9 +67,30 @@ public final class ErasureCalls {
     this.eraser = eraser;
   }
 
-  public Reply erase(EraseRequest request, CallContext context) throws Exception {
-    refuseIfDropped(request.getStore(), context);
-    StoreDescriptor store = stores.requireCurrent(request.getStore(), context);
+  /** The present store of this name, unless it is dropped. */
+  public StoreDescriptor requireStore(String name, CallContext context) {
+    refuseIfDropped(name, context);
+    return stores.requireCurrent(name, context);
+  }
+
+  /** Whether the catalog has an erasure with this request id. */
+  public boolean isRecorded(StoreDescriptor store, String requestId) {
+    stores.awaitCurrent();
+    return catalog.image().erasures().findRequest(store.storeId(), requestId).isPresent();
+  }
+
+  /** Whether this identifier or prefix was ever erased in a store of this name. */
+  public boolean wasErased(StoreDescriptor store, byte[] key)
+      throws IOException, InterruptedException {
+    return catalog.erasures().stream()
+        .filter(erasure -> erasure.getStoresList().contains(store.name()))
+        .anyMatch(
+            erasure -> erasure.getHashesList().contains(ErasureHash.of(erasure.getSalt(), key)));
+  }
+
+  /** Has the catalog record an erasure, which the cluster then completes. Returns its id. */
+  public long record(StoreDescriptor store, EraseRequest request, CallContext context)
+      throws Exception {
     List<byte[]> keys = keys(request, store);
     gate.require(ClusterVersion.V0_3, "erase");
     // A repetition must not write the keys into the catalog's log, which may be clean by now.
@@ -83,19 +104,24 @@ public final class ErasureCalls {
     }
     context.permit().note("job_id", ErasureJobs.jobId(erasureId));
     Failpoint.ERASURE_BEGUN.pass();
+    return erasureId;
+  }
+
+  /** Throws ERASURE_RUNNING or ERASURE_BLOCKED unless the erasure ends within the call's time. */
+  public EraseResponse await(StoreDescriptor store, long erasureId, CallContext context)
+      throws InterruptedException {
     // Half, so that the answer says why it is not complete before the caller gives up.
     Optional<Progress> open = eraser.await(store.storeId(), erasureId, context.millisLeft() / 2);
     if (open.isPresent()) {
       throw incomplete(open.get()).withStore(store.name()).toException();
     }
     CatalogImage image = catalog.image();
-    return Reply.of(
-        EraseResponse.newBuilder()
-            .addAllBackupTargets(image.erasures().settings().getBackupTargetsList())
-            .addAllMissedBackupTargets(missedTargets(image))
-            .setUnlistedBackupsUntilMs(image.erasures().unlistedUntilMillis(image.nodes()))
-            .addAllRelatedStores(related(store, context))
-            .build());
+    return EraseResponse.newBuilder()
+        .addAllBackupTargets(image.erasures().settings().getBackupTargetsList())
+        .addAllMissedBackupTargets(missedTargets(image))
+        .setUnlistedBackupsUntilMs(image.erasures().unlistedUntilMillis(image.nodes()))
+        .addAllRelatedStores(related(store, context))
+        .build();
   }
 
   /** Also asked of a new erasure, because another call with its id may have come first. */
@@ -153,7 +179,8 @@ public final class ErasureCalls {
     }
   }
 
-  private static List<byte[]> keys(EraseRequest request, StoreDescriptor store) {
+  /** Checks a request, and returns its encoded timelines, followed by its prefixes. */
+  public static List<byte[]> keys(EraseRequest request, StoreDescriptor store) {
     int count = request.getTimelinesCount() + request.getPrefixesCount();
     Check.required(count > 0, TIMELINES, "name a timeline or a prefix");
     Check.countAtMost(
@@ -208,7 +235,7 @@ public final class ErasureCalls {
   }
 
   /** The stores that may hold the same timelines, as far as the caller may know of them. */
-  private List<String> related(StoreDescriptor store, CallContext context) {
+  public List<String> related(StoreDescriptor store, CallContext context) {
     return catalog.list(true).stream()
         .filter(other -> other.storeId() != store.storeId())
         .filter(other -> !Collections.disjoint(names(store), names(other)))

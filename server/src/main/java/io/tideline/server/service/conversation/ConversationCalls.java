@@ -23,6 +23,7 @@ import io.tideline.server.service.validate.ConversationValidator;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /**
@@ -39,7 +40,7 @@ import java.util.function.IntFunction;
  */
 public final class ConversationCalls {
 
-  private static final Failure MALFORMED =
+  static final Failure MALFORMED =
       Failure.of(ERROR_REASON_CONDITION_FAILED, "a membership record is malformed")
           .withField("memberships")
           .withLimit("after, through: int64; earlier: strings like 7-12");
@@ -76,6 +77,25 @@ public final class ConversationCalls {
   public Reply list(
       ListConversationsRequest request, IntFunction<Sight> sights, CallContext context)
       throws Exception {
+    return page(request, store -> selection(request, store, sights, context), context);
+  }
+
+  /** Answers a valid request for the memberships in {@code records}, which needs no right. */
+  public Reply listMemberships(
+      ListConversationsRequest request, StoreDescriptor records, CallContext context)
+      throws Exception {
+    return page(
+        request,
+        store ->
+            new MembershipSelection(stores, forwarding, store, records, request.getMemberships()),
+        context);
+  }
+
+  private Reply page(
+      ListConversationsRequest request,
+      Function<StoreDescriptor, Selection> selection,
+      CallContext context)
+      throws Exception {
     // Until then, the next page may be asked of a node that cannot keep the order.
     OptionalLong begunMillis =
         versions.isActiveHere(ClusterVersion.V0_5)
@@ -84,7 +104,7 @@ public final class ConversationCalls {
     while (true) {
       StoreDescriptor store = stores.require(request.getStore(), context);
       Attempt attempt = new Attempt(Query.of(request, store), context);
-      attempt.select(selection(request, store, sights, context));
+      attempt.select(selection.apply(store));
       attempt.complete();
       Optional<Failure> momentary = attempt.page.momentaryFailure();
       if (momentary.isEmpty() || !context.waitsOut(momentary.get())) {

@@ -75,7 +75,7 @@ final class NewestMessages {
           MessageRows.scan(view, timeline, range.start(), range.end(), Direction.BACKWARD)
               .pacedBy(pace::passRow)) {
         while (rows.next()) {
-          if (!take(rows)) {
+          if (!take(rows, sight)) {
             return;
           }
         }
@@ -89,7 +89,7 @@ final class NewestMessages {
   }
 
   /** Looks at a row, and tells whether the one before it is needed. */
-  private boolean take(RowCursor row) throws IOException, InterruptedException {
+  private boolean take(RowCursor row, Sight sight) throws IOException, InterruptedException {
     long id = row.sequenceId();
     if (isKnownFrom(id)) {
       return false;
@@ -102,15 +102,16 @@ final class NewestMessages {
     pace.work(ROW_BYTES);
     oldestMillis = row.timestampMillis();
     if (!StoredEntry.isRecalled(row) && row.timestampMillis() <= untilMillis) {
-      takeMessage(row, id);
+      takeMessage(row, id, sight);
     }
     return !isKnownFrom(id - 1);
   }
 
-  private void takeMessage(RowCursor row, long id) throws IOException, InterruptedException {
+  private void takeMessage(RowCursor row, long id, Sight sight)
+      throws IOException, InterruptedException {
     boolean isNeeded =
         last == null || query.messageFilter() != null || query.unreadFilter() != null;
-    byte[] value = isNeeded ? copyValue(row) : NO_VALUE;
+    byte[] value = isNeeded ? told(copyValue(row), sight) : NO_VALUE;
     if (!matches(query.messageFilter(), value)) {
       return;
     }
@@ -127,6 +128,21 @@ final class NewestMessages {
     pace.work(row.valueSize());
     parser.makeRoomFor(row.valueSize());
     return row.value();
+  }
+
+  /** {@link Sight#told} of a row's value, whose message is not parsed. */
+  private static byte[] told(byte[] value, Sight sight) throws IOException {
+    if (!sight.mayWithhold()) {
+      return value;
+    }
+    Entry.Builder others = Entry.newBuilder();
+    for (WireFields entry = new WireFields(value); entry.next(); ) {
+      if (entry.number() != Entry.MESSAGE_FIELD_NUMBER) {
+        others.mergeFrom(entry.field());
+      }
+    }
+    Entry told = sight.told(others.build());
+    return told.getWithheld() ? told.toByteArray() : value;
   }
 
   private boolean matches(@Nullable FieldFilter filter, byte[] value)

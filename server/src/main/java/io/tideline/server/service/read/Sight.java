@@ -7,6 +7,7 @@ import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.projection.Projector;
 import io.tideline.server.service.error.Limits;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -145,6 +146,17 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
   public boolean shows(Entry entry) {
     return has(entry.getSequenceId())
         && (entry.getKind() != EntryKind.ENTRY_KIND_CHANGE || has(entry.getTargetSequenceId()));
+  }
+
+  /** Whether an edit can lie beyond the last range. */
+  public boolean mayWithhold() {
+    return top() != OPEN;
+  }
+
+  /** An entry that it {@link #shows}; without content if that was edited after the last range. */
+  public Entry told(Entry entry) {
+    long edit = entry.getEditSequenceId();
+    return edit != 0 && edit > top() ? Projector.withhold(entry) : entry;
   }
 
   /** The first range that does not end before an id. */

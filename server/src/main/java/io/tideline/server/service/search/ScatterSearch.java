@@ -3,10 +3,13 @@ package io.tideline.server.service.search;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Context;
+import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.PartitionSearch;
+import io.tideline.proto.internal.v1.SearchPlan;
 import io.tideline.proto.internal.v1.SortValue;
+import io.tideline.proto.internal.v1.TimelineSight;
 import io.tideline.proto.v1.PartitionAnswer;
 import io.tideline.proto.v1.PartitionCoverage;
 import io.tideline.proto.v1.SearchCoverage;
@@ -155,10 +158,22 @@ public final class ScatterSearch {
             .setStore(store.name())
             .setOptionsRevision(store.optionsRevision())
             .setPartitionId(share.partition().partitionId())
-            .setPlan(search.plan())
+            .setPlan(planOf(share.partition()))
             .addAllBefore(before);
     share.timelines().forEach(one -> request.addTimelines(UnsafeByteOperations.unsafeWrap(one)));
     return request.build();
+  }
+
+  /** Without the sights of other partitions' timelines. */
+  private SearchPlan planOf(PartitionDescriptor partition) {
+    SearchPlan.Builder plan = search.plan().toBuilder().clearSights();
+    for (TimelineSight sight : search.plan().getSightsList()) {
+      if (store.partitionOf(sight.getTimeline().toByteArray()).partitionId()
+          == partition.partitionId()) {
+        plan.addSights(sight);
+      }
+    }
+    return plan.build();
   }
 
   private synchronized List<SortValue> horizon() {

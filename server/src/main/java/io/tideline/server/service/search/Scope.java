@@ -2,6 +2,7 @@ package io.tideline.server.service.search;
 
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.TimelineSight;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
@@ -15,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param prefix what their encoded identifiers begin with; empty for all
  * @param timelines the only ones, encoded; null for all with the prefix
+ * @param sights of those timelines that are searched only in part
  */
-record Scope(byte[] prefix, @Nullable List<byte[]> timelines) {
+record Scope(byte[] prefix, @Nullable List<byte[]> timelines, List<TimelineSight> sights) {
 
   static final Scope ALL = new Scope(new byte[0], null);
 
@@ -29,6 +31,10 @@ record Scope(byte[] prefix, @Nullable List<byte[]> timelines) {
    * @param timelines to search there; none for all
    */
   record Share(PartitionDescriptor partition, List<byte[]> timelines) {}
+
+  Scope(byte[] prefix, @Nullable List<byte[]> timelines) {
+    this(prefix, timelines, List.of());
+  }
 
   static Scope of(FieldPath path, List<byte[]> timelines) {
     Check.bytes(path, bytes(timelines), TIMELINES_BYTES_MAX, "search in fewer timelines at once");

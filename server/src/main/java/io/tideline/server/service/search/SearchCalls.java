@@ -20,6 +20,7 @@ import io.tideline.proto.internal.v1.SortValue;
 import io.tideline.proto.v1.AggregateRequest;
 import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.MetaScope;
@@ -41,6 +42,7 @@ import io.tideline.server.search.query.SearchLimits;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ReplyBuffer;
+import io.tideline.server.service.conversation.MembershipWalks;
 import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
@@ -95,11 +97,14 @@ public final class SearchCalls {
   private final Stores stores;
   private final VersionGate gate;
   private final ScatterSearch.Ways ways;
+  private final MembershipWalks memberships;
 
-  public SearchCalls(Stores stores, VersionGate gate, ScatterSearch.Ways ways) {
+  public SearchCalls(
+      Stores stores, VersionGate gate, ScatterSearch.Ways ways, MembershipWalks memberships) {
     this.gate = gate;
     this.stores = stores;
     this.ways = ways;
+    this.memberships = memberships;
   }
 
   public Reply searchMessages(SearchMessagesRequest request, CallContext context) throws Exception {
@@ -119,7 +124,12 @@ public final class SearchCalls {
             request.getScope(),
             request.getQuery(),
             request.getAllowPartial()),
-        round -> page(round, request.getPage(), hits, context),
+        round -> {
+          if (request.hasUser()) {
+            round.narrowTo(request.getUser());
+          }
+          return page(round, request.getPage(), hits, context);
+        },
         context);
   }
 
@@ -279,7 +289,9 @@ public final class SearchCalls {
     CompiledSearch search = new CompiledSearch(round.plan().setHits(plan).build());
     HitPage page = search.newPage();
     SearchMessagesResponse.Builder rest =
-        SearchMessagesResponse.newBuilder().setCoverage(round.scatter(search, gather(page)));
+        SearchMessagesResponse.newBuilder()
+            .setCoverage(round.scatter(search, gather(page)))
+            .setForUser(round.isForUser);
     if (!page.horizon().isEmpty()) {
       rest.setNextPageToken(tokens.encode(page.horizon()));
     }
@@ -316,7 +328,8 @@ public final class SearchCalls {
     private final CallContext context;
     private final StoreDescriptor store;
     private final IndexSchema schema;
-    private final Scope scope;
+    private Scope scope;
+    private boolean isForUser;
     private SearchCoverage coverage = SearchCoverage.getDefaultInstance();
 
     /**
@@ -331,11 +344,19 @@ public final class SearchCalls {
       this.scope = scope(asked.scope());
     }
 
+    void narrowTo(IdentifierValue user) throws Exception {
+      scope =
+          new UserScope(scope, context)
+              .narrow(stores.requireDelivery(store.name(), context), user, memberships);
+      isForUser = true;
+    }
+
     SearchPlan.Builder plan() {
       return SearchPlan.newBuilder()
           .setKind(asked.kind())
           .setSchema(schema)
           .setPrefix(ByteString.copyFrom(scope.prefix()))
+          .addAllSights(scope.sights())
           .setQuery(asked.query());
     }
 

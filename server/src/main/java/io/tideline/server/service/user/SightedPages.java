@@ -14,9 +14,12 @@ import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineHead;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.projection.Projector;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.FilterEvaluator;
 import io.tideline.server.service.read.RowDecoder;
 import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.TimelineReads;
@@ -34,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Lifetime: one call. Its first read is as fresh as the call asks; the others follow its
  * session.
  */
-final class SightedPages {
+public final class SightedPages {
   static final Projection IDS = Projection.newBuilder().setIdsOnly(true).build();
 
   private final TimelineReads reads;
@@ -45,7 +48,7 @@ final class SightedPages {
   private ReadOptions options;
   private int readCount;
 
-  SightedPages(
+  public SightedPages(
       TimelineReads reads, StoreDescriptor store, ReadOptions options, CallContext context) {
     this.reads = reads;
     this.store = store;
@@ -74,7 +77,7 @@ final class SightedPages {
   }
 
   /** Answers a valid request. */
-  ScanResponse scan(ScanRequest asked, Sight sight) throws Exception {
+  public ScanResponse scan(ScanRequest asked, Sight sight) throws Exception {
     long to =
         asked.hasToSequenceId()
             ? Math.max(firstId, asked.getToSequenceId())
@@ -88,9 +91,14 @@ final class SightedPages {
                 to);
     boolean isBackward = asked.getDirection() == ScanDirection.SCAN_DIRECTION_BACKWARD;
     Sight.Range range = isBackward ? span.highest(sight) : sight.atOrAfter(span.from());
-    ScanResponse page = read(within(asked, span, range));
+    ScanRequest.Builder ask = within(asked, span, range);
+    ScanResponse page =
+        asked.hasFilter() && sight.mayWithhold() && store.options().getDeliveryId() != 0
+            ? readAndFilter(ask.build(), sight)
+            : read(ask);
     return ScanResponse.newBuilder()
-        .addAllEntries(page.getEntriesList().stream().filter(sight::shows).toList())
+        .addAllEntries(
+            page.getEntriesList().stream().filter(sight::shows).map(sight::told).toList())
         .setCoverage(
             isBackward
                 ? span.backward(page.getCoverage(), sight)
@@ -186,6 +194,27 @@ final class SightedPages {
     }
     ask.setFromSequenceId(low);
     return high == Limits.SEQUENCE_ID_ABOVE_ALL ? ask : ask.setToSequenceId(high);
+  }
+
+  /** Filters after withholding, so that neither hits nor coverage depend on withheld content. */
+  private ScanResponse readAndFilter(ScanRequest asked, Sight sight) throws Exception {
+    ScanResponse all =
+        read(asked.toBuilder().clearFilter().clearProjection().setLimit(Limits.PAGE_ENTRIES_MAX));
+    int limit = asked.hasLimit() ? asked.getLimit() : Limits.PAGE_ENTRIES_DEFAULT;
+    ScanResponse.Builder page = all.toBuilder().clearEntries();
+    try (Pace pace = new Pace(context)) {
+      for (Entry stored : all.getEntriesList()) {
+        if (page.getEntriesCount() == limit) {
+          page.getCoverageBuilder().setHasMore(true).setNextSequenceId(stored.getSequenceId());
+          break;
+        }
+        Entry entry = sight.told(stored);
+        if (FilterEvaluator.matches(asked.getFilter(), entry.getMessage(), pace)) {
+          page.addEntries(Projector.apply(asked.getProjection(), entry));
+        }
+      }
+    }
+    return page.build();
   }
 
   private ScanResponse read(ScanRequest.Builder ask) throws Exception {

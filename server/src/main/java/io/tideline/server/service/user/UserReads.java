@@ -107,7 +107,9 @@ public final class UserReads {
     }
     Coverage.Builder coverage = sight.cut(whole.getCoverage());
     coverage.setHasMore(id < coverage.getLastSequenceId());
-    return Reply.of(whole.toBuilder().setCoverage(coverage).build(), context);
+    return Reply.of(
+        whole.toBuilder().setEntry(sight.told(whole.getEntry())).setCoverage(coverage).build(),
+        context);
   }
 
   /**

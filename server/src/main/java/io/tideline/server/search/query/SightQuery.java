@@ -1,0 +1,117 @@
+package io.tideline.server.search.query;
+
+import io.tideline.proto.internal.v1.TimelineSight;
+import io.tideline.server.search.index.Fields;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.lucene.index.DocValues;
+import org.apache.lucene.index.LeafReader;
+import org.apache.lucene.index.LeafReaderContext;
+import org.apache.lucene.index.NumericDocValues;
+import org.apache.lucene.index.SortedDocValues;
+import org.apache.lucene.search.ConstantScoreScorer;
+import org.apache.lucene.search.ConstantScoreWeight;
+import org.apache.lucene.search.DocIdSetIterator;
+import org.apache.lucene.search.IndexSearcher;
+import org.apache.lucene.search.Query;
+import org.apache.lucene.search.QueryVisitor;
+import org.apache.lucene.search.ScoreMode;
+import org.apache.lucene.search.ScorerSupplier;
+import org.apache.lucene.search.TwoPhaseIterator;
+import org.apache.lucene.search.Weight;
+import org.apache.lucene.util.BytesRef;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Matches the messages that a user may see. It checks the doc values of what other clauses have
+ * found, so thousands of ranges are one clause.
+ */
+final class SightQuery extends Query {
+  /** In Lucene's simple operations: three doc values and a look-up. */
+  private static final float MATCH_COST = 20;
+
+  private final Map<BytesRef, VisibleIds> byTimeline = new HashMap<>();
+
+  SightQuery(List<TimelineSight> sights) {
+    for (TimelineSight sight : sights) {
+      byTimeline.put(
+          new BytesRef(sight.getTimeline().toByteArray()), new VisibleIds(sight.getRangesList()));
+    }
+  }
+
+  VisibleIds of(BytesRef timeline) {
+    return byTimeline.getOrDefault(timeline, VisibleIds.ALL);
+  }
+
+  @Override
+  public Weight createWeight(IndexSearcher searcher, ScoreMode mode, float boost) {
+    return new ConstantScoreWeight(this, boost) {
+      @Override
+      public ScorerSupplier scorerSupplier(LeafReaderContext leaf) throws IOException {
+        return new DefaultScorerSupplier(
+            new ConstantScoreScorer(score(), mode, new Visible(leaf.reader())));
+      }
+
+      @Override
+      public boolean isCacheable(LeafReaderContext leaf) {
+        return false;
+      }
+    };
+  }
+
+  /** It tells of no leaf, so that it does not count against the clauses of the caller's query. */
+  @Override
+  public void visit(QueryVisitor visitor) {}
+
+  @Override
+  public String toString(String field) {
+    return "sights of " + byTimeline.size() + " timelines";
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof SightQuery query && byTimeline.equals(query.byTimeline);
+  }
+
+  @Override
+  public int hashCode() {
+    return classHash() + byTimeline.size();
+  }
+
+  private final class Visible extends TwoPhaseIterator {
+    private final SortedDocValues timelines;
+    private final NumericDocValues ids;
+    private final NumericDocValues editIds;
+    private final Map<Integer, VisibleIds> byOrdinal = new HashMap<>();
+
+    Visible(LeafReader segment) throws IOException {
+      super(DocIdSetIterator.all(segment.maxDoc()));
+      this.timelines = DocValues.getSorted(segment, Fields.TIMELINE);
+      this.ids = DocValues.getNumeric(segment, Fields.ID);
+      this.editIds = DocValues.getNumeric(segment, Fields.EDIT_ID);
+    }
+
+    @Override
+    public boolean matches() throws IOException {
+      int document = approximation.docID();
+      if (!timelines.advanceExact(document) || !ids.advanceExact(document)) {
+        return false;
+      }
+      int ordinal = timelines.ordValue();
+      VisibleIds visible = byOrdinal.get(ordinal);
+      if (visible == null) {
+        visible = of(timelines.lookupOrd(ordinal));
+        byOrdinal.put(ordinal, visible);
+      }
+      return visible.showsContent(
+          ids.longValue(), editIds.advanceExact(document) ? editIds.longValue() : 0);
+    }
+
+    @Override
+    public float matchCost() {
+      return MATCH_COST;
+    }
+  }
+}

@@ -1,0 +1,129 @@
+package io.tideline.server.service.conversation;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.TimelineSummary;
+import io.tideline.proto.v1.Conversation;
+import io.tideline.proto.v1.ListConversationsRequest;
+import io.tideline.proto.v1.Projection;
+import io.tideline.proto.v1.ReadOptions;
+import io.tideline.proto.v1.TotalUnreadResponse;
+import io.tideline.proto.v1.UserMemberships;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.Sight;
+import io.tideline.server.service.routing.DeliveryStores;
+import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.Stores;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.BiConsumer;
+
+/** Goes through all memberships of a user, linearizably and in bounded memory. Holds no state. */
+public final class MembershipWalks {
+  /** More than a summary without content has. */
+  private static final int COUNTS_BYTES_MAX = 1 << 10;
+
+  private static final ReadOptions LINEARIZABLE = ReadOptions.getDefaultInstance();
+
+  private interface Visitor {
+    void visit(List<Candidate> candidates, CallContext context) throws Exception;
+  }
+
+  private final Stores stores;
+  private final Forwarding forwarding;
+  private final Summaries summaries;
+
+  public MembershipWalks(Stores stores, Forwarding forwarding) {
+    this.stores = stores;
+    this.forwarding = forwarding;
+    this.summaries = new Summaries(stores, forwarding);
+  }
+
+  /** Tells the encoded identifier of each conversation, and what the user may see of it. */
+  public void forEach(
+      DeliveryStores all,
+      UserMemberships asked,
+      BiConsumer<byte[], Sight> each,
+      CallContext context)
+      throws Exception {
+    walk(
+        all,
+        asked,
+        (candidates, _) -> candidates.forEach(one -> each.accept(one.key(), one.sight())),
+        context);
+  }
+
+  /** Adds up the unread counts of a valid list, over the conversations that were not left. */
+  public TotalUnreadResponse totalUnread(
+      DeliveryStores all, ListConversationsRequest list, CallContext context) throws Exception {
+    Query query =
+        Query.of(
+            list.toBuilder()
+                .clearMeta()
+                .setProjection(Projection.newBuilder().setIdsOnly(true))
+                .build(),
+            all.conversations());
+    TotalUnreadResponse.Builder total = TotalUnreadResponse.newBuilder();
+    walk(
+        all,
+        list.getMemberships(),
+        (candidates, part) -> count(query, candidates, total, part),
+        context);
+    return total.build();
+  }
+
+  private void count(
+      Query query,
+      List<Candidate> candidates,
+      TotalUnreadResponse.Builder total,
+      CallContext context)
+      throws Exception {
+    List<Candidate> present = candidates.stream().filter(one -> one.sight().isMember()).toList();
+    if (present.isEmpty()) {
+      return;
+    }
+    Summaries.Batch batch =
+        new Summaries.Batch(present, OptionalLong.empty(), _ -> COUNTS_BYTES_MAX);
+    for (TimelineSummary summary :
+        summaries.read(query, batch, LINEARIZABLE, context).summaries()) {
+      if (summary.hasError()) {
+        throw ErrorMapper.fromItemError(summary.getError()).toException();
+      }
+      Conversation counts = Conversation.parseFrom(summary.getContent());
+      total
+          .setMessages(total.getMessages() + counts.getUnreadCount())
+          .setConversations(total.getConversations() + Integer.signum(counts.getUnreadCount()))
+          .setCapped(total.getCapped() || counts.getUnreadCapped());
+    }
+  }
+
+  private void walk(DeliveryStores all, UserMemberships asked, Visitor visitor, CallContext context)
+      throws Exception {
+    Selection selection =
+        new MembershipSelection(stores, forwarding, all.conversations(), all.memberships(), asked);
+    ByteString token = ByteString.EMPTY;
+    int examined = 0;
+    do {
+      context.refuseIfOver();
+      try (CallContext.Part work = context.part()) {
+        Selection.Part part = selection.part(token, LINEARIZABLE, work.context());
+        examined += part.examined();
+        Check.countAtMost(
+            FieldPath.of("memberships"),
+            examined,
+            Limits.CONVERSATIONS_SELECTED_MAX,
+            "ask about the user's conversations one by one");
+        if (!part.malformed().isEmpty()) {
+          throw ConversationCalls.MALFORMED
+              .withTimeline(part.malformed().getFirst().timeline())
+              .toException();
+        }
+        visitor.visit(part.candidates(), work.context());
+        token = part.nextToken();
+      }
+    } while (!token.isEmpty());
+  }
+}

@@ -1,0 +1,100 @@
+package io.tideline.server.service.erase;
+
+import com.google.protobuf.ByteString;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.ConversationOutcome;
+import io.tideline.proto.internal.v1.ConversationState;
+import io.tideline.proto.internal.v1.ConversationWrite;
+import io.tideline.proto.internal.v1.ListRostersRequest;
+import io.tideline.proto.internal.v1.ListRostersResponse;
+import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.internal.v1.ReadRosterRequest;
+import io.tideline.proto.internal.v1.ReadRosterResponse;
+import io.tideline.server.command.Command;
+import io.tideline.server.replica.Partition;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.routing.Stores;
+import java.util.List;
+
+/** The steps that read and change the members of one conversation. */
+record ConversationSteps(Steps steps, ByteString key) {
+
+  interface Visitor<T> {
+    void visit(T item) throws Exception;
+  }
+
+  /** Visits the conversations that have a state and that a listing selects. */
+  static void forEach(
+      Steps steps, ListRostersRequest.Builder listing, Visitor<ConversationSteps> visitor)
+      throws Exception {
+    listing.setStore(steps.store());
+    do {
+      ListRostersResponse page =
+          steps.ask(context -> steps.handlers().rosterListing().list(listing.build(), context));
+      for (ByteString key : page.getConversationsList()) {
+        visitor.visit(new ConversationSteps(steps, key));
+      }
+      listing.setStart(page.getNextStart());
+    } while (!listing.getStart().isEmpty());
+  }
+
+  ConversationState state() throws Exception {
+    return roster(ByteString.EMPTY, 1).getState();
+  }
+
+  /** Whether the user is or was a member. */
+  boolean knows(ByteString user) throws Exception {
+    return roster(user, 1).getMembersList().stream().anyMatch(one -> one.getUser().equals(user));
+  }
+
+  /** Visits present and former members, a thousand at a time. */
+  void forMembers(Visitor<List<NamedMember>> visitor) throws Exception {
+    ByteString from = ByteString.EMPTY;
+    do {
+      ReadRosterResponse page = roster(from, Limits.PAGE_ENTRIES_MAX);
+      visitor.visit(page.getMembersList());
+      from = page.getNextUser();
+    } while (!from.isEmpty());
+  }
+
+  private ReadRosterResponse roster(ByteString fromUser, int limit) throws Exception {
+    ReadRosterRequest request =
+        ReadRosterRequest.newBuilder()
+            .setStore(steps.store())
+            .setConversation(key)
+            .setFromUser(fromUser)
+            .setLimit(limit)
+            .build();
+    return steps.ask(context -> steps.handlers().rosters().read(request, context));
+  }
+
+  /** A closed conversation refuses a leave. That is no failure: it delivers nothing more. */
+  void write(ConversationWrite.Builder write) throws Exception {
+    Command.WriteConversation command =
+        new Command.WriteConversation(write.setConversation(key).build());
+    steps.run(
+        context -> {
+          Partition partition = steps.handlers().stores().route(store(context), key.toByteArray());
+          ConversationOutcome outcome =
+              context
+                  .awaitApplied(partition.writeConversations(List.of(command)))
+                  .result()
+                  .getFirst()
+                  .outcome();
+          if (outcome.getStatus() == ConversationOutcome.Status.NO_DELIVERY) {
+            throw Stores.noDelivery(steps.store()).toException();
+          }
+        });
+  }
+
+  void awaitDelivery() throws Exception {
+    steps.run(
+        context ->
+            steps.handlers().waits().delivered(store(context), key.toByteArray(), 0, context));
+  }
+
+  private StoreDescriptor store(CallContext context) {
+    return steps.cleanup().present(context).conversations();
+  }
+}

@@ -1,0 +1,104 @@
+package io.tideline.server.service.erase;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.EraseResponse;
+import io.tideline.proto.v1.EraseUserRequest;
+import io.tideline.proto.v1.EraseUserResponse;
+import io.tideline.proto.v1.Need;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.service.admin.ErasureCalls;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.routing.DeliveryStores;
+import io.tideline.server.service.validate.UserValidator;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** ErasureService.Erase and UserService.EraseUser. */
+public final class EraseCalls {
+  private final Handlers handlers;
+  private final ErasureCalls erasures;
+  private final CleanupJobs jobs;
+
+  public EraseCalls(Handlers handlers, CleanupJobs jobs) {
+    this.handlers = handlers;
+    this.erasures = handlers.erasures();
+    this.jobs = jobs;
+  }
+
+  public Reply erase(EraseRequest request, CallContext context) throws Exception {
+    StoreDescriptor store = erasures.requireStore(request.getStore(), context);
+    if (!store.options().hasDelivery()) {
+      return Reply.of(complete(store, request, context));
+    }
+    DeliveryStores all = requireManaged(store, context);
+    List<byte[]> keys = ErasureCalls.keys(request, store);
+    EraseRequest named =
+        request.getRequestId().isEmpty()
+            ? request.toBuilder().setRequestId(UUID.randomUUID().toString()).build()
+            : request;
+    jobs.await(
+        new Cleanup(handlers, all, store, named),
+        steps -> new ConversationErasure(steps, keys).run(),
+        context);
+    return Reply.of(withRelated(complete(store, named, context), all, context));
+  }
+
+  public Reply eraseUser(EraseUserRequest request, CallContext context) throws Exception {
+    UserValidator.validate(request);
+    DeliveryStores all =
+        requireManaged(erasures.requireStore(request.getStore(), context), context);
+    byte[] user = all.user(FieldPath.of("user"), request.getUser());
+    EraseRequest last =
+        EraseRequest.newBuilder()
+            .addPrefixes(TimelineId.newBuilder().addFields(request.getUser()))
+            .setRequestId(idOf(request))
+            .build();
+    jobs.await(
+        new Cleanup(handlers, all, all.memberships(), last),
+        steps -> new UserErasure(steps, request, ByteString.copyFrom(user)).run(),
+        context);
+    return Reply.of(
+        EraseUserResponse.newBuilder()
+            .setErasure(withRelated(complete(all.memberships(), last, context), all, context))
+            .build());
+  }
+
+  /** A request that asks for more than an earlier one with its id must not pass for done. */
+  private static String idOf(EraseUserRequest request) {
+    return "%s/%b/%s"
+        .formatted(
+            request.getRequestId(),
+            request.getWithMessages(),
+            Hashing.crc32c().hashUnencodedChars(request.getReactionPrefix()));
+  }
+
+  private DeliveryStores requireManaged(StoreDescriptor store, CallContext context) {
+    if (store.options().hasDelivery()) {
+      context.permit().requireAlso(Need.NEED_MANAGE, store.options().getDelivery().getInboxStore());
+      context
+          .permit()
+          .requireAlso(Need.NEED_MANAGE, store.options().getDelivery().getMembershipStore());
+    }
+    return handlers.stores().requireDelivery(store.name(), context);
+  }
+
+  private EraseResponse complete(StoreDescriptor store, EraseRequest request, CallContext context)
+      throws Exception {
+    return erasures.await(store, erasures.record(store, request, context), context);
+  }
+
+  private EraseResponse withRelated(EraseResponse reply, DeliveryStores all, CallContext context) {
+    List<String> related =
+        Stream.of(all.conversations(), all.inboxes(), all.memberships())
+            .flatMap(store -> erasures.related(store, context).stream())
+            .distinct()
+            .toList();
+    return reply.toBuilder().clearRelatedStores().addAllRelatedStores(related).build();
+  }
+}

@@ -1,0 +1,25 @@
+package io.tideline.server.service.erase;
+
+import io.tideline.server.service.admin.CompactCalls;
+import io.tideline.server.service.admin.ErasureCalls;
+import io.tideline.server.service.backlog.DeliveryWaits;
+import io.tideline.server.service.member.RosterListing;
+import io.tideline.server.service.member.Rosters;
+import io.tideline.server.service.read.TimelineReads;
+import io.tideline.server.service.records.CursorRemovals;
+import io.tideline.server.service.records.MetaListing;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.write.TimelineEdits;
+
+/** The calls of which erasures are made. Each works on any node. */
+public record Handlers(
+    Stores stores,
+    ErasureCalls erasures,
+    CompactCalls compactions,
+    Rosters rosters,
+    RosterListing rosterListing,
+    DeliveryWaits waits,
+    MetaListing metas,
+    TimelineReads reads,
+    TimelineEdits edits,
+    CursorRemovals cursors) {}

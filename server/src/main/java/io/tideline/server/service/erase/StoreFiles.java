@@ -1,0 +1,75 @@
+package io.tideline.server.service.erase;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_BLOCKED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_RUNNING;
+
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.v1.CompactStoreRequest;
+import io.tideline.proto.v1.CompactStoreResponse;
+import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.NodeCompaction;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.Failure;
+import java.util.List;
+import java.util.UUID;
+
+/** The steps that clear the files of one store, on all nodes. */
+record StoreFiles(Steps steps, StoreDescriptor store) {
+
+  /** Returns the id of the erasure. */
+  long beginErasure(List<TimelineId> timelines) throws Exception {
+    EraseRequest request =
+        EraseRequest.newBuilder()
+            .addAllTimelines(timelines)
+            .setRequestId(UUID.randomUUID().toString())
+            .build();
+    return steps.ask(context -> steps.handlers().erasures().record(store, request, context));
+  }
+
+  void awaitErasure(long erasureId) throws Exception {
+    steps.report("erasing in store " + store.name());
+    steps.run(context -> steps.handlers().erasures().await(store, erasureId, context));
+  }
+
+  /** Returns when no file has what was removed before. */
+  void compact() throws Exception {
+    steps.report("compacting store " + store.name());
+    CompactStoreRequest request =
+        CompactStoreRequest.newBuilder()
+            .setStore(store.name())
+            .setRequestId(UUID.randomUUID().toString())
+            .build();
+    steps.run(
+        context -> {
+          Reply reply = steps.handlers().compactions().compact(request, context);
+          requireDone(
+              CompactStoreResponse.parser()
+                  .parseFrom(reply.bytes(), 0, reply.size())
+                  .getNodesList());
+        });
+  }
+
+  private void requireDone(List<NodeCompaction> nodes) {
+    for (NodeCompaction node : nodes) {
+      if (node.getState() == NodeCompaction.State.STATE_RUNNING) {
+        steps.report(
+            "compacting store %s on node %s%s"
+                .formatted(
+                    store.name(),
+                    node.getNodeId(),
+                    node.getDetail().isEmpty() ? "" : "; " + node.getDetail()));
+        throw Failure.of(ERROR_REASON_ERASURE_RUNNING, steps.progress()).toException();
+      }
+    }
+    for (NodeCompaction node : nodes) {
+      if (node.getState() != NodeCompaction.State.STATE_DONE) {
+        throw Failure.of(
+                ERROR_REASON_ERASURE_BLOCKED,
+                "the erasure is not complete: node %s has not compacted store %s (%s)"
+                    .formatted(node.getNodeId(), store.name(), node.getDetail()))
+            .toException();
+      }
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package io.tideline.server.service.erase;
+
+import com.google.common.base.Utf8;
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.ConversationWrite;
+import io.tideline.proto.internal.v1.ListRostersRequest;
+import io.tideline.proto.internal.v1.MembersChange;
+import io.tideline.proto.v1.EraseUserRequest;
+import io.tideline.proto.v1.ListMetaRequest;
+import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.Projection;
+import io.tideline.proto.v1.RemoveCursorsRequest;
+import io.tideline.proto.v1.RemoveCursorsResponse;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.routing.DeliveryStores;
+import io.tideline.server.service.routing.Listing;
+import io.tideline.server.service.validate.Identifiers;
+import io.tideline.server.service.validate.UserValidator;
+import java.util.List;
+
+/** Removes all of a user but their memberships, which are erased last. Lifetime: one job. */
+final class UserErasure {
+  private final Steps steps;
+  private final EraseUserRequest request;
+  private final ByteString user;
+  private long conversationCount;
+
+  UserErasure(Steps steps, EraseUserRequest request, ByteString user) {
+    this.steps = steps;
+    this.request = request;
+    this.user = user;
+  }
+
+  void run() throws Exception {
+    DeliveryStores all = steps.cleanup().stores();
+    cleanByMemberships();
+    // A membership record may be unwritten or deleted. After an earlier erasure, not even rosters
+    // tell where the user has been.
+    boolean isAgain =
+        steps.ask(
+            _ -> steps.handlers().erasures().wasErased(all.memberships(), user.toByteArray()));
+    ConversationSteps.forEach(
+        steps,
+        ListRostersRequest.newBuilder().setUser(isAgain ? ByteString.EMPTY : user),
+        this::clean);
+    removeCursors();
+    StoreFiles inboxes = new StoreFiles(steps, all.inboxes());
+    inboxes.awaitErasure(inboxes.beginErasure(List.of(Identifiers.decode(user.toByteArray()))));
+    inboxes.compact();
+    new StoreFiles(steps, all.conversations()).compact();
+  }
+
+  private void cleanByMemberships() throws Exception {
+    ListMetaRequest.Builder list =
+        ListMetaRequest.newBuilder()
+            .setStore(steps.cleanup().stores().memberships().name())
+            .addPrefix(request.getUser())
+            .setProjection(Projection.newBuilder().setIdsOnly(true));
+    do {
+      Listing.Page<Meta> page =
+          steps.ask(
+              context ->
+                  steps
+                      .handlers()
+                      .metas()
+                      .page(list.build(), steps.cleanup().present(context).memberships(), context));
+      for (Meta record : page.items()) {
+        ByteString key =
+            ByteString.copyFrom(IdentifierCodec.encode(record.getTimeline().getFieldsList()));
+        clean(new ConversationSteps(steps, key.substring(user.size())));
+      }
+      list.setPageToken(page.nextPageToken());
+    } while (!list.getPageToken().isEmpty());
+  }
+
+  private void clean(ConversationSteps conversation) throws Exception {
+    conversationCount++;
+    steps.report("removing the user from conversation number " + conversationCount);
+    boolean isKnown = conversation.knows(user);
+    if (isKnown) {
+      conversation.write(
+          ConversationWrite.newBuilder().setChange(MembersChange.newBuilder().addRemove(user)));
+    }
+    new Contributions(conversation, request).remove();
+    if (isKnown) {
+      ConversationWrite.Builder forget = ConversationWrite.newBuilder();
+      forget
+          .getForgetBuilder()
+          .addMembersBuilder()
+          .setUser(user)
+          .getStateBuilder()
+          .setVersion(Long.MAX_VALUE);
+      conversation.write(forget);
+    }
+  }
+
+  private void removeCursors() throws Exception {
+    String reader = UserValidator.textOf(request.getUser()).orElse("");
+    if (reader.isEmpty() || Utf8.encodedLength(reader) > Limits.READER_BYTES_MAX) {
+      return; // No cursor has such a name.
+    }
+    steps.report("removing cursors");
+    RemoveCursorsRequest.Builder remove =
+        RemoveCursorsRequest.newBuilder()
+            .setStore(steps.store())
+            .setReader(reader)
+            .setWithDevices(true)
+            .setAllTimelines(true);
+    do {
+      Reply reply =
+          steps.ask(context -> steps.handlers().cursors().remove(remove.build(), context));
+      remove.setPageToken(
+          RemoveCursorsResponse.parser()
+              .parseFrom(reply.bytes(), 0, reply.size())
+              .getNextPageToken());
+    } while (!remove.getPageToken().isEmpty());
+  }
+}

@@ -1,0 +1,93 @@
+package io.tideline.server.service.member;
+
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RecordCursor;
+import io.tideline.manager.PartitionDescriptor;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.ListRostersRequest;
+import io.tideline.proto.internal.v1.ListRostersResponse;
+import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
+import io.tideline.proto.v1.ReadOptions;
+import io.tideline.server.command.delivery.ConversationRecords;
+import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.Stores;
+import java.io.IOException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Finds conversations by their state, and so also those without an entry. Holds no state. */
+public final class RosterListing {
+  /** Timelines that one page looks at. With the longest identifiers they are 1 MiB. */
+  private static final int TIMELINES_MAX = 256;
+
+  private final Stores stores;
+  private final Forwarding forwarding;
+
+  public RosterListing(Stores stores, Forwarding forwarding) {
+    this.stores = stores;
+    this.forwarding = forwarding;
+  }
+
+  /** NodeRosterService.ListRosters. */
+  public Reply listForNode(ListRostersRequest request, CallContext context) throws Exception {
+    return Reply.of(list(request, context), context);
+  }
+
+  /** A page may be empty, and not be the last. */
+  public ListRostersResponse list(ListRostersRequest request, CallContext context)
+      throws Exception {
+    StoreDescriptor store = stores.require(request.getStore(), context);
+    byte[] start =
+        (request.getStart().isEmpty() ? request.getPrefix() : request.getStart()).toByteArray();
+    PartitionDescriptor partition = store.partitionOf(start);
+    if (!context.isForwarded() && !forwarding.hasReplica(partition)) {
+      return forwarding.read(
+          partition,
+          NodeRosterServiceGrpc.getListRostersMethod(),
+          request,
+          ListRostersResponse.parser(),
+          context);
+    }
+    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
+    try (ReadView view = reads.view(stores.partition(store, partition));
+        Pace pace = new Pace(context)) {
+      ListRostersResponse.Builder page = ListRostersResponse.newBuilder();
+      byte[] next = firstAt(view, start.length == 0 ? TaggedKeys.consumersEnd() : start, request);
+      for (int seen = 0; next != null && seen < TIMELINES_MAX; seen++) {
+        pace.work(Pace.TIMELINE_BYTES);
+        if (isWanted(view, next, request.getUser())) {
+          page.addConversations(ByteString.copyFrom(next));
+        }
+        next = firstAt(view, Objects.requireNonNull(IdentifierCodec.prefixEnd(next)), request);
+      }
+      ByteString rest = ByteString.copyFrom(next == null ? partition.end() : next);
+      return page.setNextStart(rest.startsWith(request.getPrefix()) ? rest : ByteString.EMPTY)
+          .build();
+    }
+  }
+
+  private static boolean isWanted(ReadView view, byte[] timeline, ByteString user)
+      throws IOException {
+    return user.isEmpty()
+        ? ConversationRecords.state(view, timeline).isPresent()
+        : ConversationRecords.member(view, timeline, user.toByteArray()).isPresent();
+  }
+
+  /** The next timeline with the prefix and a tagged record; null if the partition has none. */
+  private static byte @Nullable [] firstAt(ReadView view, byte[] start, ListRostersRequest request)
+      throws IOException {
+    try (RecordCursor records = view.records(RecordTables.TAGGED, start, null)) {
+      return records.next() && ByteString.copyFrom(records.key()).startsWith(request.getPrefix())
+          ? TaggedKeys.timeline(records.key())
+          : null;
+    }
+  }
+}

@@ -93,6 +93,7 @@ class BadInputIT {
             BadLoads.all(),
             BadMembers.all(),
             BadTails.all(),
+            BadDeviceSyncs.all(),
             BadEdits.all(),
             BadOperations.all(),
             BadReads.all(),

@@ -6,10 +6,10 @@ import io.tideline.client.PartitionInfo;
 import io.tideline.client.RetryPolicy;
 import io.tideline.client.TidelineClient;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -35,13 +35,18 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   /** About as long as a send takes, so that a sender ends before, during or after it. */
   private static final int SENDER_LIFE_MILLIS_MAX = 20;
 
+  private record Store(
+      String name, PartitionChanges changes, Function<Random, Identifier> anyTimeline) {}
+
   private final TortureCluster cluster;
   private final Tally tally;
   private final LongSupplier nanoClock;
   private final TidelineClient client;
   private final MessengerWorld world;
   private final Actors actors;
-  private final Map<String, PartitionChanges> stores = new LinkedHashMap<>();
+
+  /** In the order of their next split or merge. */
+  private final List<Store> stores = new ArrayList<>();
 
   MessengerWorkload(TortureCluster cluster, Tally tally, LongSupplier nanoClock) {
     this.cluster = cluster;
@@ -84,18 +89,22 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
     }
     Random ofSenders = new Random(seeds.nextLong());
     actors.start("killed-sender", SENDER_PAUSE, () -> killSender(ofSenders));
-    reshape(
+    BiConsumer<String, Function<Random, Identifier>> add =
+        (name, anyTimeline) ->
+            stores.add(
+                new Store(
+                    name,
+                    cluster.changes(name, line -> diary.accept(name + ": " + line)),
+                    anyTimeline));
+    add.accept(
         client.messenger(MessengerWorld.PREFIX).store(),
-        random -> Identifier.of(world.anyTalk(random).name()),
-        seeds.nextLong(),
-        diary);
-    reshape(
-        MessengerWorld.INBOXES, random -> Identifier.of(anyUser(random)), seeds.nextLong(), diary);
-    reshape(
+        random -> Identifier.of(world.anyTalk(random).name()));
+    add.accept(MessengerWorld.INBOXES, random -> Identifier.of(anyUser(random)));
+    add.accept(
         MessengerWorld.MEMBERSHIPS,
-        random -> Identifier.of(anyUser(random), world.anyTalk(random).name()),
-        seeds.nextLong(),
-        diary);
+        random -> Identifier.of(anyUser(random), world.anyTalk(random).name()));
+    Random ofChanges = new Random(seeds.nextLong());
+    actors.start("reshaping-messenger", RESHAPE_PAUSE, () -> reshapeNext(ofChanges));
   }
 
   private static String anyUser(Random random) {
@@ -112,21 +121,14 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
     }
   }
 
-  private void reshape(
-      String store, Function<Random, Identifier> anyTimeline, long seed, Consumer<String> diary) {
-    PartitionChanges changes = cluster.changes(store, line -> diary.accept(store + ": " + line));
-    stores.put(store, changes);
-    Random random = new Random(seed);
-    actors.start(
-        "reshaping-" + store,
-        RESHAPE_PAUSE,
-        () -> {
-          if (random.nextBoolean() && changes.merge(random.nextInt())) {
-            tally.add("merges", 1);
-          } else if (changes.split(anyTimeline.apply(random))) {
-            tally.add("splits", 1);
-          }
-        });
+  private void reshapeNext(Random random) throws InterruptedException {
+    Store store = stores.removeFirst();
+    stores.addLast(store);
+    if (random.nextBoolean() && store.changes().merge(random.nextInt())) {
+      tally.add("merges", 1);
+    } else if (store.changes().split(store.anyTimeline().apply(random))) {
+      tally.add("splits", 1);
+    }
   }
 
   /** It works in threads of its own, and never keeps the run going. */
@@ -147,9 +149,9 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
     if (tally.count("sent") == 0) {
       tally.find("the messenger has sent nothing; give the run more --seconds");
     }
-    for (Map.Entry<String, PartitionChanges> store : stores.entrySet()) {
-      store.getValue().findings().forEach(tally::find);
-      compareReplicas(store.getKey());
+    for (Store store : stores) {
+      store.changes().findings().forEach(tally::find);
+      compareReplicas(store.name());
     }
     return tally.examples();
   }

@@ -43,6 +43,10 @@ final class Conversation {
 
   private Due due;
   private volatile Status status;
+
+  /** How far all membership records are written. */
+  private Progress recorded = Progress.NONE;
+
   private long nextReactionsMillis = Long.MIN_VALUE;
 
   /** The entries after those of {@link #due}, through this id, are reactions that wait. */
@@ -91,6 +95,7 @@ final class Conversation {
         leg.waitingSinceMillis = step.nowMillis;
       }
     }
+    legs.removeIf(leg -> leg instanceof MembershipLeg && !leg.isBusy && !leg.isReady());
     due = next;
     if (!hasOnlyEntries) {
       findLegs(step);
@@ -141,7 +146,7 @@ final class Conversation {
       UserRange users = UserRange.ofMemberships(partition, key);
       Lane lane = step.lanes.of(memberships, partition);
       if (known.add(lane)) {
-        legs.addFirst(new MembershipLeg(this, lane, users));
+        legs.addFirst(new MembershipLeg(this, lane, users, recorded));
         legs.getFirst().waitingSinceMillis = step.nowMillis;
       }
       user = firstAfter(view, changed, users);
@@ -177,7 +182,8 @@ final class Conversation {
         if (published == null) {
           return null;
         }
-        if (!published.goal().covers(oldest.goal())) {
+        if (published.lastId() < oldest.lastId()
+            || published.goal().membersVersion() < oldest.goal().membersVersion()) {
           oldest = published;
         }
       }
@@ -188,12 +194,12 @@ final class Conversation {
   /** After any change: queues the legs that have work, answers waiters, and offers a settlement. */
   void review(Step step) {
     Progress all = due.goal();
-    Progress published = all;
+    recorded = all;
     long since = Long.MAX_VALUE;
     for (Leg leg : legs) {
       if (!leg.done.covers(due.goal())) {
         all = all.min(leg.done);
-        published = leg instanceof MembershipLeg ? all : published;
+        recorded = leg instanceof MembershipLeg ? all : recorded;
         since = Math.min(since, leg.waitingSinceMillis);
       }
       if (!leg.isBusy && leg.isReady()) {
@@ -204,7 +210,7 @@ final class Conversation {
     status = new Status(all, since);
     for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
       Waiter waiter = each.next();
-      if ((waiter.isForMembers() ? published : all).covers(waiter.wanted().min(due.goal()))) {
+      if ((waiter.isForMembers() ? recorded : all).covers(waiter.wanted().min(due.goal()))) {
         waiter.done().complete(true);
       }
       if (waiter.done().isDone()) {

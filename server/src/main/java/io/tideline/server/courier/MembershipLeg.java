@@ -22,8 +22,8 @@ final class MembershipLeg extends Leg {
   private UserRange page;
   private @Nullable UserRange nextPage;
 
-  MembershipLeg(Conversation conversation, Lane lane, UserRange users) {
-    super(conversation, lane, users, START);
+  MembershipLeg(Conversation conversation, Lane lane, UserRange users, Progress done) {
+    super(conversation, lane, users, START.max(done));
     this.page = users;
   }
 

@@ -21,7 +21,10 @@ final class Rosters {
 
   /** The members as of this version of them, or a later one. */
   MemberPage page(ReadView view, Leg leg, UserRange users, long version) throws IOException {
-    boolean isFirst = Arrays.equals(users.start(), leg.users.start());
+    // The page of a narrower range does not know whether the leg has more members.
+    boolean isFirst =
+        Arrays.equals(users.start(), leg.users.start())
+            && Arrays.equals(users.end(), leg.users.end());
     Cached cached = isFirst ? pages.get(leg) : null;
     if (cached != null && cached.version >= version) {
       return cached.page;

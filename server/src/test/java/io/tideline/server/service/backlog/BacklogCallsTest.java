@@ -1,0 +1,131 @@
+package io.tideline.server.service.backlog;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
+import static io.tideline.server.service.Refusals.assertRefused;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tideline.lsm.testing.Await;
+import io.tideline.proto.v1.AwaitDeliveryRequest;
+import io.tideline.proto.v1.ChangeMembersRequest;
+import io.tideline.proto.v1.CreateStoreRequest;
+import io.tideline.proto.v1.DeliveryOptions;
+import io.tideline.proto.v1.DeliveryServiceGrpc;
+import io.tideline.proto.v1.DescribeBacklogRequest;
+import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.IdentifierType;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.PartitionBacklog;
+import io.tideline.proto.v1.RecoverStoreRequest;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.node.TestCluster;
+import io.tideline.server.node.TestNode;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** DeliveryService through each node of a cluster, whichever leads. */
+@Tag("slow")
+final class BacklogCallsTest {
+  private static final TimelineId TEAM = TestNode.timeline("team");
+  private static final DescribeBacklogRequest DESCRIBE =
+      DescribeBacklogRequest.newBuilder().setStore("chat").build();
+
+  @Test
+  void anyNodeWaitsAndANewLeaderDeliversWhatWasLeft(@TempDir Path directory) throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+      createStores(cluster.node(0));
+      cluster.awaitSettled();
+      for (int i = 0; i < 3; i++) {
+        TestNode node = cluster.node(i);
+        MemberServiceGrpc.newBlockingStub(node.channel())
+            .changeMembers(
+                ChangeMembersRequest.newBuilder()
+                    .setStore("chat")
+                    .setTimeline(TEAM)
+                    .addJoin(IdentifierValue.newBuilder().setStringValue("u" + i))
+                    .build());
+        await(node, node.append("chat", "team", "hi"));
+        assertThat(node.scanned("inboxes", "u0")).isEqualTo(i + 1);
+        assertThat(backlog(node).toBuilder().clearPartitionId().build())
+            .isEqualTo(PartitionBacklog.getDefaultInstance());
+        assertRefused(ERROR_REASON_OUT_OF_RANGE, () -> await(node, 4));
+        assertRefused(ERROR_REASON_OUT_OF_RANGE, () -> await(node, -1));
+      }
+
+      int leader =
+          IntStream.range(0, 3)
+              .filter(
+                  i ->
+                      stub(cluster.node(i))
+                              .describeBacklog(DESCRIBE.toBuilder().setSelfOnly(true).build())
+                              .getPartitionsCount()
+                          == 1)
+              .findAny()
+              .orElseThrow();
+      TestNode first = cluster.node(leader);
+      TestNode other = cluster.node((leader + 1) % 3);
+      first.stores().dropStore(DropStoreRequest.newBuilder().setName("inboxes").build());
+      assertRefused(ERROR_REASON_STORE_NOT_FOUND, () -> await(first, 0));
+      Await.until("the courier misses the store", () -> !backlog(other).getProblem().isEmpty());
+      assertThat(first.metrics())
+          .contains(
+              "tideline_delivery_backlog_entries{",
+              "tideline_delivery_lag_seconds{",
+              "tideline_delivery_rows_total{");
+      first.append("chat", "team", "waits");
+      assertThat(backlog(other).getEntries()).isPositive();
+      assertThat(backlog(other).getProblem()).contains("inbox store inboxes is missing");
+
+      other.stores().recoverStore(RecoverStoreRequest.newBuilder().setName("inboxes").build());
+      cluster.stop(leader);
+      await(other, 4);
+      assertThat(other.scanned("inboxes", "u0")).isEqualTo(4);
+      assertThat(other.scanned("inboxes", "u2")).isEqualTo(2);
+    }
+  }
+
+  private static void createStores(TestNode node) {
+    node.createStore("inboxes", SequenceMode.SEQUENCE_MODE_DENSE);
+    CreateStoreRequest.Builder memberships = CreateStoreRequest.newBuilder().setName("memberships");
+    for (String field : List.of("user", "conversation")) {
+      memberships
+          .addIdentifierSchemaBuilder()
+          .setName(field)
+          .setType(IdentifierType.IDENTIFIER_TYPE_STRING);
+    }
+    node.stores().createStore(memberships.build());
+    node.createStore(
+        "chat",
+        StoreOptions.newBuilder()
+            .setDelivery(
+                DeliveryOptions.newBuilder()
+                    .setInboxStore("inboxes")
+                    .setMembershipStore("memberships"))
+            .build());
+  }
+
+  private static void await(TestNode node, long sequenceId) {
+    stub(node)
+        .awaitDelivery(
+            AwaitDeliveryRequest.newBuilder()
+                .setStore("chat")
+                .setTimeline(TEAM)
+                .setSequenceId(sequenceId)
+                .build());
+  }
+
+  private static PartitionBacklog backlog(TestNode node) {
+    return stub(node).describeBacklog(DESCRIBE).getPartitions(0);
+  }
+
+  private static DeliveryServiceGrpc.DeliveryServiceBlockingStub stub(TestNode node) {
+    return DeliveryServiceGrpc.newBlockingStub(node.channel());
+  }
+}

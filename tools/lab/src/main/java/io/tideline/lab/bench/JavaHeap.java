@@ -22,6 +22,12 @@ public final class JavaHeap {
 
   private JavaHeap() {}
 
+  /** The bytes of reachable objects. They are counted in one pause, so the process may be busy. */
+  public static long liveBytes(long pid) throws IOException, InterruptedException {
+    String total = jcmd(pid, "GC.class_histogram").strip().lines().toList().getLast();
+    return Long.parseLong(total.substring(total.lastIndexOf(' ') + 1));
+  }
+
   /** Returns after a full collection. */
   static void collectGarbage(long pid) throws IOException, InterruptedException {
     var _ = jcmd(pid, "GC.run");

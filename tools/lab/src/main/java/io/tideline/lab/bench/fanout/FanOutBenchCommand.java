@@ -38,6 +38,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  tideline bench fanout",
+      "  tideline bench fanout --sends",
       "  tideline bench fanout --nodes 3 --seconds 20 --output json",
     })
 public final class FanOutBenchCommand extends LabCommand {
@@ -63,6 +64,20 @@ public final class FanOutBenchCommand extends LabCommand {
           Column.text("P99 MS", "p99_ms"),
           Column.text("SERVER CPU US", "server_cpu_us"),
           Column.text("LOG BYTES", "log_bytes_per_inbox_write"));
+
+  private static final List<Column> SEND_COLUMNS =
+      List.of(
+          Column.text("FIGURE", "figure"),
+          Column.text("FIRST", "baseline"),
+          Column.text("SECOND", "measured"),
+          Column.text("RATIO", "ratio"));
+
+  @Option(
+      names = "--sends",
+      description =
+          "Instead, compare delivery by the cluster with append, list and fan-out: CPU, a tail's"
+              + " delay, memory under a backlog, and the change stream's cost.")
+  private boolean comparesSends;
 
   @Option(
       names = "--nodes",
@@ -148,6 +163,10 @@ public final class FanOutBenchCommand extends LabCommand {
     try (WorkDirectory where = new WorkDirectory(context, directory);
         LocalCluster cluster = where.cluster(nodes, settings)) {
       cluster.startAll();
+      if (comparesSends) {
+        compareSends(output, cluster);
+        return ExitCode.OK;
+      }
       ProcessUse.prepare(cluster);
       var _ = BenchStore.create(cluster.endpoints(), nodes, partitions, users);
       try (TidelineClient client = cluster.connect(DEADLINE)) {
@@ -163,6 +182,40 @@ public final class FanOutBenchCommand extends LabCommand {
       }
     }
     return ExitCode.OK;
+  }
+
+  private void compareSends(Output output, LocalCluster cluster)
+      throws IOException, InterruptedException {
+    SendBench.Settings sizes =
+        new SendBench.Settings(
+            partitions,
+            users,
+            valueBytes,
+            callers,
+            Duration.ofSeconds(seconds),
+            Duration.ofSeconds(warmUpSeconds));
+    List<ObjectNode> rows = new ArrayList<>();
+    try (TidelineClient client = cluster.connect(DEADLINE)) {
+      new SendBench(cluster, client, sizes, context.nanoClock())
+          .run(
+              figure -> {
+                output.note(
+                    "%s: %s, %s"
+                        .formatted(
+                            figure.what(), rounded(figure.baseline()), rounded(figure.measured())));
+                rows.add(row(figure));
+              });
+    }
+    output.list(SEND_COLUMNS, rows.stream(), "");
+  }
+
+  private static ObjectNode row(SendBench.Figure figure) {
+    return Json.object()
+        .put("key", figure.key())
+        .put("figure", figure.what())
+        .put("baseline", rounded(figure.baseline()))
+        .put("measured", rounded(figure.measured()))
+        .put("ratio", rounded(figure.measured() / figure.baseline()));
   }
 
   private List<Figures> measure(Output output, LocalCluster cluster, TidelineClient client)

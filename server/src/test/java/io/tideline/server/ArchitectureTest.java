@@ -82,7 +82,7 @@ final class ArchitectureTest {
           .layer("member")
           .layer("backlog")
           .layer("search")
-          .layer("tail", "delivery")
+          .layer("tail", "changes", "delivery")
           .layer("records", "conversation")
           .layer("multiplex", "local")
           .layer("write")

@@ -9,6 +9,7 @@ import io.tideline.proto.v1.GetMetaRequest;
 import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
+import io.tideline.proto.v1.LeaseSharesRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMetaRequest;
@@ -39,6 +40,7 @@ enum ContentUse {
       case HeadsRequest _,
           ListTimelinesRequest _,
           ListMembersRequest _,
+          LeaseSharesRequest _,
           GetCursorsRequest _,
           ListCursorsRequest _,
           TailCursorsRequest _,

@@ -275,6 +275,12 @@ public final class RoutedPartition implements Partition {
         results -> results.stream().map(CommandResult.Delivered.class::cast).toList());
   }
 
+  @Override
+  public CompletableFuture<WriteOutcome<CommandResult.ConsumerWritten>> writeConsumer(
+      Command.WriteConsumer write) {
+    return write(write, CommandResult.ConsumerWritten.class);
+  }
+
   /** A command of the cluster itself: passes admission. */
   public CompletableFuture<WriteOutcome<CommandResult>> execute(Command command) {
     return write(List.of(command), true, List::getFirst);

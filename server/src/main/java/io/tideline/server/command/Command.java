@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.proto.internal.v1.ConsumerWrite;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.server.command.result.AppendResult;
@@ -478,6 +479,18 @@ public sealed interface Command {
       if (write.getKindCase() == DeliveryWrite.KindCase.KIND_NOT_SET) {
         throw new IllegalArgumentException("a delivery of no known kind");
       }
+    }
+  }
+
+  /**
+   * Changes the consumers in a store's first partition. Answers {@link
+   * CommandResult.ConsumerWritten}.
+   */
+  record WriteConsumer(ConsumerWrite write) implements Command {
+
+    /** Whether it erases from the engine, and so must be alone in its log entry. */
+    public boolean erases() {
+      return write.getErasedCount() > 0;
     }
   }
 

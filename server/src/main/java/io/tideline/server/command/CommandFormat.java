@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.proto.internal.v1.ConsumerWrite;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.server.command.delivery.DeliveryWrites;
 import io.tideline.server.command.format.BinaryReader;
@@ -53,6 +54,7 @@ public final class CommandFormat {
   private static final int REMOVE_CURSORS = 28;
   private static final int WRITE_CONVERSATION = 40;
   private static final int DELIVER = 41;
+  private static final int WRITE_CONSUMER = 42;
   private static final int APPEND_OF_MEMBER = 43;
 
   // Flags of APPEND: which optional fields follow.
@@ -179,6 +181,7 @@ public final class CommandFormat {
       case Command.UpdateFields c -> fixed + c.timeline().length + c.update().length;
       case Command.DeleteMeta c -> fixed + c.timeline().length;
       case Command.AdvanceTime c -> fixed;
+      case Command.WriteConsumer c -> fixed + c.write().getSerializedSize();
       case Command.Deliver c -> fixed + c.write().getSerializedSize();
       case Command.Flush c -> fixed;
       case Command.Split c -> {
@@ -334,6 +337,8 @@ public final class CommandFormat {
       }
       case Command.DeleteMeta c -> out.putByte(DELETE_META).putBytes(c.timeline());
       case Command.AdvanceTime c -> out.putByte(ADVANCE_TIME);
+      case Command.WriteConsumer c ->
+          out.putByte(WRITE_CONSUMER).putBytes(ProtoFormat.encode(c.write()));
       case Command.Deliver c -> out.putByte(DELIVER).putBytes(c.write().toByteArray());
       case Command.Flush c -> out.putByte(FLUSH);
       case Command.Split c -> {
@@ -481,6 +486,9 @@ public final class CommandFormat {
               in.readBytes());
       case DELETE_META -> new Command.DeleteMeta(in.readBytes());
       case ADVANCE_TIME -> new Command.AdvanceTime();
+      case WRITE_CONSUMER ->
+          new Command.WriteConsumer(
+              ProtoFormat.parse(ConsumerWrite.parser(), in.readBytes(), "a consumer's write"));
       case DELIVER -> new Command.Deliver(DeliveryWrites.parse(in.readBytes()));
       case FLUSH -> new Command.Flush();
       case SPLIT -> readSplit(in);

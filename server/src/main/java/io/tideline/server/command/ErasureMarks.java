@@ -14,8 +14,10 @@ import io.tideline.server.identifier.IdentifierCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 
 /**
  * The command that erases timelines, and what a partition keeps of it: for each identifier or
@@ -92,6 +94,13 @@ public final class ErasureMarks {
     }
   }
 
+  /** The last erasure of one identifier or prefix, with the time at which it was applied. */
+  public record Applied(long millis, ByteString salt, ByteString hash) {
+    private static final Comparator<Applied> ORDER =
+        Comparator.comparingLong(Applied::millis)
+            .thenComparing(Applied::hash, ByteString.unsignedLexicographicalComparator());
+  }
+
   private ErasureMarks() {}
 
   private static BinaryReader reader(byte[] bytes) throws FormatException {
@@ -108,6 +117,40 @@ public final class ErasureMarks {
   public static boolean isApplied(ReadView view, ByteString hash, long erasureMillis)
       throws IOException {
     return read(view, key(hash)).erasureMillis >= erasureMillis;
+  }
+
+  /** When the partition applied its newest erasure; 0 if there was none. */
+  public static long lastAppliedMillis(ReadView view) throws IOException {
+    return Salt.read(view).appliedMillis;
+  }
+
+  /**
+   * The first erasures after a time and a hash, in that order.
+   *
+   * @param hash empty to leave out all of that time
+   */
+  public static List<Applied> after(ReadView view, long millis, ByteString hash, int countMax)
+      throws IOException {
+    Salt salt = Salt.read(view);
+    Applied last = new Applied(hash.isEmpty() ? millis + 1 : millis, salt.bytes, hash);
+    if (salt.appliedMillis < last.millis) {
+      return List.of();
+    }
+    TreeSet<Applied> first = new TreeSet<>(Applied.ORDER);
+    try (RecordCursor marks =
+        view.records(RecordTables.PARTITION, new byte[] {MARK}, new byte[] {MARK + 1})) {
+      while (marks.next()) {
+        Applied one =
+            new Applied(
+                Mark.decode(marks.value()).appliedMillis,
+                salt.bytes,
+                ByteString.copyFrom(marks.key()).substring(1));
+        if (Applied.ORDER.compare(one, last) > 0 && first.add(one) && first.size() > countMax) {
+          first.removeLast();
+        }
+      }
+    }
+    return List.copyOf(first);
   }
 
   /** The prefixes of an erasure that a partition has yet to erase. */

@@ -2,9 +2,11 @@ package io.tideline.server.command;
 
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.LogPosition;
+import io.tideline.server.command.changes.RecentChanges;
 import io.tideline.server.command.result.CommandResult;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +53,11 @@ public interface StateMachine {
    */
   default boolean takesSeeds() {
     return false;
+  }
+
+  /** For readers of the change stream; empty unless it has timelines. Any thread. */
+  default Optional<RecentChanges> recentChanges() {
+    return Optional.empty();
   }
 
   /** The ids that the partition must not give. Any thread. */

@@ -7,6 +7,9 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.command.changes.ConsumerRecords;
+import io.tideline.server.command.changes.RecentChanges;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.DeleteMetaResult;
@@ -45,6 +48,7 @@ public final class TimelineStateMachine implements StateMachine {
   private Secrets secrets = new Secrets();
 
   private final WriteBatch out = new WriteBatch();
+  private final RecentChanges recent = new RecentChanges();
   private volatile @Nullable PartitionState state;
   private volatile SealRecord seal;
   private volatile IdFloor floor;
@@ -60,6 +64,7 @@ public final class TimelineStateMachine implements StateMachine {
     this.state = state;
     this.seal = seal;
     this.newestRowMillis = engine.stats().newestRowMillis();
+    recent.restartAt(engine.appliedState().position().index());
   }
 
   /** Picks up where the engine's content stands. */
@@ -96,6 +101,7 @@ public final class TimelineStateMachine implements StateMachine {
     state = newState;
     newestRowMillis = other.stats().newestRowMillis();
     engine = other;
+    recent.restartAt(other.appliedState().position().index());
     secrets = new Secrets();
     incomplete = null;
   }
@@ -115,6 +121,11 @@ public final class TimelineStateMachine implements StateMachine {
   @Override
   public SealRecord seal() {
     return seal;
+  }
+
+  @Override
+  public Optional<RecentChanges> recentChanges() {
+    return Optional.of(recent);
   }
 
   @Override
@@ -195,7 +206,11 @@ public final class TimelineStateMachine implements StateMachine {
     PartitionState newState;
     SealRecord newSeal;
     IdFloor newFloor;
-    boolean erases = batch.commands().getFirst() instanceof Command.Erase;
+    Command first = batch.commands().getFirst();
+    boolean erases =
+        first instanceof Command.Erase
+            || (first instanceof Command.WriteConsumer write && write.erases());
+    boolean hasNews = erases;
     if (erases) {
       secrets = new Secrets();
     }
@@ -214,6 +229,7 @@ public final class TimelineStateMachine implements StateMachine {
       newFloor = context.floor();
       if (newState != null) {
         out.expireBefore(newState.expireBeforeMillis(now));
+        hasNews |= writeNotes(context, newState.options().store());
       }
     }
     // Without a view: it keeps the memtables whose memory this may wait for.
@@ -223,10 +239,23 @@ public final class TimelineStateMachine implements StateMachine {
     if (newSeal != null) {
       seal = newSeal;
     }
+    if (hasNews) {
+      recent.wake();
+    }
     if (out.hasRows()) {
       newestRowMillis = Math.max(newestRowMillis, stamp);
     }
     return results;
+  }
+
+  /** Returns whether the change stream has got any. */
+  private boolean writeNotes(ApplyContext context, StoreOptions options) throws IOException {
+    if (!options.hasChanges()) {
+      return false;
+    }
+    List<byte[]> timelines = ChangeNotes.write(context, options.getChanges());
+    recent.add(context.position.index(), context.stamp, timelines);
+    return !timelines.isEmpty();
   }
 
   private static void noteStamp(ApplyContext context, long stampMillis) {
@@ -281,6 +310,9 @@ public final class TimelineStateMachine implements StateMachine {
       case Command.RemoveCursors remove -> ReaderRecords.remove(context, remove);
       case Command.Deliver deliver -> deliveries.apply(deliver.write());
       case Command.WriteConversation write -> ConversationWrites.apply(context, write);
+      case Command.WriteConsumer c ->
+          new CommandResult.ConsumerWritten(
+              ConsumerRecords.apply(context.view, context.out, c.write(), context.commandNumber()));
       case Command.Load load -> Loader.apply(context, load);
       case Command.AdvanceTime advance -> CommandResult.Done.INSTANCE;
       case Command.Flush flush -> CommandResult.Done.INSTANCE;

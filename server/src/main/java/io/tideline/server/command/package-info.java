@@ -65,6 +65,7 @@
  * 28 REMOVE_CURSORS       := reader bytes | withDevices u8 | count varint | timeline bytes * count
  * 40 WRITE_CONVERSATION   := ConversationWrite bytes, of conversation_state.proto
  * 41 DELIVER              := DeliveryWrite bytes, of inbox_writes.proto
+ * 42 WRITE_CONSUMER       := ConsumerWrite bytes, of change_notes.proto
  * 43 APPEND_OF_MEMBER     := the body of APPEND | sender bytes
  * </pre>
  *

@@ -9,12 +9,14 @@ import io.tideline.lsm.ReclaimScope;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.TimelineCursor;
 import io.tideline.manager.ErasureHash;
+import io.tideline.proto.internal.v1.ConsumerWrite;
 import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.proto.internal.v1.StoreRecord;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.command.TimelineStateMachine;
+import io.tideline.server.command.changes.ConsumerRecords;
 import io.tideline.server.command.delivery.TaggedKeys;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -118,6 +120,9 @@ public final class Erasures {
       erased += due.size();
     }
     if (!times.isEmpty()) {
+      if (hasConsumers(engine)) {
+        apply(engine, fromConsumers());
+      }
       // Also if none was due: a backup may have been made between an erasure and its clearing.
       var _ = engine.reclaim(ReclaimScope.OUT_OF_BOUNDS);
     }
@@ -166,7 +171,22 @@ public final class Erasures {
     }
   }
 
-  private static void apply(Engine engine, Command.Erase erase) throws IOException {
+  /** The command that takes these identifiers out of the positions of a store's consumers. */
+  Command fromConsumers() {
+    ConsumerWrite.Builder write = ConsumerWrite.newBuilder();
+    times.forEach(
+        (salt, byHash) ->
+            byHash.keySet().forEach(hash -> write.addErasedBuilder().setSalt(salt).setHash(hash)));
+    return new Command.WriteConsumer(write.build());
+  }
+
+  private static boolean hasConsumers(Engine engine) throws IOException {
+    try (ReadView view = engine.view()) {
+      return ConsumerRecords.everExisted(view);
+    }
+  }
+
+  private static void apply(Engine engine, Command erase) throws IOException {
     LogPosition last = engine.appliedState().position();
     var _ =
         TimelineStateMachine.open(engine)

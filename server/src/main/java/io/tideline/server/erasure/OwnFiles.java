@@ -17,6 +17,7 @@ import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.PartitionRouter;
 import io.tideline.server.command.ErasureMarks;
+import io.tideline.server.command.changes.ConsumerRecords;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.reclaim.ReclaimJob;
@@ -24,6 +25,7 @@ import io.tideline.server.reclaim.Reclaimer;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.ReadOutcome;
 import io.tideline.server.replica.Replica;
+import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.slowlog.SlowLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -86,6 +88,7 @@ public final class OwnFiles {
     // Written by the attempt.
     volatile Set<Long> cleared = Set.of();
     volatile Set<Long> copied = Set.of();
+    volatile Set<Long> goneFromConsumers = Set.of();
     volatile String target = "";
     volatile UsedTargets.Outcome usedTargets = UsedTargets.Outcome.NONE;
 
@@ -330,6 +333,9 @@ public final class OwnFiles {
     if (!missing.isEmpty() || catalogHere.isEmpty()) {
       return missing.isEmpty() ? "waits for its replica of the catalog" : missing;
     }
+    if (store.isPresent() && !clearConsumers(clearing, store.get(), erasures, through)) {
+      return "waits for the first partition, which keeps the positions of consumers";
+    }
     clearing.isRewriting = true;
     clearing.waitsFor = "rewrites its files, or waits for a backup that reads them";
     Failpoint.ERASURE_CLEARING.pass();
@@ -398,6 +404,41 @@ public final class OwnFiles {
       }
     }
     return "";
+  }
+
+  /**
+   * Takes the identifiers out of the positions of the store's consumers, if this node keeps those.
+   * Returns false if their partition cannot do that now.
+   *
+   * @param through gets that partition's index
+   */
+  private boolean clearConsumers(
+      Clearing clearing, StoreDescriptor store, List<OpenErasure> erasures, Map<Long, Long> through)
+      throws IOException, InterruptedException {
+    PartitionDescriptor first = store.partitions().getFirst();
+    if (!first.members().isOn(self)) {
+      return true;
+    }
+    if (!(get(router.routed(first).read()) instanceof ReadOutcome.Ready(ReadView view))) {
+      return false;
+    }
+    try (view) {
+      if (!ConsumerRecords.everExisted(view)) {
+        return true;
+      }
+      through.put(first.partitionId(), view.state().position().index());
+    }
+    // Only once, for it ends all leases.
+    if (clearing.goneFromConsumers.containsAll(ids(erasures))) {
+      return true;
+    }
+    Erasures erased = Erasures.of(erasures.stream().map(OpenErasure::getErasure).toList());
+    if (!(get(router.routed(first).execute(erased.fromConsumers()))
+        instanceof WriteOutcome.Applied)) {
+      return false;
+    }
+    clearing.goneFromConsumers = ids(erasures);
+    return clearConsumers(clearing, store, erasures, through); // For the index after it.
   }
 
   private static boolean hasAppliedAny(ReadView view, List<Erasure> erasures) throws IOException {

@@ -101,6 +101,10 @@ public interface Partition {
   CompletableFuture<WriteOutcome<List<CommandResult.Delivered>>> deliver(
       List<Command.Deliver> writes);
 
+  /** Only for a store's first partition. */
+  CompletableFuture<WriteOutcome<CommandResult.ConsumerWritten>> writeConsumer(
+      Command.WriteConsumer write);
+
   CompletableFuture<WriteOutcome<LoadResult>> load(Command.Load load);
 
   /**

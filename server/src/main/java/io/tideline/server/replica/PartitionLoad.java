@@ -100,6 +100,7 @@ public final class PartitionLoad {
         case Command.CommitCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));
         case Command.SetCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));
         case Command.RemoveCursors c -> c.timelines().forEach(timeline -> wrote(timeline, 0));
+        case Command.WriteConsumer c -> {}
         case Command.Deliver c -> DeliveryWrites.forEachAccess(c.write(), this::wrote);
         case Command.Load c -> {
           for (LoadedPiece piece : c.pieces()) {

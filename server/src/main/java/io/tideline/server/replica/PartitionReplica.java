@@ -14,6 +14,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.command.SealRecord;
 import io.tideline.server.command.StateMachine;
+import io.tideline.server.command.changes.RecentChanges;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
@@ -323,6 +324,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     appendRefusal = refusal;
   }
 
+  /** As {@link StateMachine#recentChanges}. */
+  public Optional<RecentChanges> recentChanges() {
+    return stateMachine.recentChanges();
+  }
+
   /** The index of the last entry that may have removed data; 0 for none since it was opened. */
   public long lastRemovalIndex() {
     return state.lastRemovalIndex();
@@ -335,6 +341,8 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   private Optional<Refusal> unfitFor(Command command) {
     return switch (command) {
       case Command.Split _, Command.Seal _ -> lacksRoom();
+      case Command.WriteConsumer c when c.erases() ->
+          damagedWrites.ofErasure(group).or(pressure::lacksRoomToErase);
       case Command.Erase _ -> damagedWrites.ofErasure(group).or(pressure::lacksRoomToErase);
       default -> Optional.empty();
     };

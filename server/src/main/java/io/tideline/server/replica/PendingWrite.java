@@ -57,6 +57,7 @@ final class PendingWrite<R> {
       // They fill an entry, for each needs one of its own.
       case Command.Split c -> Proposer.ENTRY_COMMANDS_MAX;
       case Command.Erase c -> Proposer.ENTRY_COMMANDS_MAX;
+      case Command.WriteConsumer c when c.erases() -> Proposer.ENTRY_COMMANDS_MAX;
       case Command.RemoveCursors c -> Proposer.ENTRY_COMMANDS_MAX;
       case Command.Seal c -> Proposer.ENTRY_COMMANDS_MAX;
       case Command.Unseal c -> Proposer.ENTRY_COMMANDS_MAX;

@@ -260,6 +260,7 @@ public final class TimelineWatchers implements ChangeListener {
         // Nothing that a tail would see.
         case Command.PutMeta c -> {}
         case Command.DeleteMeta c -> {}
+        case Command.WriteConsumer c -> {}
         case Command.AdvanceTime c -> {}
         case Command.RaiseIdFloor c -> {}
         case Command.Flush c -> {}

@@ -4,6 +4,7 @@ import io.grpc.ServerServiceDefinition;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.CursorPageServiceGrpc;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
+import io.tideline.proto.internal.v1.NodeChangeServiceGrpc;
 import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
 import io.tideline.proto.internal.v1.NodeDeliveryServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
@@ -16,6 +17,8 @@ import io.tideline.proto.internal.v1.SeedServiceGrpc;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.BackupServiceGrpc;
+import io.tideline.proto.v1.ChangeServiceGrpc;
+import io.tideline.proto.v1.ConsumerServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
@@ -76,6 +79,10 @@ import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.admin.UpgradeCalls;
 import io.tideline.server.service.backlog.BacklogCalls;
 import io.tideline.server.service.backlog.DeliveryWaits;
+import io.tideline.server.service.changes.ChangeCalls;
+import io.tideline.server.service.changes.ConsumerCalls;
+import io.tideline.server.service.changes.ConsumerLags;
+import io.tideline.server.service.changes.PartitionChanges;
 import io.tideline.server.service.conversation.ConversationCalls;
 import io.tideline.server.service.conversation.MembershipWalks;
 import io.tideline.server.service.conversation.Summaries;
@@ -160,6 +167,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** All services of the contract, wired. */
 public final class GrpcServices {
@@ -177,6 +185,8 @@ public final class GrpcServices {
   private final Multiplexer multiplexer;
   private final RestoreCalls restoreCalls;
   private final Repairer repairer;
+  private final ChangeCalls changes;
+  private final ConsumerLags consumerLags;
   private final CleanupJobs cleanups;
   private final VersionGate versions;
   private final List<ServerServiceDefinition> definitions;
@@ -191,6 +201,8 @@ public final class GrpcServices {
       BatchReads batchReads,
       Multiplexer multiplexer,
       RestoreCalls restoreCalls,
+      ChangeCalls changes,
+      ConsumerLags consumerLags,
       Repairer repairer,
       CleanupJobs cleanups,
       VersionGate versions,
@@ -205,6 +217,8 @@ public final class GrpcServices {
     this.multiplexer = multiplexer;
     this.restoreCalls = restoreCalls;
     this.repairer = repairer;
+    this.changes = changes;
+    this.consumerLags = consumerLags;
     this.cleanups = cleanups;
     this.versions = versions;
     this.definitions = definitions;
@@ -230,6 +244,7 @@ public final class GrpcServices {
         lateRefusals::waiting);
     batchReads.bindTo(metrics);
     multiplexer.bindTo(metrics);
+    consumerLags.bindTo(metrics);
     metrics.counter(
         "tideline.user.membership.reads",
         "Reads of end users' membership records",
@@ -240,6 +255,7 @@ public final class GrpcServices {
   public void close() {
     restoreCalls.close();
     repairer.close();
+    consumerLags.close();
     cleanups.close();
     searches.close();
   }
@@ -248,6 +264,7 @@ public final class GrpcServices {
   public void endStreams() {
     restoreCalls.stop();
     repairer.stop();
+    changes.stop();
     cleanups.stop();
     lateRefusals.close();
     multiplexer.stop();
@@ -435,6 +452,15 @@ public final class GrpcServices {
                 new VersionGate(catalog, stores),
                 clock),
             walks);
+    ChangeCalls changes =
+        new ChangeCalls(
+            stores,
+            new PartitionChanges(stores, forwarding, localReplicas, clock),
+            members.clusterId(),
+            clock,
+            monotonic);
+    ConsumerCalls consumers = new ConsumerCalls(stores, forwarding, changes, clock);
+    ConsumerLags consumerLags = new ConsumerLags(catalog, router, clock, monotonic);
     return new GrpcServices(
         tails,
         newsElsewhere,
@@ -445,11 +471,24 @@ public final class GrpcServices {
         batchReads,
         multiplexer,
         restoreCalls,
+        changes,
+        consumerLags,
         new Repairer(catalog, router, inspections, repairs, runner.memory(), monotonic),
         cleanups,
         new VersionGate(catalog, stores),
         List.of(
             newsCalls.bindService(),
+            new ServiceTable(ChangeServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(ChangeServiceGrpc.getReadChangesMethod(), changes::read)
+                .build(),
+            new ServiceTable(NodeChangeServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(NodeChangeServiceGrpc.getReadLocalChangesMethod(), changes::readLocal)
+                .build(),
+            new ServiceTable(ConsumerServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(ConsumerServiceGrpc.getLeaseSharesMethod(), consumers::lease)
+                .on(ConsumerServiceGrpc.getListConsumersMethod(), consumers::list)
+                .on(ConsumerServiceGrpc.getDeleteConsumerMethod(), consumers::delete)
+                .build(),
             new ServiceTable(ErasureServiceGrpc.getServiceDescriptor(), runner, false)
                 .on(ErasureServiceGrpc.getEraseMethod(), erase::erase)
                 .build(),
@@ -580,7 +619,9 @@ public final class GrpcServices {
                 protos,
                 cluster,
                 node,
-                warnings,
+                () ->
+                    Stream.concat(warnings.get().stream(), consumerLags.warnings().stream())
+                        .toList(),
                 monotonic,
                 runner)));
   }

@@ -22,6 +22,7 @@ public enum CallKind {
     return switch (options.getExtension(NeedsOption.timedAs)) {
       case TIMED_AS_READ -> READ;
       case TIMED_AS_WRITE -> WRITE;
+      case TIMED_AS_NONE -> NEVER_SLOW;
       case TIMED_AS_UNSPECIFIED, UNRECOGNIZED -> of(options.getExtension(NeedsOption.needs));
     };
   }

@@ -393,6 +393,7 @@ final class TimelineModelTest {
         case Command.RemoveCursors remove -> throw new AssertionError(remove);
         case Command.SetCursors set -> throw new AssertionError(set);
         case Command.WriteConversation write -> throw new AssertionError(write);
+        case Command.WriteConsumer write -> throw new AssertionError(write);
         case Command.Deliver deliver -> throw new AssertionError(deliver);
         case Command.Flush flush -> throw new AssertionError(flush);
         case Command.Split split -> throw new AssertionError(split);

@@ -39,6 +39,17 @@ public final class TaggedKeys {
     return key(timeline, NOTE, Longs.toByteArray(logIndex));
   }
 
+  /** The log index in the key of a note. */
+  public static long noteIndex(byte[] noteKey) {
+    return Longs.fromByteArray(
+        Arrays.copyOfRange(noteKey, noteKey.length - Long.BYTES, noteKey.length));
+  }
+
+  /** Above all keys of a timeline. */
+  public static byte[] end(byte[] timeline) {
+    return key(timeline, 0xFF, NONE);
+  }
+
   public static byte[] state(byte[] conversation) {
     return key(conversation, STATE, NONE);
   }

@@ -21,6 +21,7 @@ public sealed interface CommandResult
         CommandResult.FieldsUpdated,
         CommandResult.CursorsRemoved,
         CommandResult.Delivered,
+        CommandResult.ConsumerWritten,
         CommandResult.NotSealed,
         CommandResult.CatalogChanged {
 
@@ -35,6 +36,9 @@ public sealed interface CommandResult
    * @param hasMore whether it has stopped early, and is to be repeated
    */
   record CursorsRemoved(int count, boolean hasMore) implements CommandResult {}
+
+  /** What a {@code Command.WriteConsumer} gave: whether the version was the expected one. */
+  record ConsumerWritten(boolean isWritten) implements CommandResult {}
 
   /** What a {@code Command.Deliver} gave. */
   record Delivered(DeliveryOutcome outcome) implements CommandResult {}

@@ -59,6 +59,7 @@ public final class ResultFormat {
   private static final int CURSORS_REMOVED = 37;
   private static final int CONVERSATION_WRITTEN = 50;
   private static final int DELIVERED = 51;
+  private static final int CONSUMER_WRITTEN = 52;
   private static final int NOT_A_MEMBER = 53;
   private static final int BACKLOGGED = 54;
 
@@ -118,6 +119,8 @@ public final class ResultFormat {
       case CursorsResult r -> writeCursors(out, r);
       case CommandResult.CursorsRemoved r ->
           out.putByte(CURSORS_REMOVED).putLength(r.count()).putByte(r.hasMore() ? 1 : 0);
+      case CommandResult.ConsumerWritten r ->
+          out.putByte(CONSUMER_WRITTEN).putByte(r.isWritten() ? 1 : 0);
       case CommandResult.Delivered r -> out.putByte(DELIVERED).putBytes(r.outcome().toByteArray());
       case LoadResult r ->
           out.putByte(LOADED)
@@ -264,6 +267,7 @@ public final class ResultFormat {
       case FANNED_OUT -> readFanOut(in);
       case CURSORS_COMMITTED -> readCursors(in);
       case CURSORS_REMOVED -> new CommandResult.CursorsRemoved(in.readLength(), readBoolean(in));
+      case CONSUMER_WRITTEN -> new CommandResult.ConsumerWritten(readBoolean(in));
       case DELIVERED ->
           new CommandResult.Delivered(
               ProtoFormat.parse(DeliveryOutcome.parser(), in.readBytes(), "a delivery's result"));

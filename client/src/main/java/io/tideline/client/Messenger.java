@@ -9,7 +9,6 @@ import io.tideline.proto.v1.DescribeBacklogRequest;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -38,17 +37,15 @@ public final class Messenger {
   private static final int PAGE_LIMIT = 100;
 
   private final ClientCore core;
-  private final String prefix;
   private final TidelineClient client;
   private final StoreCalls calls;
   private final MemberCalls members;
   private final MemberSends sends;
 
-  Messenger(ClientCore core, CallSettings settings, String prefix) {
+  Messenger(ClientCore core, CallSettings settings, String store) {
     this.core = core;
-    this.prefix = Objects.requireNonNull(prefix, "prefix");
     this.client = new TidelineClient(core, settings);
-    this.calls = new StoreCalls(core.caller(), settings, prefix + "_conversations");
+    this.calls = new StoreCalls(core.caller(), settings, store);
     this.members = new MemberCalls(calls, core.requestIds());
     this.sends = new MemberSends(core, settings);
   }
@@ -67,7 +64,7 @@ public final class Messenger {
    * @return this messenger
    */
   public Messenger createStores(MessengerSettings settings) {
-    new MessengerSetup(client.stores(), calls, prefix, settings).run();
+    new MessengerSetup(client.stores(), calls, settings).run();
     return this;
   }
 

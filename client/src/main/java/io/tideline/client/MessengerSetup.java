@@ -5,15 +5,20 @@ import io.grpc.Status;
 import io.tideline.proto.v1.AdoptMembersRequest;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.Annotations;
+import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.Store;
 import io.tideline.proto.v1.StoreServiceGrpc;
+import java.util.Optional;
 
 /**
  * Creates a messenger's stores, or takes over existing ones. Several programs may do so at once,
  * and each resumes what another has begun.
  */
 final class MessengerSetup {
+
+  /** Follows the prefix in the name of a conversation store. */
+  static final String CONVERSATIONS = "_conversations";
 
   /** The annotation of a conversation store that has delivery, but not yet all of its members. */
   private static final String ADOPTING = "adopting";
@@ -23,10 +28,11 @@ final class MessengerSetup {
   private final MessengerSettings settings;
   private final DeliverySettings delivery;
 
-  MessengerSetup(StoreClient stores, StoreCalls calls, String prefix, MessengerSettings settings) {
+  MessengerSetup(StoreClient stores, StoreCalls calls, MessengerSettings settings) {
     this.stores = stores;
     this.calls = calls;
     this.settings = settings;
+    String prefix = calls.store().replaceFirst(CONVERSATIONS + "$", "");
     this.delivery =
         DeliverySettings.of(prefix + "_inboxes", prefix + "_memberships")
             .withFanOutMembersMax(settings.fanOutMembersMax)
@@ -34,9 +40,15 @@ final class MessengerSetup {
   }
 
   void run() {
-    createIfAbsent(spec(delivery.inboxStore(), "user").ttl(settings.inboxTtl).build());
+    DeliveryOptions names =
+        find(calls.store())
+            .map(Store::getOptions)
+            .filter(options -> options.hasDelivery())
+            .map(options -> options.getDelivery())
+            .orElse(delivery.toWire());
+    createIfAbsent(spec(names.getInboxStore(), "user").ttl(settings.inboxTtl).build());
     Store memberships =
-        createIfAbsent(spec(delivery.membershipStore(), "user", "conversation").build());
+        createIfAbsent(spec(names.getMembershipStore(), "user", "conversation").build());
     StoreSpec.Builder spec = spec(calls.store(), "conversation").delivery(delivery);
     settings.index.ifPresent(spec::messageIndex);
     Store store = createIfAbsent(spec.build());
@@ -63,14 +75,22 @@ final class MessengerSetup {
     return spec;
   }
 
-  private Store createIfAbsent(StoreSpec spec) {
+  private Optional<Store> find(String name) {
     try {
-      return stores.wireStore(spec.name());
+      return Optional.of(stores.wireStore(name));
     } catch (TidelineException absent) {
       if (absent.code() != ErrorCode.STORE_NOT_FOUND) {
         throw absent;
       }
+      return Optional.empty();
     }
+  }
+
+  private Store createIfAbsent(StoreSpec spec) {
+    return find(spec.name()).orElseGet(() -> create(spec));
+  }
+
+  private Store create(StoreSpec spec) {
     try {
       stores.create(spec);
     } catch (TidelineException raced) {

@@ -192,7 +192,12 @@ public final class TidelineClient implements AutoCloseable {
 
   /** The messenger whose stores begin with this prefix. Makes no call. */
   public Messenger messenger(String prefix) {
-    return new Messenger(core, settings, prefix);
+    return messengerOn(Objects.requireNonNull(prefix, "prefix") + MessengerSetup.CONVERSATIONS);
+  }
+
+  /** The messenger on a conversation store of any name; see {@link StoreSettings#delivery}. */
+  public Messenger messengerOn(String conversationStore) {
+    return new Messenger(core, settings, conversationStore);
   }
 
   /** The change stream of a store; see {@link StoreSettings#changes}. Makes no call. */

@@ -3,7 +3,6 @@ package io.tideline.it;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.Identifier;
-import io.tideline.client.InboxState;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.access.UserTokenSigner;
 import io.tideline.it.harness.ClosedNode;
@@ -11,6 +10,7 @@ import io.tideline.it.harness.Programs;
 import io.tideline.server.FreePorts;
 import io.tideline.tools.im.Im;
 import io.tideline.tools.im.ImDevice;
+import io.tideline.tools.im.ImDeviceState;
 import io.tideline.tools.im.ImMessage;
 import io.tideline.tools.im.ImReader;
 import io.tideline.tools.im.ImUpdate;
@@ -123,7 +123,7 @@ class BrowserChatIT {
     try (TidelineClient application = node.client().token(accountToken).build();
         TidelineClient phone =
             node.client().token(signer.renewing("bob", Duration.ofHours(2))).build();
-        ImDevice device = new ImReader(phone, "bob").device(InboxState.ofNewDevice())) {
+        ImDevice device = new ImReader(phone, "bob").device(ImDeviceState.ofNewDevice())) {
       while (!isOver) {
         ImDevice.Pulled pulled = device.pull();
         for (ImUpdate update : pulled.updates()) {

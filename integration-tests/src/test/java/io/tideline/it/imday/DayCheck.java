@@ -165,7 +165,6 @@ final class DayCheck {
             user,
             after,
             left == 0 ? timeline.lastId() : left,
-            joined,
             left == 0 ? Optional.empty() : Optional.of(leave));
     long afterMin = record.lastIdBeforeJoin(membership.place()).orElse(0);
     long afterMax = isFounder ? 0 : joined - 1;
@@ -195,7 +194,7 @@ final class DayCheck {
     device.shown().keySet().stream()
         .filter(conversation -> !his.containsKey(conversation))
         .forEach(conversation -> differences.add(device.name() + " shows foreign " + conversation));
-    DeviceCheck check = new DeviceCheck(device, record, differences::add);
+    DeviceCheck check = new DeviceCheck(device, differences::add);
     his.values().forEach(check::check);
   }
 

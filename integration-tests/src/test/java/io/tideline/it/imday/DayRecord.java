@@ -4,7 +4,6 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * What was done in a day and what was acknowledged of it: the model that stores and devices are
@@ -15,31 +14,25 @@ public final class DayRecord {
   /** A user's place in a conversation. */
   record Place(String conversation, String user) {}
 
-  /** Orders what happened on different threads. */
-  private final AtomicLong clock = new AtomicLong();
-
-  private final Map<Step, Long> begun = new ConcurrentHashMap<>();
-  private final Map<Step, Long> ended = new ConcurrentHashMap<>();
+  private final Set<Step> ended = ConcurrentHashMap.newKeySet();
   private final Map<Step.Post, Long> ids = new ConcurrentHashMap<>();
   private final Map<String, Long> lastIds = new ConcurrentHashMap<>();
   private final Map<Place, Long> lastIdsBeforeJoin = new ConcurrentHashMap<>();
   private final Map<Place, Long> read = new ConcurrentHashMap<>();
   private final Map<Step.Edit, Integer> editAttempts = new ConcurrentHashMap<>();
-  private final Set<Conversation> untold = ConcurrentHashMap.newKeySet();
 
   static Place place(Step step) {
     return new Place(step.conversation().id(), step.user());
   }
 
   void begin(Step step) {
-    begun.put(step, clock.incrementAndGet());
     if (step instanceof Step.Join) {
       lastIdsBeforeJoin.put(place(step), lastIds.getOrDefault(step.conversation().id(), 0L));
     }
   }
 
   void end(Step step) {
-    ended.put(step, clock.incrementAndGet());
+    ended.add(step);
   }
 
   void posted(Step.Post post, long id) {
@@ -49,11 +42,6 @@ public final class DayRecord {
 
   void editAttempted(Step.Edit edit) {
     editAttempts.merge(edit, 1, Integer::sum);
-  }
-
-  /** An edit was found done after a failure: perhaps no inbox has been told. */
-  void perhapsUntold(Conversation conversation) {
-    untold.add(conversation);
   }
 
   void read(String conversation, String user, long id) {
@@ -68,7 +56,7 @@ public final class DayRecord {
 
   /** How many steps of a kind were done. */
   public long count(Class<? extends Step> kind) {
-    return ended.keySet().stream().filter(kind::isInstance).count();
+    return ended.stream().filter(kind::isInstance).count();
   }
 
   Map<Step.Post, Long> posts() {
@@ -84,18 +72,11 @@ public final class DayRecord {
   }
 
   Set<Step> done() {
-    return ended.keySet();
+    return ended;
   }
 
   boolean wasDone(Step step) {
-    return ended.containsKey(step);
-  }
-
-  /** Whether one step was begun before another had ended. */
-  boolean beganBeforeEnd(Step first, Step second) {
-    Long start = begun.get(first);
-    Long end = ended.get(second);
-    return start != null && end != null && start < end;
+    return ended.contains(step);
   }
 
   /** An id that the conversation had reached before the user joined; empty for founders. */
@@ -111,9 +92,5 @@ public final class DayRecord {
 
   int editAttempts(Step.Edit edit) {
     return editAttempts.getOrDefault(edit, 0);
-  }
-
-  Set<Conversation> perhapsUntold() {
-    return untold;
   }
 }

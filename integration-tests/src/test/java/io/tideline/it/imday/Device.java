@@ -1,7 +1,7 @@
 package io.tideline.it.imday;
 
-import io.tideline.client.InboxState;
 import io.tideline.tools.im.ImDevice;
+import io.tideline.tools.im.ImDeviceState;
 import io.tideline.tools.im.ImMessage;
 import io.tideline.tools.im.ImReader;
 import io.tideline.tools.im.ImUpdate;
@@ -26,16 +26,15 @@ final class Device {
   private final Map<String, List<Long>> shown = new HashMap<>();
   private final Map<String, TreeMap<Long, ImMessage>> views = new HashMap<>();
   private final List<String> defects = new ArrayList<>();
-  private byte[] state = InboxState.ofNewDevice().toBytes();
+  private byte[] state = ImDeviceState.ofNewDevice().toBytes();
   private ImDevice running;
   private int restarts;
-  private int fallBacks;
 
   Device(ImReader reader, String kind) {
     this.reader = reader;
     this.user = reader.user();
     this.name = kind + " device of " + user;
-    this.running = reader.device(InboxState.fromBytes(state));
+    this.running = reader.device(ImDeviceState.fromBytes(state));
   }
 
   /** One pull, kept; whether there is more. */
@@ -66,13 +65,7 @@ final class Device {
   void restart() {
     restarts++;
     running.close();
-    running = reader.device(InboxState.fromBytes(state));
-  }
-
-  /** A new start that looks into all conversations. */
-  void restartThoroughly() {
-    restart();
-    running.readConversations();
+    running = reader.device(ImDeviceState.fromBytes(state));
   }
 
   private void take(ImUpdate update) {
@@ -81,18 +74,13 @@ final class Device {
         show(received.conversation(), received.message().id());
         view(received.conversation()).put(received.message().id(), received.message());
       }
-      case ImUpdate.Changed changed -> {
-        show(changed.conversation(), changed.changeId());
-        // Not if it is from before the user joined.
-        view(changed.conversation()).replace(changed.message().id(), changed.message());
+      case ImUpdate.Changed(String conversation, ImMessage message) -> {
+        if (view(conversation).replace(message.id(), message) == null) {
+          defects.add(name + " is told " + update + " of what it has not");
+        }
       }
       // Nobody deletes, and conversations are kept for ever.
-      case ImUpdate.Removed removed -> defects.add(name + " is told " + removed);
-      case ImUpdate.Restarted restarted -> defects.add(name + " is told " + restarted);
-      case ImUpdate.Lost lost -> defects.add(name + " is told " + lost);
-      case ImUpdate.ReadingConversations reading ->
-          fallBacks += reading.lostInboxEntries() > 0 ? 1 : 0;
-      case ImUpdate.ReadingInbox _ -> {}
+      default -> defects.add(name + " is told " + update);
     }
   }
 
@@ -120,7 +108,7 @@ final class Device {
     return name;
   }
 
-  /** Ids of messages and changes by conversation, in the order in which they came. */
+  /** Ids of messages by conversation, in the order in which they came. */
   Map<String, List<Long>> shown() {
     return shown;
   }
@@ -137,10 +125,5 @@ final class Device {
 
   int restarts() {
     return restarts;
-  }
-
-  /** How often its inbox had lost what it had not read. */
-  int fallBacks() {
-    return fallBacks;
   }
 }

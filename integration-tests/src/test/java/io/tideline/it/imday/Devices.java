@@ -35,7 +35,6 @@ final class Devices {
   /** Of those that are turned on, by one number: which begin again, and how. */
   private static final double CRASH_SHARE = 0.15;
 
-  private static final double THOROUGH_SHARE = 0.25;
   private static final double RESTART_SHARE = 0.4;
 
   private final DayRecord record;
@@ -117,9 +116,7 @@ final class Devices {
     if (what < CRASH_SHARE) {
       ifReachable(device::pullAndForget);
     } else {
-      if (what < THOROUGH_SHARE) {
-        ifReachable(device::restartThoroughly);
-      } else if (what < RESTART_SHARE) {
+      if (what < RESTART_SHARE) {
         device.restart();
       }
       ifReachable(device::pull);
@@ -144,7 +141,7 @@ final class Devices {
       persistence.run(device.name(), device::pullAll);
     }
     for (Device device : slow) {
-      persistence.run(device.name(), device::restartThoroughly);
+      device.restart();
       persistence.run(device.name(), device::pullAll);
     }
     assertThat(all().stream().flatMap(device -> device.defects().stream()).limit(20)).isEmpty();

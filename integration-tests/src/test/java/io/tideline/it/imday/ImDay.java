@@ -75,7 +75,8 @@ public final class ImDay {
       // What is compared below comes from disk and log, not from the memory of the node.
       killNode();
       long checkStart = System.nanoTime();
-      sayGoodNight(im);
+      plan.conversations()
+          .forEach(each -> sending.run(each.id(), () -> im.awaitDelivery(each.id())));
       devices.finish();
       long inboxEntries =
           new DayCheck(parties.application(), user -> parties.reader(user, PATIENT), plan, record)
@@ -161,24 +162,6 @@ public final class ImDay {
     }
   }
 
-  /**
-   * An edit whose answer was lost was perhaps announced to no inbox; the conversation's next
-   * message tells of it.
-   */
-  private void sayGoodNight(Im im) {
-    int number = Integer.MAX_VALUE;
-    for (Conversation conversation : record.perhapsUntold()) {
-      Step.Post goodNight =
-          new Step.Post(
-              number,
-              conversation,
-              conversation.founders().getFirst(),
-              number + " good night, everybody");
-      new Sender(im, List.of(goodNight), record, sending).call();
-      number--;
-    }
-  }
-
   private static double seconds(long startNanos) {
     return (System.nanoTime() - startNanos) / 1e9;
   }
@@ -197,15 +180,12 @@ public final class ImDay {
         record.count(Step.Join.class),
         record.count(Step.Leave.class));
     System.out.printf(
-        "%,d kills; %,d calls of senders and %,d of readers failed and were repeated; %,d"
-            + " conversations with an edit in doubt; devices restarted %,d times and %,d times"
-            + " without their inbox; %.1f s, checked in %.1f s%n",
+        "%,d kills; %,d calls of senders and %,d of readers failed and were repeated; devices"
+            + " restarted %,d times; %.1f s, checked in %.1f s%n",
         size.kills() + 1,
         sending.failures(),
         reading.failures(),
-        record.perhapsUntold().size(),
         devices.all().stream().mapToInt(Device::restarts).sum(),
-        devices.all().stream().mapToInt(Device::fallBacks).sum(),
         daySeconds,
         checkSeconds);
   }

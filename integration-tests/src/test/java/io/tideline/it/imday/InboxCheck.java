@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 
 /**
  * Compares a user's inbox with his conversations: nothing twice, nothing that is not there, the
- * copies as they were sent, and every message that was sent while he was known as a member.
+ * copies of only unchanged messages, and every message that was sent while he was a member.
  */
 final class InboxCheck {
 
@@ -63,7 +63,8 @@ final class InboxCheck {
       differences.accept("has a second " + entry);
     }
     boolean isCopy = entry.message().get("sender") != null;
-    if (isCopy != (timeline.entry(id).kind() == EntryKind.MESSAGE)) {
+    if (isCopy
+        != (timeline.entry(id).kind() == EntryKind.MESSAGE && timeline.lastChange(id) == id)) {
       differences.accept("has " + entry + " for " + timeline.entry(id));
     } else if (isCopy
         && timeline.origin(id).orElse(null) instanceof Step.Post post
@@ -73,17 +74,10 @@ final class InboxCheck {
     }
   }
 
-  /**
-   * Not of one who has left: what was given a smaller id than his leaving may have looked for
-   * members when he was none any more. Not changes: whoever announced one may have failed.
-   */
   private void requireMessages(Membership membership) {
-    if (membership.leave().isPresent()) {
-      return;
-    }
     Timeline timeline = membership.timeline();
     String conversation = timeline.conversation().id();
-    for (long id : DayCheck.ids(membership.toldFrom(), timeline.lastId())) {
+    for (long id : DayCheck.ids(membership.after(), membership.through())) {
       if (timeline.entry(id).kind() == EntryKind.MESSAGE
           && !found.contains(conversation + "#" + id)) {
         differences.accept("has not " + timeline.entry(id) + " of " + conversation);

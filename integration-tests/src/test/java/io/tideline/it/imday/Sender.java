@@ -69,7 +69,6 @@ final class Sender implements Callable<Void> {
         edit.toString(),
         () -> {
           if (failed[0] && textOf(edit.post()).equals(edit.text())) {
-            record.perhapsUntold(edit.conversation());
             return;
           }
           failed[0] = true;

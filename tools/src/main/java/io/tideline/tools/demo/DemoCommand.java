@@ -61,7 +61,9 @@ public final class DemoCommand implements Callable<Integer> {
   /** Heap of the node: what a real one of this size would get by on. */
   private static final String HEAP = "512m";
 
-  private static final int INBOX_CAP = 20;
+  /** Low, so that the demo has large groups too. */
+  private static final int FAN_OUT_MEMBERS_MAX = 20;
+
   private static final int MESSAGES_MIN = 100;
   private static final int MESSAGES_MAX = 1_000_000;
 
@@ -117,7 +119,7 @@ public final class DemoCommand implements Callable<Integer> {
     }
     Output output = outputOptions.output(context);
     Narrator narrator = new Narrator(context, output.isJson());
-    Expectations expected = new Expectations(chat(narrator), INBOX_CAP);
+    Expectations expected = new Expectations(chat(narrator), FAN_OUT_MEMBERS_MAX);
     Path home = home();
     JavaLaunch launch = JavaLaunch.likeThisProcess(MAIN_CLASS, HEAP);
     ObjectNode report;

@@ -14,7 +14,6 @@ import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Progress;
 import io.tideline.tools.cli.ToolContext;
-import io.tideline.tools.transfer.ChatStores;
 import io.tideline.tools.transfer.ChatTarget;
 import io.tideline.tools.transfer.ChatWriter;
 import io.tideline.tools.transfer.ClientSink;
@@ -32,8 +31,8 @@ import org.HdrHistogram.Histogram;
  * <p>Not thread-safe: one thread runs it once.
  */
 final class DemoScript {
-  private static final ChatTarget TARGET = new ChatTarget("conversations", Optional.of("inbox"));
-  private static final Duration INBOX_TTL = Duration.ofDays(14);
+  private static final ChatTarget TARGET =
+      new ChatTarget(DemoStores.CONVERSATIONS, Optional.empty());
 
   /** How long writers wait for the killed node: longer than the node may take to come back. */
   private static final Duration PATIENCE = Duration.ofSeconds(180);
@@ -73,9 +72,9 @@ final class DemoScript {
     try (TidelineClient client = TidelineClient.connect(node.endpoint())) {
       TimelineCheck check = new TimelineCheck(client);
       createStores(client);
-      String user = Expectations.largest(expected.inboxes());
-      Device phone = new Device("phone", TARGET.inboxes().orElseThrow(), user, 100);
-      Device laptop = new Device("laptop", TARGET.inboxes().orElseThrow(), user, 400);
+      String user = expected.busiestUser();
+      Device phone = new Device("phone", user, 100);
+      Device laptop = new Device("laptop", user, 400);
       int half = expected.messages().size() / 2;
 
       writeFirstHalf(client, half);
@@ -106,12 +105,20 @@ final class DemoScript {
   }
 
   private void createStores(TidelineClient client) {
-    narrator.step("Creating two stores");
-    ChatStores.conversations(client, TARGET.conversations());
-    ChatStores.inboxes(client, TARGET.inboxes().orElseThrow(), Optional.of(INBOX_TTL));
+    narrator.step("Creating three stores, and the members of each conversation");
+    stores(client).create();
     narrator.say("'conversations': one timeline per conversation, kept for ever: the history.");
     narrator.say(
         "'inbox': one timeline per user, entries expire after 14 days: what devices sync.");
+    narrator.say("'memberships': the conversations of each user.");
+    narrator.say(
+        "Groups of more than "
+            + expected.fanOutMembersMax()
+            + " get no copies: devices read them directly, in the same call.");
+  }
+
+  private DemoStores stores(TidelineClient client) {
+    return new DemoStores(client.withDeadline(PATIENCE), expected);
   }
 
   // --- Writing ---
@@ -120,26 +127,26 @@ final class DemoScript {
     narrator.step(
         "Writing "
             + Humans.count(half)
-            + " messages, each into its conversation and the inboxes of its members");
+            + " messages, one append each; the node delivers them to the members");
     ClientSink sink = new ClientSink(client, PATIENCE);
     try (Progress progress = new Progress(context, "   write", "messages")) {
       ChatWriter writer = writer(sink, 0, progress);
       long startNanos = context.nanoClock().getAsLong();
       submit(writer, 0, half, progress);
       writer.drain();
+      stores(client).awaitDelivery();
       long nanos = context.nanoClock().getAsLong() - startNanos;
       ChatWriter.Counts counts = writer.counts();
       double messages = counts.messages() * 1e9 / nanos;
-      double inboxWrites = counts.inboxWrites() * 1e9 / nanos;
+      double inboxWrites = expected.inboxEntries(half) * 1e9 / nanos;
       report.put("messages_per_second", Math.round(messages));
       report.put("inbox_writes_per_second", Math.round(inboxWrites));
       say(
           progress,
           Humans.count(counts.messages())
               + " messages and "
-              + Humans.count(counts.inboxWrites())
-              + " inbox entries, each on disk before it was"
-              + " acknowledged: "
+              + Humans.count(expected.inboxEntries(half))
+              + " inbox entries, all on disk: "
               + Humans.rate(messages)
               + " messages, "
               + Humans.rate(inboxWrites)
@@ -180,7 +187,7 @@ final class DemoScript {
               message,
               Optional.of("demo-" + i),
               "demo-" + i,
-              expected.recipients(i),
+              List.of(),
               first));
       report(writer, from, progress);
     }
@@ -194,18 +201,15 @@ final class DemoScript {
 
   private void syncDevices(TidelineClient client, String user, Device phone, Device laptop) {
     narrator.step("Two devices of " + user + " sync, each from its own position");
-    phone.sync(client, Integer.MAX_VALUE);
-    laptop.sync(client, 1);
+    int all = phone.sync(DemoStores.messenger(client), Integer.MAX_VALUE);
+    int some = laptop.sync(DemoStores.messenger(client), 1);
     narrator.say(
         "The phone pulled everything: "
-            + Humans.count(phone.messages().size())
-            + " entries in "
+            + Humans.count(all)
+            + " messages in "
             + phone.calls()
-            + " calls; it stands at id "
-            + phone.position()
-            + ".");
-    narrator.say(
-        "The laptop went to sleep after one call; it stands at id " + laptop.position() + ".");
+            + " calls.");
+    narrator.say("The laptop went to sleep after one call, with " + Humans.count(some) + ".");
   }
 
   private void browseHistory(TidelineClient client, TimelineCheck check) {
@@ -250,11 +254,13 @@ final class DemoScript {
       }
     }
     Histogram pull = new Histogram(3);
-    TimelineKey inbox = TARGET.inbox(user);
-    long last = client.head(inbox).lastSequenceId();
+    TimelineKey inbox = TimelineKey.of(DemoStores.INBOXES, user);
+    // A log of only large groups leaves the inboxes nearly empty.
+    TimelineKey pulled = client.head(inbox).lastSequenceId() < PULL_ENTRIES ? diary : inbox;
+    long last = client.head(pulled).lastSequenceId();
     for (int i = -WARM_UP; i < PULLS; i++) {
       long from = 1 + (long) (random.nextDouble() * Math.max(1, last - PULL_ENTRIES));
-      ScanSpec page = ScanSpec.builder(inbox).from(from).pageSize(PULL_ENTRIES).build();
+      ScanSpec page = ScanSpec.builder(pulled).from(from).pageSize(PULL_ENTRIES).build();
       long startNanos = context.nanoClock().getAsLong();
       client.scanPage(page);
       if (i >= 0) {
@@ -362,23 +368,17 @@ final class DemoScript {
   private void verifyEverything(TidelineClient client, TimelineCheck check) {
     narrator.step("Reading everything back and comparing it with what was acknowledged");
     try (Progress progress = new Progress(context, "   verify", "entries")) {
-      double all = expected.messages().size() + expected.inboxEntries();
-      expected
-          .conversations()
-          .forEach(
-              (name, indexes) -> {
-                check.check(
-                    TARGET.conversation(name),
-                    indexes.stream().map(expected::inConversation).toList());
-                progress.update(check.entries(), check.entries() / all);
-              });
-      expected
-          .inboxes()
-          .forEach(
-              (user, indexes) -> {
-                check.check(TARGET.inbox(user), indexes.stream().map(expected::inInbox).toList());
-                progress.update(check.entries(), check.entries() / all);
-              });
+      stores(client).awaitDelivery();
+      double all = expected.messages().size() + expected.inboxEntries(expected.messages().size());
+      for (String name : expected.conversations().keySet()) {
+        check.check(TARGET.conversation(name), expected.contents(name));
+        progress.update(check.entries(), check.entries() / all);
+      }
+      for (String user : expected.users()) {
+        check.checkInbox(
+            TimelineKey.of(DemoStores.INBOXES, user), user, DemoStores.messenger(client), expected);
+        progress.update(check.entries(), check.entries() / all);
+      }
     }
     if (check.problemCount() == 0) {
       narrator.say(
@@ -396,22 +396,14 @@ final class DemoScript {
   private void catchUp(
       TidelineClient client, String user, Device phone, Device laptop, TimelineCheck check) {
     narrator.step("The devices catch up");
-    List<Integer> inbox = expected.inbox(user);
     for (Device device : List.of(phone, laptop)) {
-      int came = device.sync(client, Integer.MAX_VALUE);
-      narrator.say(
-          "The "
-              + device.name()
-              + " pulled "
-              + Humans.count(came)
-              + " new entries and stands at id "
-              + device.position()
-              + ".");
+      int came = device.sync(DemoStores.messenger(client), Integer.MAX_VALUE);
+      narrator.say("The " + device.name() + " pulled " + Humans.count(came) + " new messages.");
       check.compare(
           "the " + device.name() + " of " + user,
           device.messages(),
-          i -> expected.inInbox(inbox.get(i)),
-          inbox.size());
+          expected.conversationsOf(user),
+          expected);
     }
   }
 
@@ -431,7 +423,7 @@ final class DemoScript {
   private void conclude(TimelineCheck check, long startNanos) {
     Duration elapsed = Duration.ofNanos(context.nanoClock().getAsLong() - startNanos);
     report.put("messages", expected.messages().size());
-    report.put("inbox_entries", expected.inboxEntries());
+    report.put("inbox_entries", expected.inboxEntries(expected.messages().size()));
     report.put("elapsed_ms", elapsed.toMillis());
     report.put("ok", check.problemCount() == 0);
     report.put("problem_count", check.problemCount());

@@ -1,75 +1,68 @@
 package io.tideline.tools.demo;
 
+import io.tideline.client.DeviceEvent;
+import io.tideline.client.DevicePage;
+import io.tideline.client.DevicePosition;
 import io.tideline.client.Entry;
-import io.tideline.client.Identifier;
 import io.tideline.client.Message;
-import io.tideline.client.SyncResult;
-import io.tideline.client.SyncSpec;
-import io.tideline.client.TidelineClient;
+import io.tideline.client.Messenger;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
-/** One device of a user: remembers where it stands in the inbox and pulls what comes after. */
+/** One device of a user: remembers its position and pulls what comes after. */
 final class Device {
   private final String name;
-  private final String store;
-  private final Identifier inbox;
+  private final String user;
   private final int pageSize;
-  private final List<Message> messages = new ArrayList<>();
-  private long position;
+  private final Map<String, List<Message>> messages = new HashMap<>();
+  private DevicePosition position = DevicePosition.START;
   private int calls;
 
   /**
    * @param name for people
-   * @param pageSize entries per call
+   * @param pageSize messages per call
    */
-  Device(String name, String store, String user, int pageSize) {
+  Device(String name, String user, int pageSize) {
     this.name = name;
-    this.store = store;
-    this.inbox = Identifier.of(user);
+    this.user = user;
     this.pageSize = pageSize;
   }
 
   /**
    * Pulls at most {@code callsMax} times, until there is nothing new.
    *
-   * @return how many entries came
+   * @return how many messages came
    */
-  int sync(TidelineClient client, int callsMax) {
-    int before = messages.size();
+  int sync(Messenger messenger, int callsMax) {
+    int came = 0;
     boolean more = true;
     for (int call = 0; call < callsMax && more; call++) {
-      SyncSpec request =
-          SyncSpec.builder(store)
-              .after(inbox, position)
-              .limit(pageSize)
-              .limitPerTimeline(pageSize)
-              .build();
-      SyncResult result = client.sync(request).getFirst().orThrow();
+      DevicePage page = messenger.sync(user, position, pageSize);
       calls++;
-      for (Entry entry : result.entries()) {
-        messages.add(entry.message());
-        position = entry.sequenceId();
+      for (DeviceEvent event : page.events()) {
+        messages
+            .computeIfAbsent(event.conversation(), _ -> new ArrayList<>())
+            .add(event.entry().map(Entry::message).orElse(Message.empty()));
+        came++;
       }
-      more = result.coverage().hasMore();
+      position = page.position();
+      more = page.hasMore();
     }
-    return messages.size() - before;
+    return came;
   }
 
   String name() {
     return name;
   }
 
-  /** Last id it has. */
-  long position() {
-    return position;
-  }
-
   int calls() {
     return calls;
   }
 
-  List<Message> messages() {
+  /** By conversation, in the order in which they came. */
+  Map<String, List<Message>> messages() {
     return messages;
   }
 }

@@ -3,13 +3,15 @@ package io.tideline.tools.demo;
 import io.tideline.client.Message;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.transfer.ChatMapping;
-import io.tideline.tools.transfer.Participants;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * What must be in each timeline when all messages are written: the memory against which the node is
@@ -19,23 +21,20 @@ import java.util.Objects;
  */
 final class Expectations {
   private final List<ChatMessage> messages;
-  private final List<List<String>> recipients = new ArrayList<>();
+  private final int fanOutMembersMax;
   private final Map<String, List<Integer>> conversations = new LinkedHashMap<>();
-  private final Map<String, List<Integer>> inboxes = new LinkedHashMap<>();
-  private long inboxEntries;
+  private final Map<String, Set<String>> members = new LinkedHashMap<>();
+  private final Map<String, Set<String>> memberships = new LinkedHashMap<>();
 
-  Expectations(List<ChatMessage> messages, int inboxCap) {
+  Expectations(List<ChatMessage> messages, int fanOutMembersMax) {
     this.messages = List.copyOf(messages);
-    Participants participants = new Participants(inboxCap);
+    this.fanOutMembersMax = fanOutMembersMax;
     for (int i = 0; i < messages.size(); i++) {
-      ChatMessage message = messages.get(i);
-      List<String> receivers = participants.speak(message.conversation(), message.sender());
-      recipients.add(receivers);
-      conversations.computeIfAbsent(message.conversation(), absent -> new ArrayList<>()).add(i);
-      for (String receiver : receivers) {
-        inboxes.computeIfAbsent(receiver, absent -> new ArrayList<>()).add(i);
-      }
-      inboxEntries += receivers.size();
+      String conversation = messages.get(i).conversation();
+      String sender = messages.get(i).sender();
+      conversations.computeIfAbsent(conversation, _ -> new ArrayList<>()).add(i);
+      members.computeIfAbsent(conversation, _ -> new LinkedHashSet<>()).add(sender);
+      memberships.computeIfAbsent(sender, _ -> new LinkedHashSet<>()).add(conversation);
     }
   }
 
@@ -43,9 +42,18 @@ final class Expectations {
     return messages;
   }
 
-  /** Whose inboxes message {@code index} goes to. */
-  List<String> recipients(int index) {
-    return recipients.get(index);
+  int fanOutMembersMax() {
+    return fanOutMembersMax;
+  }
+
+  /** All who write in a conversation are its members from the start. */
+  Set<String> members(String conversation) {
+    return Objects.requireNonNull(members.get(conversation), conversation);
+  }
+
+  /** Whether inboxes get no copies of it. */
+  boolean isLarge(String conversation) {
+    return members(conversation).size() > fanOutMembersMax;
   }
 
   /** Indexes of the messages of each conversation, in order. */
@@ -53,9 +61,12 @@ final class Expectations {
     return conversations;
   }
 
-  /** Indexes of the messages of each inbox, in order. */
-  Map<String, List<Integer>> inboxes() {
-    return inboxes;
+  Set<String> users() {
+    return memberships.keySet();
+  }
+
+  Set<String> conversationsOf(String user) {
+    return Objects.requireNonNull(memberships.get(user), user);
   }
 
   /** Indexes of the messages of one conversation that has some. */
@@ -63,13 +74,14 @@ final class Expectations {
     return Objects.requireNonNull(conversations.get(name), name);
   }
 
-  /** Indexes of the messages of one inbox that has some. */
-  List<Integer> inbox(String user) {
-    return Objects.requireNonNull(inboxes.get(user), user);
-  }
-
-  long inboxEntries() {
-    return inboxEntries;
+  /** How many copies the first so many messages put into inboxes. */
+  long inboxEntries(int messageCount) {
+    return messages.stream()
+        .limit(messageCount)
+        .map(ChatMessage::conversation)
+        .filter(name -> !isLarge(name))
+        .mapToLong(name -> members(name).size())
+        .sum();
   }
 
   /** Content of an entry of a conversation. */
@@ -77,13 +89,18 @@ final class Expectations {
     return ChatMapping.forConversation(messages.get(index));
   }
 
-  /** Content of an entry of an inbox. */
-  Message inInbox(int index) {
-    return ChatMapping.forInbox(messages.get(index));
+  /** The contents of a conversation, in order. */
+  List<Message> contents(String name) {
+    return conversation(name).stream().map(this::inConversation).toList();
+  }
+
+  /** The user with the most conversations. */
+  String busiestUser() {
+    return largest(memberships);
   }
 
   /** The timeline with most entries. */
-  static String largest(Map<String, List<Integer>> timelines) {
+  static String largest(Map<String, ? extends Collection<?>> timelines) {
     return timelines.entrySet().stream()
         .max(Comparator.comparingInt(timeline -> timeline.getValue().size()))
         .map(Map.Entry::getKey)

@@ -1,11 +1,9 @@
 package io.tideline.tools.im;
 
-import io.tideline.client.AppendItem;
 import io.tideline.client.EntryKind;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
-import io.tideline.client.Membership;
 import io.tideline.client.Message;
 import io.tideline.client.ReadConsistency;
 import io.tideline.client.Removal;
@@ -14,19 +12,16 @@ import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.access.PolicyRule;
-import io.tideline.client.search.MessageHit;
 import io.tideline.client.search.Query;
-import io.tideline.client.search.SearchScope;
 import io.tideline.client.search.SearchSpec;
 import io.tideline.tools.query.SearchBoxFallback;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
@@ -53,24 +48,29 @@ public final class Im {
   /** Room for the longest emoji and for words like "thanks"; no spaces or control characters. */
   private static final Pattern REACTION = Pattern.compile("[^\\p{Z}\\p{Cc}]{1,16}");
 
-  /** Some screens of hits, since not all of them may be the user's. */
+  /** Some screens of hits, since not all of them are shown. */
   private static final int SEARCH_PAGE_HITS = 100;
 
-  /** Ten pages: a busy group that somebody has left may have millions of hits that are not his. */
-  private static final int SEARCH_HIDDEN_HITS_MAX = 1_000;
-
   private final TidelineClient client;
-  private final Members members;
-  private final InboxWriter inboxes;
+  private final Memberships memberships;
+  private final ClusterDelivery byCluster;
+  private final FanOutDelivery byFanOut;
+
+  /** Set once the stores are seen to have delivery. */
+  private volatile boolean clusterDelivers;
 
   public Im(TidelineClient client) {
     // A membership begins after the newest message, which a replica that lags does not know.
     this.client = client.withReadConsistency(ReadConsistency.LINEARIZABLE);
-    this.members = new Members(this.client);
-    this.inboxes = new InboxWriter(this.client, members);
+    this.memberships = new Memberships(this.client);
+    this.byCluster = new ClusterDelivery(ImStores.messenger(this.client), memberships);
+    this.byFanOut = new FanOutDelivery(this.client, new Members(this.client), memberships);
   }
 
-  /** Creates the stores that are absent; inboxes keep entries for 14 days. */
+  /**
+   * Creates the stores that are absent, and has the cluster deliver if it can. Inboxes keep entries
+   * for 14 days.
+   */
   public void createStores() {
     createStores(ImStores.INBOX_TTL);
   }
@@ -78,6 +78,24 @@ public final class Im {
   /** As {@link #createStores()}, with another time for the inboxes. */
   public void createStores(Duration inboxTtl) {
     ImStores.create(client, inboxTtl);
+  }
+
+  /** Another program may take the stores over at any time. */
+  private Delivery delivery() {
+    if (!clusterDelivers && client.stores().delivery(ImStores.CONVERSATIONS).isPresent()) {
+      byCluster.messenger().createStores(); // Finishes a take-over that is under way.
+      clusterDelivers = true;
+    }
+    return clusterDelivers ? byCluster : byFanOut;
+  }
+
+  /** A take-over in the middle of a change may have missed it, so it is made again. */
+  private void changeMembers(Consumer<Delivery> change) {
+    Delivery first = delivery();
+    change.accept(first);
+    if (!delivery().equals(first)) {
+      change.accept(byCluster);
+    }
   }
 
   // --- Conversations and their members. ---
@@ -126,7 +144,7 @@ public final class Im {
     if (head(conversation).lastSequenceId() > 0) {
       users.forEach(user -> join(conversation, user));
     } else {
-      members.addFounders(conversation, users);
+      changeMembers(delivery -> delivery.addFounders(conversation, users));
     }
     var _ =
         ImStores.insertAbsent(
@@ -152,51 +170,29 @@ public final class Im {
 
   /** The members now, by name. */
   public List<String> members(String conversation) {
-    return members.inboxes(conversation).stream().map(user -> ImStores.text(user, 0)).toList();
+    return delivery().members(conversation);
   }
 
-  /** Whether a user is a member now. {@link #send} does not ask. */
+  /** Whether a user is a member now. */
   public boolean isMember(String conversation, String user) {
-    return members.member(conversation, user).isPresent();
+    return delivery().isMember(conversation, user);
   }
 
   /**
    * Makes a user a member: he sees what is written from now on. Does nothing if he is one. If this
-   * fails, repeat it: it goes on where it came to.
-   *
-   * <p>The message that tells of it goes to his inbox too. With it his devices find what was
-   * written between the id he begins after and the moment from which senders knew of him.
+   * fails, repeat it.
    */
   public void join(String conversation, String user) {
     requireName(user);
-    Optional<Members.Member> present = members.member(conversation, user);
-    Members.Member member = present.orElseGet(() -> new Members.Member(newKey(), false));
-    if (member.isAnnounced()) {
-      return;
-    }
-    if (present.isEmpty()) {
-      members.add(conversation, user, head(conversation).lastSequenceId(), member);
-    }
-    append(conversation, ImMessage.membership(user, user + " joined"), member.key() + "+");
-    members.announced(conversation, user);
+    changeMembers(delivery -> delivery.join(conversation, user));
   }
 
   /**
    * Ends a membership: the user keeps what was written until now. Does nothing if he is no member.
-   * If this fails, repeat it: it goes on where it came to.
+   * If this fails, repeat it.
    */
   public void leave(String conversation, String user) {
-    Optional<Members.Member> member = members.member(conversation, user);
-    if (member.isEmpty()) {
-      // A join may have failed after it let him read, and before senders knew of him.
-      members.endIfOpen(conversation, user, head(conversation).lastSequenceId());
-      return;
-    }
-    // He gets it as the last one.
-    long last =
-        append(conversation, ImMessage.membership(user, user + " left"), member.get().key() + "-");
-    members.end(conversation, user, last);
-    boolean unused = members.remove(conversation, user);
+    changeMembers(delivery -> delivery.leave(conversation, user));
   }
 
   // --- Messages. ---
@@ -213,25 +209,15 @@ public final class Im {
    * @return its id in the conversation
    */
   public long send(String conversation, String sender, String text, String messageKey) {
-    return append(conversation, ImMessage.text(sender, text), messageKey);
+    return delivery().send(conversation, sender, text, messageKey);
   }
 
-  /** The conversation first: what an inbox names must be there. */
-  private long append(String conversation, Message message, String messageKey) {
-    long id =
-        client
-            .append(
-                AppendItem.of(ImStores.conversation(conversation), message)
-                    .withMessageKey(messageKey))
-            .sequenceId();
-    inboxes.copy(conversation, id, message, messageKey);
-    return id;
+  /** Waits until the members' inboxes have all that was written in a conversation. */
+  public void awaitDelivery(String conversation) {
+    delivery().await(conversation);
   }
 
-  /**
-   * Replaces a message's text; every device learns of it. If it fails, look at the message before
-   * trying again: the text may be there, and the inboxes not told.
-   */
+  /** Replaces a message's text; every device learns of it. */
   public void edit(String conversation, long id, String text) {
     client
         .update(
@@ -243,14 +229,10 @@ public final class Im {
                 .announced()
                 .build())
         .changeSequenceId()
-        .ifPresent(change -> inboxes.notice(conversation, change));
+        .ifPresent(change -> delivery().changed(conversation, change));
   }
 
-  /**
-   * Takes a message's content back, but not its place in a thread; every device learns of it.
-   * Copies in inboxes that were not read yet keep the content until they expire; devices show it
-   * until they come to the change.
-   */
+  /** Takes a message's content back, but not its place in a thread; every device learns of it. */
   public void recall(String conversation, long id) {
     TimelineKey timeline = ImStores.conversation(conversation);
     Removal removal;
@@ -263,7 +245,7 @@ public final class Im {
       // Before cluster version 0.5, the text goes only with all other fields.
       removal = client.tryRecall(timeline, id, true);
     }
-    removal.changeSequenceId().ifPresent(change -> inboxes.notice(conversation, change));
+    removal.changeSequenceId().ifPresent(change -> delivery().changed(conversation, change));
   }
 
   /**
@@ -278,7 +260,7 @@ public final class Im {
       throw new IllegalArgumentException(
           "the reaction '" + reaction + "' is not 1 to 16 characters without spaces");
     }
-    if (!members.includes(user, conversation, id)) {
+    if (!memberships.includes(user, conversation, id)) {
       throw new IllegalArgumentException(user + " may not read #" + id + " of " + conversation);
     }
     EntryUpdate.Builder update =
@@ -297,7 +279,7 @@ public final class Im {
     client
         .update(ImStores.conversation(conversation), id, update.build())
         .changeSequenceId()
-        .ifPresent(change -> inboxes.notice(conversation, change));
+        .ifPresent(change -> delivery().changed(conversation, change));
   }
 
   /** A message as it is now; empty if there is none with this id. */
@@ -310,8 +292,7 @@ public final class Im {
 
   /**
    * Finds the newest messages for what was typed into a {@link Query#searchBox}, in all
-   * conversations that a user is or was in: at most 10,000 (TOO_MANY). Gives up after 1,000 hits
-   * that he may not read.
+   * conversations that a user is or was in.
    *
    * @param limit at least 1
    */
@@ -329,31 +310,9 @@ public final class Im {
   }
 
   private ImHits visibleHits(String user, Query query, int limit) {
-    Map<String, Membership> memberships = members.memberships(user);
-    SearchSpec spec =
-        SearchSpec.builder(ImStores.CONVERSATIONS, query)
-            .scope(
-                SearchScope.timelines(memberships.keySet().stream().map(Identifier::of).toList()))
-            .limit(SEARCH_PAGE_HITS)
-            .highlight()
-            .build();
-    List<ImHit> found = new ArrayList<>();
-    int hidden = 0;
-    for (MessageHit hit : client.search().allMessages(spec)) {
-      String conversation = ImStores.text(hit.timeline().identifier(), 0);
-      ImMessage message = ImMessage.of(hit.entry());
-      // The index does not know who may read what: nothing from before he joined or after he left.
-      if (message.kind() == ImMessage.Kind.TEXT
-          && Objects.requireNonNull(memberships.get(conversation)).includes(message.id())) {
-        found.add(new ImHit(conversation, message, hit.highlights().stream().findFirst()));
-      } else if (++hidden == SEARCH_HIDDEN_HITS_MAX) {
-        return new ImHits(found, true);
-      }
-      if (found.size() >= limit) {
-        break;
-      }
-    }
-    return new ImHits(found, false);
+    SearchSpec.Builder spec =
+        SearchSpec.builder(ImStores.CONVERSATIONS, query).limit(SEARCH_PAGE_HITS).highlight();
+    return delivery().search(user, spec, limit);
   }
 
   private TimelineHead head(String conversation) {

@@ -1,6 +1,5 @@
 package io.tideline.tools.im;
 
-import io.tideline.client.InboxState;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.access.UserTokenSigner;
 import io.tideline.tools.cli.ExitCode;
@@ -29,7 +28,7 @@ import picocli.CommandLine.Spec;
       "Chat in the terminal: users, groups, edits, reactions, unread counts, search.",
       "",
       "Start one in each of two terminals, as two users, and talk. It keeps all it needs in the"
-          + " stores im_conversations, im_inboxes, im_members and im_memberships, which it makes if"
+          + " stores im_conversations, im_inboxes and im_memberships, which it makes if"
           + " they are absent; docs/coding/im.md says what is in them. Type /help for the commands.",
       "",
       "With --issuer-key it plays two parts on a closed cluster: the application server writes and"
@@ -116,12 +115,12 @@ public final class ImCommand implements Callable<Integer> {
     }
   }
 
-  private InboxState state(ImReader reader) throws IOException {
+  private ImDeviceState state(ImReader reader) throws IOException {
     if (stateFile == null || !Files.exists(stateFile)) {
       return reader.stateNow();
     }
     try (InputStream in = Files.newInputStream(stateFile)) {
-      return InboxState.fromBytes(in.readNBytes(STATE_BYTES_MAX));
+      return ImDeviceState.fromBytes(in.readNBytes(STATE_BYTES_MAX));
     } catch (IllegalArgumentException wrong) {
       throw new ToolException(
           ExitCode.DATA,

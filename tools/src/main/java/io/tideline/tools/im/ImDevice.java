@@ -1,27 +1,14 @@
 package io.tideline.tools.im;
 
-import io.tideline.client.Entry;
-import io.tideline.client.EntryKind;
-import io.tideline.client.ErrorCode;
-import io.tideline.client.Identifier;
-import io.tideline.client.InboxBatch;
-import io.tideline.client.InboxEvent;
-import io.tideline.client.InboxReference;
+import io.tideline.client.DevicePosition;
 import io.tideline.client.InboxState;
-import io.tideline.client.InboxSync;
-import io.tideline.client.InboxSyncSpec;
-import io.tideline.client.Projection;
-import io.tideline.client.Tail;
-import io.tideline.client.TailEvent;
-import io.tideline.client.TailSpec;
+import io.tideline.client.Messenger;
 import io.tideline.client.TidelineClient;
-import io.tideline.client.TidelineException;
-import io.tideline.client.TimelineKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One device of one user: what is new for it, in order.
@@ -31,41 +18,26 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ImDevice implements AutoCloseable {
 
-  private final TidelineClient client;
-  private final Members members;
+  private final Messenger messenger;
   private final String user;
-  private final InboxSync inbox;
+  private Feed feed;
 
-  /** What was pulled and not handed out yet, because a message it names could not be read. */
-  private @Nullable InboxBatch pending;
+  /** Where the cluster's feed begins, once the inbox's has been read to its end. */
+  private Optional<DevicePosition> handOver = Optional.empty();
 
-  /** Tells that the inbox has got something; opened when somebody waits for that. */
-  private @Nullable Tail news;
+  /** Where the inbox's feed stood when the stores were last found without delivery. */
+  private long askedAtInboxId = -1;
 
-  ImDevice(TidelineClient client, Members members, String user, InboxState state) {
-    this.client = client;
-    this.members = members;
+  ImDevice(TidelineClient client, Memberships memberships, String user, ImDeviceState state) {
+    this.messenger = ImStores.messenger(client);
     this.user = user;
-    this.inbox =
-        client.inboxSync(
-            InboxSyncSpec.builder(ImStores.inbox(user), ImStores.CONVERSATIONS)
-                .reference(ImDevice::reference)
-                .conversations(() -> members.membershipsById(user))
-                .build(),
-            state);
-  }
-
-  /** A copy has a sender; a notice of a change has none. */
-  private static Optional<InboxReference> reference(Entry entry) {
-    return entry
-        .message()
-        .getString(ImMessage.CONVERSATION)
-        .map(
-            conversation ->
-                new InboxReference(
-                    Identifier.of(conversation),
-                    entry.message().getLong(ImMessage.SEQUENCE_ID).orElseThrow(),
-                    entry.message().get(ImMessage.SENDER) != null));
+    this.feed =
+        switch (state) {
+          case ImDeviceState.OfCluster(DevicePosition position) ->
+              new ClusterFeed(messenger, user, position, Map.of());
+          case ImDeviceState.OfInbox(InboxState inbox) ->
+              new InboxFeed(client, memberships, user, inbox);
+        };
   }
 
   /**
@@ -75,7 +47,7 @@ public final class ImDevice implements AutoCloseable {
    * @param state where the device stands after them
    * @param hasMore whether to pull again at once
    */
-  public record Pulled(List<ImUpdate> updates, InboxState state, boolean hasMore) {
+  public record Pulled(List<ImUpdate> updates, ImDeviceState state, boolean hasMore) {
     public Pulled {
       updates = List.copyOf(updates);
     }
@@ -83,19 +55,37 @@ public final class ImDevice implements AutoCloseable {
 
   /**
    * The next updates; none without {@code hasMore} if there is nothing new. After a failure the
-   * next pull brings what this one would have, and says that there may be more: that was read
-   * before.
+   * next pull brings what this one would have.
    */
   public Pulled pull() {
-    boolean wasReadBefore = pending != null;
-    if (pending == null) {
-      pending = inbox.pull();
+    return feed instanceof InboxFeed inbox ? pullAndHandOver(inbox) : feed.pull();
+  }
+
+  /**
+   * Changes to the cluster's feed once there is one, since only that has large groups. Its position
+   * is taken first and the conversations are read after it, so nothing falls between.
+   */
+  private Pulled pullAndHandOver(InboxFeed inbox) {
+    if (handOver.isEmpty() && inbox.state().inboxPosition() != askedAtInboxId) {
+      Optional<DevicePosition> now = ClusterFeed.now(messenger, user);
+      now.ifPresent(_ -> inbox.readConversations());
+      handOver = now;
+      askedAtInboxId = inbox.state().inboxPosition();
     }
-    InboxBatch batch = pending;
-    List<ImUpdate> updates = new ArrayList<>();
-    batch.events().forEach(event -> update(event).ifPresent(updates::add));
-    pending = null;
-    return new Pulled(updates, batch.state(), batch.hasMore() || wasReadBefore);
+    Pulled pulled = inbox.pull();
+    if (handOver.isEmpty()) {
+      return pulled;
+    }
+    if (!pulled.hasMore()) {
+      inbox.close();
+      feed = new ClusterFeed(messenger, user, handOver.get(), inbox.state().positions());
+    }
+    List<ImUpdate> updates = new ArrayList<>(pulled.updates());
+    updates.removeIf(
+        update ->
+            update instanceof ImUpdate.ReadingConversations
+                || update instanceof ImUpdate.ReadingInbox);
+    return new Pulled(updates, pulled.state(), true);
   }
 
   /**
@@ -104,95 +94,12 @@ public final class ImDevice implements AutoCloseable {
    * @param atMost how long
    */
   public void awaitNews(Duration atMost) throws InterruptedException {
-    Tail tail = news;
-    if (tail == null) {
-      tail =
-          client.tail(
-              TailSpec.builder(ImStores.INBOXES)
-                  .after(Identifier.of(user), inbox.state().inboxPosition())
-                  .projection(Projection.noFields())
-                  .build());
-      news = tail;
-    }
-    try {
-      Optional<TailEvent> event = tail.next(atMost);
-      while (event.isPresent()) {
-        event = tail.next(Duration.ZERO);
-      }
-    } catch (TidelineException ended) {
-      close();
-      throw ended;
-    }
+    feed.awaitNews(atMost);
   }
 
   /** Ends what {@link #awaitNews} has opened; it may be called again after that. */
   @Override
   public void close() {
-    if (news != null) {
-      news.close();
-      news = null;
-    }
-  }
-
-  /** Has the next pulls look into every conversation; see {@link InboxSync#readConversations}. */
-  public void readConversations() {
-    inbox.readConversations();
-  }
-
-  private Optional<ImUpdate> update(InboxEvent event) {
-    return switch (event) {
-      case InboxEvent.Delivered delivered when changesWhatIsNotHis(delivered) -> Optional.empty();
-      case InboxEvent.Delivered delivered ->
-          Optional.of(update(ImStores.text(delivered.conversation(), 0), delivered.entry()));
-      case InboxEvent.Lost lost ->
-          Optional.of(
-              new ImUpdate.Lost(
-                  ImStores.text(lost.conversation(), 0), lost.from(), lost.through()));
-      case InboxEvent.Damaged damaged ->
-          Optional.of(
-              new ImUpdate.Lost(
-                  ImStores.text(damaged.conversation(), 0), damaged.from(), damaged.through()));
-      case InboxEvent.FellBack fell ->
-          Optional.of(new ImUpdate.ReadingConversations(fell.through() - fell.from() + 1));
-      case InboxEvent.Back _ -> Optional.of(new ImUpdate.ReadingInbox());
-      case InboxEvent.Restarted restarted ->
-          restarted.timeline().store().equals(ImStores.CONVERSATIONS)
-              ? Optional.of(
-                  new ImUpdate.Restarted(ImStores.text(restarted.timeline().identifier(), 0)))
-              : Optional.empty();
-      // Nobody writes such here; what an inbox has that no conversation has is not a message.
-      case InboxEvent.Own _ -> Optional.empty();
-      case InboxEvent.Unreadable _ -> Optional.empty();
-      case InboxEvent.Unplaced _ -> Optional.empty();
-    };
-  }
-
-  /** With his own token he gets no such entry; with an account's he must not be shown it. */
-  private boolean changesWhatIsNotHis(InboxEvent.Delivered delivered) {
-    Entry entry = delivered.entry();
-    return entry.kind() == EntryKind.CHANGE
-        && !members.includes(
-            user, ImStores.text(delivered.conversation(), 0), entry.targetSequenceId());
-  }
-
-  private ImUpdate update(String conversation, Entry entry) {
-    if (entry.kind() == EntryKind.MESSAGE) {
-      return new ImUpdate.Received(conversation, ImMessage.of(entry));
-    }
-    long id = entry.sequenceId();
-    return read(ImStores.conversation(conversation), entry.targetSequenceId())
-        .<ImUpdate>map(target -> new ImUpdate.Changed(conversation, id, ImMessage.of(target)))
-        .orElseGet(() -> new ImUpdate.Removed(conversation, id, entry.targetSequenceId()));
-  }
-
-  private Optional<Entry> read(TimelineKey conversation, long id) {
-    try {
-      return client.get(conversation, id);
-    } catch (TidelineException gone) {
-      if (gone.code() == ErrorCode.NOT_RETAINED) {
-        return Optional.empty();
-      }
-      throw gone;
-    }
+    feed.close();
   }
 }

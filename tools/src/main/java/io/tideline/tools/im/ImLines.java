@@ -40,6 +40,7 @@ final class ImLines {
     return switch (message.kind()) {
       case TEXT -> message.sender() + ": ";
       case MEMBERSHIP -> "* ";
+      case WITHHELD -> "(hidden since you left)";
     };
   }
 

@@ -2,6 +2,7 @@ package io.tideline.tools.im;
 
 import io.tideline.client.Entry;
 import io.tideline.client.Message;
+import io.tideline.client.Messenger;
 import io.tideline.client.Value;
 import java.time.Instant;
 import java.util.Collections;
@@ -38,7 +39,9 @@ public record ImMessage(
     /** Somebody wrote it. */
     TEXT,
     /** It tells that somebody joined or left. */
-    MEMBERSHIP
+    MEMBERSHIP,
+    /** It was edited after the reader had left, who gets none of its fields. */
+    WITHHELD
   }
 
   static final String SENDER = "sender";
@@ -48,7 +51,7 @@ public record ImMessage(
   static final String MEMBERSHIP = "membership";
 
   /** Begins the name of each field that has the users with one reaction. */
-  static final String REACTION = "reaction:";
+  static final String REACTION = Messenger.REACTION_PREFIX;
 
   /** True once the text was edited. */
   static final String EDITED = "edited";
@@ -70,7 +73,15 @@ public record ImMessage(
     return Message.builder().put(SENDER, sender).put(TEXT, text).build();
   }
 
-  static Message membership(String user, String text) {
+  static Message joined(String user) {
+    return membership(user, user + " joined");
+  }
+
+  static Message left(String user) {
+    return membership(user, user + " left");
+  }
+
+  private static Message membership(String user, String text) {
     return text(user, text).toBuilder().put(MEMBERSHIP, true).build();
   }
 
@@ -82,10 +93,17 @@ public record ImMessage(
         message.getString(SENDER).orElse(""),
         message.getString(TEXT).orElse(""),
         entry.appendTime(),
-        message.get(MEMBERSHIP) == null ? Kind.TEXT : Kind.MEMBERSHIP,
+        kindOf(entry),
         !entry.recalled() && (message.getBoolean(EDITED).orElse(false) || hasUnmarkedEdit(entry)),
         entry.recalled(),
         reactionsOf(message));
+  }
+
+  private static Kind kindOf(Entry entry) {
+    if (entry.message().isEmpty() && !entry.recalled()) {
+      return Kind.WITHHELD;
+    }
+    return entry.message().get(MEMBERSHIP) == null ? Kind.TEXT : Kind.MEMBERSHIP;
   }
 
   /**

@@ -7,9 +7,11 @@ import io.tideline.client.Cursor;
 import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Filter;
+import io.tideline.client.HistoryPage;
 import io.tideline.client.Identifier;
 import io.tideline.client.InboxState;
 import io.tideline.client.Membership;
+import io.tideline.client.Messenger;
 import io.tideline.client.Projection;
 import io.tideline.client.ReadConsistency;
 import io.tideline.client.ScanSpec;
@@ -30,8 +32,12 @@ import java.util.Optional;
  */
 public final class ImReader {
 
+  /** The most that one call gives. */
+  private static final int HISTORY_PAGE_MAX = 1_000;
+
   private final TidelineClient client;
-  private final Members members;
+  private final Messenger messenger;
+  private final Memberships memberships;
   private final String user;
 
   /**
@@ -40,7 +46,8 @@ public final class ImReader {
    */
   public ImReader(TidelineClient client, String user) {
     this.client = client;
-    this.members = new Members(client);
+    this.messenger = ImStores.messenger(client);
+    this.memberships = new Memberships(client);
     this.user = Im.requireName(user);
   }
 
@@ -54,8 +61,29 @@ public final class ImReader {
    * @param before exclusive; {@link Long#MAX_VALUE} for the newest
    */
   public List<ImMessage> history(String conversation, long before, int limit) {
+    List<ImMessage> messages = new ArrayList<>();
+    try {
+      for (long next = before; next > 0 && messages.size() < limit; ) {
+        int size = Math.min(HISTORY_PAGE_MAX, limit - messages.size());
+        HistoryPage page = messenger.history(user, conversation, next, size);
+        page.entries().forEach(entry -> messages.add(ImMessage.of(entry)));
+        next = page.nextBeforeSequenceId();
+      }
+      return messages;
+    } catch (TidelineException refused) {
+      if (ImStores.lacksDelivery(refused)) {
+        return historyWithoutDelivery(conversation, before, limit);
+      }
+      if (refused.code() == ErrorCode.NOT_A_MEMBER) {
+        return List.of();
+      }
+      throw refused;
+    }
+  }
+
+  private List<ImMessage> historyWithoutDelivery(String conversation, long before, int limit) {
     List<ConversationRange> ranges =
-        Optional.ofNullable(members.memberships(user).get(conversation))
+        Optional.ofNullable(memberships.of(user).get(Identifier.of(conversation)))
             .map(Membership::ranges)
             .orElse(List.of());
     List<ImMessage> messages = new ArrayList<>();
@@ -156,12 +184,18 @@ public final class ImReader {
   }
 
   /** A device of his that stands where the state says. */
-  public ImDevice device(InboxState state) {
-    return new ImDevice(client, members, user, state);
+  public ImDevice device(ImDeviceState state) {
+    return new ImDevice(client, memberships, user, state);
   }
 
   /** Where a device stands that begins with what comes from now on. */
-  public InboxState stateNow() {
+  public ImDeviceState stateNow() {
+    return ClusterFeed.now(messenger, user)
+        .<ImDeviceState>map(ImDeviceState.OfCluster::new)
+        .orElseGet(() -> new ImDeviceState.OfInbox(inboxStateNow()));
+  }
+
+  private InboxState inboxStateNow() {
     // The inbox first: what comes between the two is in both and is dropped there.
     long inbox = client.head(ImStores.inbox(user)).lastSequenceId();
     Map<Identifier, Long> positions = new HashMap<>();

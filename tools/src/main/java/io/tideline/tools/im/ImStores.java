@@ -4,6 +4,8 @@ import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
+import io.tideline.client.Messenger;
+import io.tideline.client.MessengerSettings;
 import io.tideline.client.MetaBatch;
 import io.tideline.client.MetaPutResult;
 import io.tideline.client.StoreAlteration;
@@ -26,7 +28,7 @@ final class ImStores {
   /** One timeline for each user, kept for some days. */
   static final String INBOXES = "im_inboxes";
 
-  /** Meta only: for each conversation its members now. */
+  /** Meta only: for each conversation its members now. Only {@link FanOutDelivery} uses it. */
   static final String MEMBERS = "im_members";
 
   /** Meta only: for each user the conversations he is or was in. */
@@ -41,8 +43,36 @@ final class ImStores {
 
   private ImStores() {}
 
-  /** Creates those that are absent, and the index of the conversations. */
+  static Messenger messenger(TidelineClient client) {
+    return client.messengerOn(CONVERSATIONS);
+  }
+
+  /** Whether a call of the {@link #messenger} failed because the stores or the node are older. */
+  static boolean lacksDelivery(TidelineException refused) {
+    return refused.code() == ErrorCode.FEATURE_NOT_ACTIVE
+        || refused.code() == ErrorCode.NOT_IMPLEMENTED;
+  }
+
+  /**
+   * Creates those that are absent, and the index of the conversations. They go without delivery
+   * until the cluster is finalized and somebody who may manage them calls this.
+   */
   static void create(TidelineClient client, Duration inboxTtl) {
+    try {
+      messenger(client)
+          .createStores(MessengerSettings.defaults().withInboxTtl(inboxTtl).withIndex(INDEX));
+    } catch (TidelineException refused) {
+      if (!lacksDelivery(refused) && refused.code() != ErrorCode.PERMISSION_DENIED) {
+        throw refused;
+      }
+      createWithoutDelivery(client, inboxTtl);
+    }
+    if (client.stores().describe(CONVERSATIONS).store().options().messageIndex().isEmpty()) {
+      client.stores().alter(CONVERSATIONS, StoreAlteration.builder().messageIndex(INDEX).build());
+    }
+  }
+
+  static void createWithoutDelivery(TidelineClient client, Duration inboxTtl) {
     List.of(
             StoreSpec.builder(CONVERSATIONS)
                 .identifierField("conversation", IdentifierType.STRING)
@@ -55,9 +85,6 @@ final class ImStores {
                 .identifierField("user", IdentifierType.STRING)
                 .identifierField("conversation", IdentifierType.STRING))
         .forEach(store -> createIfAbsent(client, store.build()));
-    if (client.stores().describe(CONVERSATIONS).store().options().messageIndex().isEmpty()) {
-      client.stores().alter(CONVERSATIONS, StoreAlteration.builder().messageIndex(INDEX).build());
-    }
   }
 
   private static void createIfAbsent(TidelineClient client, StoreSpec store) {

@@ -1,6 +1,6 @@
 package io.tideline.tools.im;
 
-import io.tideline.client.InboxState;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.TidelineException;
 import io.tideline.client.search.Highlight;
 import io.tideline.server.text.NotTextException;
@@ -18,8 +18,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -85,6 +87,9 @@ final class ImTerminal {
   /** Held while the cursor moves, so that a mark as read on its way cannot undo /unread. */
   private final Object marking = new Object();
 
+  /** All conversations that were open, and so may have been written to. */
+  private final Set<String> visited = new HashSet<>();
+
   private final List<Unsent> unsent = new ArrayList<>();
 
   /** Only of the thread that shows what arrives: one line for a failure that goes on. */
@@ -94,7 +99,7 @@ final class ImTerminal {
   private record Unsent(String conversation, String text, String messageKey) {}
 
   ImTerminal(
-      ToolContext context, Im im, ImReader reader, InboxState state, Optional<Path> stateFile) {
+      ToolContext context, Im im, ImReader reader, ImDeviceState state, Optional<Path> stateFile) {
     this.context = context;
     this.im = im;
     this.reader = reader;
@@ -123,6 +128,11 @@ final class ImTerminal {
       throw new IllegalStateException("the receiver has failed", receiving.exceptionNow());
     }
     // What was said last is shown, as everything before.
+    try {
+      visited.forEach(im::awaitDelivery);
+    } catch (TidelineException e) {
+      say("! not all is delivered yet: " + e.getMessage());
+    }
     var _ = receive();
   }
 
@@ -158,6 +168,7 @@ final class ImTerminal {
 
   void open(String conversation) {
     open = conversation;
+    visited.add(conversation);
     say("In " + conversation + ".");
   }
 
@@ -260,6 +271,10 @@ final class ImTerminal {
     try {
       long unused = im.send(message.conversation(), user, message.text(), message.messageKey());
     } catch (TidelineException e) {
+      if (e.code() == ErrorCode.NOT_A_MEMBER) {
+        say("! not sent: you are not in " + message.conversation());
+        return;
+      }
       unsent.add(message);
       say("! perhaps not sent: " + e.getMessage() + "; /again sends it once");
     }
@@ -429,6 +444,10 @@ final class ImTerminal {
       case ImUpdate.Changed changed -> say(ImLines.of(changed.conversation(), changed.message()));
       case ImUpdate.Removed removed ->
           say(removed.conversation() + " #" + removed.id() + " was deleted");
+      case ImUpdate.Rewound(String conversation, long id) ->
+          say(conversation + ": the servers have lost the messages after #" + id);
+      case ImUpdate.Reset _ ->
+          say("(the servers do not know this device's state; from the beginning:)");
       case ImUpdate.Lost lost ->
           say(
               lost.conversation()

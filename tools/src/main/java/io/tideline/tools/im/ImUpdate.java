@@ -1,7 +1,5 @@
 package io.tideline.tools.im;
 
-import io.tideline.client.EntryKind;
-
 /** One thing a device learns, in order; of one conversation in the order of its ids. */
 public sealed interface ImUpdate {
 
@@ -11,18 +9,24 @@ public sealed interface ImUpdate {
   /**
    * A message was edited or recalled.
    *
-   * @param changeId id of the entry that tells of it, see {@link EntryKind#CHANGE}
    * @param message as it is now
    */
-  record Changed(String conversation, long changeId, ImMessage message) implements ImUpdate {}
+  record Changed(String conversation, ImMessage message) implements ImUpdate {}
 
   /**
    * A message was deleted, or has expired since it was changed.
    *
-   * @param changeId id of the entry that tells of it
    * @param id the message that is not there any more
    */
-  record Removed(String conversation, long changeId, long id) implements ImUpdate {}
+  record Removed(String conversation, long id) implements ImUpdate {}
+
+  /** A restore has lost what the conversation had after this id. */
+  record Rewound(String conversation, long id) implements ImUpdate {}
+
+  /** The device's state is of other stores or another user: all comes from its beginning. */
+  record Reset() implements ImUpdate {}
+
+  // --- Only from stores without delivery. ---
 
   /** These ids of the conversation are gone and the device never had them. */
   record Lost(String conversation, long from, long through) implements ImUpdate {}

@@ -9,7 +9,6 @@ import io.tideline.client.MetaListSpec;
 import io.tideline.client.MetaResult;
 import io.tideline.client.MetaUpdate;
 import io.tideline.client.Projection;
-import io.tideline.client.ReadConsistency;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import java.util.ArrayList;
@@ -21,8 +20,8 @@ import java.util.Optional;
 import java.util.stream.Gatherers;
 
 /**
- * Who is in which conversation, kept twice, as it is asked twice: by conversation for senders, by
- * user for devices.
+ * For {@link FanOutDelivery}: who is in which conversation, kept twice, as it is asked twice: by
+ * conversation for senders, by user for devices.
  *
  * <p>The two are written one after the other. A user who joins has his membership first, so that
  * his devices know the conversation when his inbox gets its first message; of a user who leaves the
@@ -31,10 +30,6 @@ import java.util.stream.Gatherers;
  * <p>Each method that writes may be repeated after it failed.
  */
 final class Members {
-
-  private static final String AFTER = "after";
-  private static final String THROUGH = "through";
-  private static final String EARLIER = "earlier";
 
   private static final String SINCE = "since";
   private static final String KEY = "key";
@@ -48,8 +43,7 @@ final class Members {
   private final TidelineClient client;
 
   Members(TidelineClient client) {
-    // A device that reads a stale list would begin a new conversation too late.
-    this.client = client.withReadConsistency(ReadConsistency.LINEARIZABLE);
+    this.client = client;
   }
 
   /** Who gets what is sent now. */
@@ -73,35 +67,6 @@ final class Members {
     return users;
   }
 
-  /** A user's conversations, with those he has left. */
-  Map<String, Membership> memberships(String user) {
-    Map<String, Membership> memberships = new HashMap<>();
-    MetaListSpec spec =
-        MetaListSpec.of(ImStores.MEMBERSHIPS).withPrefix(user).withPageSize(PAGE_SIZE);
-    for (Meta meta : client.meta().list(spec)) {
-      memberships.put(ImStores.text(meta.timeline().identifier(), 1), membershipOf(meta.fields()));
-    }
-    return memberships;
-  }
-
-  /** Whether an id of a conversation is one that the user may read. */
-  boolean includes(String user, String conversation, long id) {
-    return client
-        .meta()
-        .get(ImStores.membership(user, conversation))
-        .filter(meta -> membershipOf(meta.fields()).includes(id))
-        .isPresent();
-  }
-
-  /** As {@link #memberships}, for a device. */
-  Map<Identifier, Membership> membershipsById(String user) {
-    Map<Identifier, Membership> memberships = new HashMap<>();
-    memberships(user)
-        .forEach(
-            (conversation, membership) -> memberships.put(Identifier.of(conversation), membership));
-    return memberships;
-  }
-
   /**
    * A member.
    *
@@ -123,22 +88,6 @@ final class Members {
                     meta.fields().getBoolean(ANNOUNCED).orElse(false)));
   }
 
-  /** From the fields of {@link ImStores#MEMBERSHIPS}; the earlier ranges like {@code "7-12"}. */
-  private static Membership membershipOf(Message fields) {
-    List<ConversationRange> ranges = new ArrayList<>();
-    for (String earlier : fields.getStringList(EARLIER).orElse(List.of())) {
-      int dash = earlier.indexOf('-');
-      ranges.add(
-          new ConversationRange(
-              Long.parseLong(earlier.substring(0, dash)),
-              Long.parseLong(earlier.substring(dash + 1))));
-    }
-    ranges.add(
-        new ConversationRange(
-            fields.getLong(AFTER).orElse(0), fields.getLong(THROUGH).orElse(Long.MAX_VALUE)));
-    return new Membership(ranges);
-  }
-
   private static Message fieldsOf(Member member, long since) {
     return Message.builder()
         .put(SINCE, since)
@@ -147,26 +96,12 @@ final class Members {
         .build();
   }
 
-  private static Message fieldsOf(Membership membership) {
-    List<ConversationRange> earlier = new ArrayList<>(membership.ranges());
-    ConversationRange last = earlier.removeLast();
-    Message.Builder fields = Message.builder().put(AFTER, last.after());
-    if (last.through() != Long.MAX_VALUE) {
-      fields.put(THROUGH, last.through());
-    }
-    if (!earlier.isEmpty()) {
-      fields.put(
-          EARLIER, earlier.stream().map(range -> range.after() + "-" + range.through()).toList());
-    }
-    return fields.build();
-  }
-
   /**
    * Adds the first members, who see the whole conversation. Whoever has left or joined since an
    * earlier attempt stays as they are.
    */
   void addFounders(String conversation, Collection<String> users) {
-    Message whole = fieldsOf(Membership.after(0));
+    Message whole = Memberships.fieldsOf(Membership.after(0));
     for (List<String> batch :
         users.stream().distinct().gather(Gatherers.windowFixed(BATCH_SIZE)).toList()) {
       Map<Identifier, Message> memberships = new HashMap<>();
@@ -200,11 +135,11 @@ final class Members {
             client
                 .meta()
                 .get(key)
-                .map(meta -> membershipOf(meta.fields()).ranges())
+                .map(meta -> Memberships.membershipOf(meta.fields()).ranges())
                 .orElse(List.of()));
     if (ranges.isEmpty() || ranges.getLast().through() != Long.MAX_VALUE) {
       ranges.add(ConversationRange.after(lastSequenceId));
-      client.meta().put(key, fieldsOf(new Membership(ranges)));
+      client.meta().put(key, Memberships.fieldsOf(new Membership(ranges)));
     }
     client
         .meta()
@@ -229,7 +164,7 @@ final class Members {
     client
         .meta()
         .get(ImStores.membership(user, conversation))
-        .map(meta -> membershipOf(meta.fields()).ranges().getLast())
+        .map(meta -> Memberships.membershipOf(meta.fields()).ranges().getLast())
         .filter(range -> range.through() == Long.MAX_VALUE)
         .ifPresent(range -> end(conversation, user, Math.max(range.after(), through)));
   }
@@ -240,6 +175,6 @@ final class Members {
         .meta()
         .update(
             ImStores.membership(user, conversation),
-            MetaUpdate.builder().set(THROUGH, through).build());
+            MetaUpdate.builder().set(Memberships.THROUGH, through).build());
   }
 }

@@ -32,17 +32,23 @@ final class ImNode implements AutoCloseable {
 
   /** An open one, with further settings. */
   ImNode(Path directory, Duration inboxTtl, String... settings) throws Exception {
-    this(directory, inboxTtl, false, settings);
+    this(directory, inboxTtl, false, true, settings);
   }
 
   /**
    * One on which every reader has a token of his own; {@code directory} gets certs and app.1.pem.
    */
   static ImNode closed(Path directory, Duration inboxTtl) throws Exception {
-    return new ImNode(directory, inboxTtl, true);
+    return new ImNode(directory, inboxTtl, true, true);
   }
 
-  private ImNode(Path directory, Duration inboxTtl, boolean isClosed, String... settings)
+  /** A closed or open one with the stores of release 0.4, which nobody has taken over. */
+  static ImNode withoutDelivery(Path directory, boolean isClosed) throws Exception {
+    return new ImNode(directory, Duration.ofDays(14), isClosed, false);
+  }
+
+  private ImNode(
+      Path directory, Duration inboxTtl, boolean isClosed, boolean delivers, String... settings)
       throws Exception {
     NodeConfig config =
         NodeConfig.defaults()
@@ -64,7 +70,11 @@ final class ImNode implements AutoCloseable {
     server = TidelineServer.start(config);
     client = builder.addresses(endpoint()).build();
     im = new Im(client);
-    im.createStores(inboxTtl);
+    if (delivers) {
+      im.createStores(inboxTtl);
+    } else {
+      ImStores.createWithoutDelivery(client, inboxTtl);
+    }
     signer = isClosed ? createIssuer(directory.resolve("app.1.pem")) : null;
   }
 
@@ -87,6 +97,12 @@ final class ImNode implements AutoCloseable {
     return server.info().address().grpcAddress();
   }
 
+  ImDeviceState newDevice() {
+    return client.stores().delivery(ImStores.CONVERSATIONS).isPresent()
+        ? ImDeviceState.ofNewDevice()
+        : new ImDeviceState.OfInbox(InboxState.ofNewDevice());
+  }
+
   Phone phone(String user) {
     return new Phone(user);
   }
@@ -96,7 +112,7 @@ final class ImNode implements AutoCloseable {
     final TreeMap<String, TreeMap<Long, ImMessage>> messages = new TreeMap<>();
     final List<ImUpdate> others = new ArrayList<>();
     private final String user;
-    private byte[] state = InboxState.ofNewDevice().toBytes();
+    byte[] state = newDevice().toBytes();
 
     private Phone(String user) {
       this.user = user;
@@ -104,15 +120,11 @@ final class ImNode implements AutoCloseable {
 
     /** Turned on, brought up to date, turned off. */
     Phone pull() {
-      return pull(false);
-    }
-
-    /** As {@link #pull()}, looking into every conversation. */
-    Phone pull(boolean conversationsToo) {
-      ImDevice device = reader(user).device(InboxState.fromBytes(state));
-      if (conversationsToo) {
-        device.readConversations();
-      }
+      new Memberships(client)
+          .of(user)
+          .keySet()
+          .forEach(name -> im.awaitDelivery(ImStores.text(name, 0)));
+      ImDevice device = reader(user).device(ImDeviceState.fromBytes(state));
       ImDevice.Pulled pulled;
       do {
         pulled = device.pull();
@@ -132,13 +144,11 @@ final class ImNode implements AutoCloseable {
           }
           have.put(message.id(), message);
         }
-        case ImUpdate.Changed(String conversation, long changeId, ImMessage message) -> {
-          if (message.id() >= changeId) {
-            throw new AssertionError("change " + changeId + " of " + message);
-          }
-          // Not if it is from before the user joined.
-          of(conversation).replace(message.id(), message);
-        }
+        case ImUpdate.Changed(String conversation, ImMessage message) ->
+            of(conversation).replace(message.id(), message);
+        case ImUpdate.Rewound(String conversation, long id) ->
+            of(conversation).tailMap(id, false).clear();
+        case ImUpdate.Reset _ -> messages.clear();
         case ImUpdate.Removed removed -> of(removed.conversation()).remove(removed.id());
         case ImUpdate.Restarted restarted -> of(restarted.conversation()).clear();
         case ImUpdate.Lost lost -> others.add(lost);

@@ -259,7 +259,7 @@ class ImTerminalTest {
   }
 
   @Test
-  void aSearchGivesUpAmongHitsThatTheUserMayNotRead() throws Exception {
+  void aSearchIsNotHeldUpByHitsThatTheUserMayNotRead() throws Exception {
     String group = node.im.group("busy", List.of("gus"));
     node.im.send(group, "gus", "tea for me", Im.newKey());
     node.im.leave(group, "gus");
@@ -272,7 +272,7 @@ class ImTerminalTest {
     }
     Screen screen = new Screen("--user", "gus");
     screen.type("/search tea");
-    assertThat(screen.quit()).contains("older ones were not").doesNotContain("«tea»");
+    assertThat(screen.quit()).contains("gus: «tea» for me").doesNotContain("hal:", "older ones");
   }
 
   @Test

@@ -3,12 +3,7 @@ package io.tideline.tools.im;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tideline.client.AppendItem;
 import io.tideline.client.EntryUpdate;
-import io.tideline.client.Identifier;
-import io.tideline.client.InboxState;
-import io.tideline.client.Message;
-import io.tideline.client.ReadConsistency;
 import io.tideline.client.RetryPolicy;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.StoreAlteration;
@@ -22,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -33,6 +27,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The messenger on a real node, each test with users and groups of its own. */
 @Tag("slow")
@@ -144,14 +140,18 @@ class ImTest {
     im.join(group, "j2");
     im.send(group, "j1", "secret", key);
 
+    im.awaitDelivery(group);
     assertThat(node.client.scan(ScanSpec.of(ImStores.inbox("j2"))))
         .extracting(entry -> entry.message().getString(ImMessage.TEXT).orElseThrow())
         .containsExactly("j2 joined");
   }
 
-  @Test
-  void aGroupIsWholeOrItsFounderIsToldWhicheverCallIsCut(@TempDir Path own) throws Exception {
-    try (ImNode open = new ImNode(own, Duration.ofDays(1));
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aGroupIsWholeOrItsFounderIsToldWhicheverCallIsCut(boolean delivers, @TempDir Path own)
+      throws Exception {
+    try (ImNode open =
+            delivers ? new ImNode(own, Duration.ofDays(1)) : ImNode.withoutDelivery(own, false);
         Relay relay = new Relay(open.endpoint());
         TidelineClient client =
             TidelineClient.builder()
@@ -226,7 +226,7 @@ class ImTest {
     assertThat(im.members(group)).containsExactly("o1", "o2");
   }
 
-  private static List<String> history(ImNode of, String user, String conversation) {
+  static List<String> history(ImNode of, String user, String conversation) {
     return of.reader(user).history(conversation, Long.MAX_VALUE, 10).stream()
         .map(ImMessage::text)
         .toList();
@@ -275,55 +275,6 @@ class ImTest {
   }
 
   @Test
-  void aPullAfterOneThatFailedDoesNotSayThatThereIsNoMore(@TempDir Path own) throws Exception {
-    // A relay takes only plain text.
-    try (ImNode open = new ImNode(own, Duration.ofDays(1));
-        Relay relay = new Relay(open.endpoint());
-        TidelineClient client = TidelineClient.connect(relay.endpoint())) {
-      String chat = open.im.single("f1", "f2");
-      long id = open.im.send(chat, "f1", "frist", Im.newKey());
-      ImDevice device =
-          new ImReader(client.withRetryPolicy(RetryPolicy.defaults().withMaxAttempts(5)), "f2")
-              .device(InboxState.ofNewDevice());
-      assertThat(device.pull().updates()).hasSize(1);
-      open.im.edit(chat, id, "first");
-      relay.fail("tideline.v1.TimelineService/Get");
-      assertThatThrownBy(device::pull).isInstanceOf(TidelineException.class);
-      relay.fail("");
-      open.im.send(chat, "f1", "second", Im.newKey());
-
-      ImDevice.Pulled repeated = device.pull();
-      assertThat(repeated.updates()).hasOnlyElementsOfType(ImUpdate.Changed.class).hasSize(1);
-      assertThat(repeated.hasMore()).isTrue();
-      assertThat(device.pull().updates()).hasOnlyElementsOfType(ImUpdate.Received.class).hasSize(1);
-    }
-  }
-
-  @Test
-  void aDeviceMissesNothingThoughItsClientMayReadAReplicaThatLags(@TempDir Path own)
-      throws Exception {
-    try (ImNode open = new ImNode(own, Duration.ofDays(1));
-        Relay relay = new Relay(open.endpoint());
-        TidelineClient client = TidelineClient.connect(relay.endpoint())) {
-      String chat = open.im.single("l1", "l2");
-      Im crashing = new Im(client.withRetryPolicy(RetryPolicy.never()));
-      relay.fail("tideline.v1.TimelineService/FanOut");
-      assertThatThrownBy(() -> crashing.send(chat, "l1", "first", Im.newKey()))
-          .isInstanceOf(TidelineException.class);
-      open.im.send(chat, "l1", "second", Im.newKey());
-      relay.lag();
-
-      ImDevice device =
-          new ImReader(client.withReadConsistency(ReadConsistency.SESSION), "l2")
-              .device(InboxState.ofNewDevice());
-
-      assertThat(device.pull().updates())
-          .extracting(update -> ((ImUpdate.Received) update).message().text())
-          .containsExactly("first", "second");
-    }
-  }
-
-  @Test
   void whoHasLeftMayMarkAsReadWhatStillReachedHim() {
     String group = im.group("gone", List.of("m1", "m2"));
     im.send(group, "m1", "unread", Im.newKey());
@@ -345,9 +296,10 @@ class ImTest {
     im.edit(group, id, "top secret");
 
     im.send(group, "b1", "welcome", Im.newKey());
+    im.awaitDelivery(group);
 
     for (ImReader reader : List.of(node.reader("b2"), new ImReader(node.client, "b2"))) {
-      assertThat(reader.device(InboxState.ofNewDevice()).pull().updates())
+      assertThat(reader.device(node.newDevice()).pull().updates())
           .hasSize(2)
           .hasOnlyElementsOfType(ImUpdate.Received.class);
     }
@@ -366,7 +318,7 @@ class ImTest {
     assertThat(im.members(group)).containsExactly("d1");
     List<String> his = List.of("* d2 joined", "d1: welcome", "* d2 left");
     assertThat(guest.pull().shown(group)).isEqualTo(his);
-    assertThat(node.phone("d2").pull(true).shown(group)).isEqualTo(his);
+    assertThat(node.phone("d2").pull().shown(group)).isEqualTo(his);
     assertThat(node.reader("d2").history(group, Long.MAX_VALUE, 10)).hasSize(3);
     assertThat(node.reader("stranger").history(group, Long.MAX_VALUE, 10)).isEmpty();
     assertThat(node.phone("d1").pull().shown(group)).hasSize(5);
@@ -384,8 +336,8 @@ class ImTest {
     im.send(group, "v1", "again", Im.newKey());
 
     List<String> his = List.of("v1: first", "v1: unread", "* v2 left", "* v2 joined", "v1: again");
-    assertThat(node.phone("v2").pull(true).shown(group)).isEqualTo(his);
-    assertThat(phone.pull(true).shown(group)).isEqualTo(his);
+    assertThat(node.phone("v2").pull().shown(group)).isEqualTo(his);
+    assertThat(phone.pull().shown(group)).isEqualTo(his);
     assertThat(node.reader("v2").history(group, Long.MAX_VALUE, 10)).hasSize(5);
     assertThat(node.reader("v2").history(group, Long.MAX_VALUE, 3)).hasSize(3);
     node.reader("v2").markRead(group, 1);
@@ -531,94 +483,12 @@ class ImTest {
   }
 
   @Test
-  void aLargeGroupTakesTwoWritesForAThousandMembersAndTheListOneCall(@TempDir Path own)
-      throws Exception {
-    List<String> calls = new CopyOnWriteArrayList<>();
-    try (ImNode open = new ImNode(own, Duration.ofDays(1));
-        TidelineClient client =
-            TidelineClient.builder()
-                .addresses(open.endpoint())
-                .deadline(Duration.ofMinutes(2))
-                .requestListener(
-                    (method, status, _) -> calls.add(status.equals("OK") ? method : "failed"))
-                .build()) {
-      List<String> users = IntStream.range(0, 2_001).mapToObj(i -> "user" + i).toList();
-      String group = new Im(client).group("large", users);
-
-      assertThat(open.im.members(group)).containsExactlyInAnyOrderElementsOf(users);
-      assertThat(calls).filteredOn(method -> method.contains("PutMeta")).hasSize(2 * 3 + 1);
-      calls.clear();
-      assertThat(new ImReader(client, "user2000").conversations()).hasSize(1);
-      assertThat(calls).containsOnlyOnce("TimelineService/ListConversations");
-    }
-  }
-
-  @Test
-  void aLateRepeatOfAFoundingDoesNotBringBackWhoHasLeft() {
-    List<String> founders = List.of("z1", "z2", "z1");
-    String group = im.group("twice", founders);
-    im.leave(group, "z2");
-
-    new Members(node.client).addFounders(group, founders);
-    im.send(group, "z1", "secret", Im.newKey());
-
-    assertThat(im.members(group)).containsExactly("z1");
-    assertThat(history(node, "z2", group)).containsExactly("z2 left");
-  }
-
-  @Test
-  void whoJoinsWhileOthersSendMissesNothingThatCameAfter() {
-    String group = im.group("race", List.of("s1"));
-    // A sender who looked up the members before the user joined.
-    new Members(node.client).add(group, "s2", 0, new Members.Member(Im.newKey(), true));
-    node.client.append(ImStores.conversation(group), ImMessage.text("s1", "in between"));
-    im.join(group, "s3");
-    im.send(group, "s1", "and on", Im.newKey());
-
-    assertThat(node.phone("s2").pull().shown(group))
-        .containsExactly("s1: in between", "* s3 joined", "s1: and on");
-  }
-
-  @Test
-  void whoFailedToJoinOrLeaveDoesItAgainAndIsToldOfOnce() {
-    String group = im.group("again", List.of("t1"));
-    Members members = new Members(node.client);
-    // Whoever joined him died before he told of it.
-    members.add(group, "t2", 0, new Members.Member(Im.newKey(), false));
-    im.send(group, "t1", "between", Im.newKey());
-    im.join(group, "t2");
-    im.join(group, "t2");
-    // Whoever lets him leave dies after telling of it.
-    String key = members.member(group, "t2").orElseThrow().key() + "-";
-    TimelineKey timeline = ImStores.conversation(group);
-    node.client.append(
-        AppendItem.of(timeline, ImMessage.membership("t2", "t2 left")).withMessageKey(key));
-    im.leave(group, "t2");
-    im.leave(group, "t2");
-
-    List<String> all = List.of("t1: between", "* t2 joined", "* t2 left");
-    assertThat(node.phone("t1").pull().shown(group)).isEqualTo(all);
-    assertThat(node.phone("t2").pull().shown(group)).isEqualTo(all);
-    assertThat(im.members(group)).containsExactly("t1");
-  }
-
-  @Test
-  void aSenderThatDiedBeforeTheInboxesIsFoundOnRequest() {
-    String group = im.group("died", List.of("x1", "x2"));
-    im.send(group, "x1", "whole", Im.newKey());
-    ImNode.Phone phone = node.phone("x2").pull();
-    node.client.append(ImStores.conversation(group), ImMessage.text("x1", "half"));
-
-    assertThat(phone.pull().shown(group)).containsExactly("x1: whole");
-    assertThat(phone.pull(true).shown(group)).containsExactly("x1: whole", "x1: half");
-  }
-
-  @Test
   void aDeviceThatBeginsNowSeesNothingOld() {
     String chat = im.single("n1", "n2");
     im.send(chat, "n1", "old", Im.newKey());
     ImDevice device = node.reader("n2").device(node.reader("n2").stateNow());
     im.send(chat, "n1", "new", Im.newKey());
+    im.awaitDelivery(chat);
 
     assertThat(device.pull().updates())
         .extracting(update -> ((ImUpdate.Received) update).message().text())
@@ -626,25 +496,50 @@ class ImTest {
   }
 
   @Test
-  void inboxesHaveNothingThatTheDocumentDoesNotSay() {
-    String group = im.group("layout", List.of("y1"));
-    long id = im.send(group, "y1", "text", Im.newKey());
-    im.edit(group, id, "edited");
+  void aLateRepeatOfAFoundingDoesNotBringBackWhoHasLeft() {
+    String group = im.group("twice", List.of("z1", "z2", "z1"));
+    im.leave(group, "z2");
 
-    assertThat(node.client.scan(ScanSpec.of(ImStores.inbox("y1"))))
-        .extracting(entry -> entry.message())
-        .containsExactly(
-            Message.builder()
-                .put("sender", "y1")
-                .put("text", "text")
-                .put("conversation", group)
-                .put("conversation_sequence_id", 1)
-                .build(),
-            Message.builder()
-                .put("conversation", group)
-                .put("conversation_sequence_id", 2)
-                .build());
-    assertThat(new Members(node.client).inboxes(group)).containsExactly(Identifier.of("y1"));
+    new ClusterDelivery(ImStores.messenger(node.client), new Memberships(node.client))
+        .addFounders(group, List.of("z2", "z1"));
+
+    assertThat(im.members(group)).containsExactly("z1");
+    assertThat(im.isMember(group, "z1")).isTrue();
+    assertThat(im.isMember(group, "z2")).isFalse();
+    assertThatThrownBy(() -> im.send(group, "z2", "boo", Im.newKey()))
+        .hasMessageContaining("NOT_A_MEMBER");
+  }
+
+  @Test
+  void whoHasLeftReadsNoLaterEditAndNoInboxKeepsARecalledText() {
+    String group = im.group("former", List.of("q1", "q2"));
+    long edited = im.send(group, "q1", "draft", Im.newKey());
+    long recalled = im.send(group, "q1", "secret", Im.newKey());
+    im.leave(group, "q2");
+    im.awaitDelivery(group);
+    im.edit(group, edited, "secret too");
+    im.recall(group, recalled);
+
+    assertThat(node.phone("q2").pull().shown(group))
+        .hasSize(3)
+        .noneMatch(line -> line.contains("secret"));
+    assertThat(new ImReader(node.client, "q2").history(group, recalled, 10))
+        .extracting(ImMessage::kind)
+        .containsExactly(ImMessage.Kind.WITHHELD);
+    assertThat(im.search("q2", "secret", 10).hits()).isEmpty();
+    assertThat(node.client.scan(ScanSpec.of(ImStores.inbox("q2"))))
+        .noneMatch(
+            entry -> entry.message().getString(ImMessage.TEXT).orElse("").contains("secret"));
+  }
+
+  @Test
+  void aDeviceWithAForeignStateBeginsAgain() {
+    String chat = im.single("g1", "g2");
+    im.send(chat, "g1", "hi", Im.newKey());
+    ImNode.Phone phone = node.phone("g2");
+    phone.state = node.phone("g1").pull().state;
+
+    assertThat(phone.pull().shown(chat)).containsExactly("g1: hi");
   }
 
   @Test

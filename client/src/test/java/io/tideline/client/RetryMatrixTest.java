@@ -158,6 +158,22 @@ class RetryMatrixTest {
             "AlterIssuer", WriteKind.REPEATABLE, c -> c.access().alterIssuer("app", none)),
         new Operation("DropIssuer", WriteKind.SINGLE, c -> c.access().dropIssuer("app")),
         new Operation("RevokeUser", WriteKind.REPEATABLE, c -> c.access().revokeUser("app", "ana")),
+        new Operation(
+            "Append", WriteKind.SINGLE, c -> c.messenger("chat").send("room", "ana", HELLO)),
+        new Operation(
+            "Append",
+            WriteKind.REPEATABLE,
+            c -> c.messenger("chat").send("room", "ana", HELLO, "k1")),
+        new Operation(
+            "ChangeMembers", WriteKind.REPEATABLE, c -> c.messenger("chat").join("room", "ana")),
+        new Operation(
+            "SetConversationTtl",
+            WriteKind.REPEATABLE,
+            c -> c.messenger("chat").setTtl("room", Duration.ZERO)),
+        new Operation(
+            "EraseUser", WriteKind.REPEATABLE, c -> c.messenger("chat").eraseUser("ana", false)),
+        new Operation(
+            "DeleteConsumer", WriteKind.REPEATABLE, c -> c.changes("chat").deleteConsumer("push")),
         new Operation("Scan", WriteKind.READ, c -> c.scanPage(ScanSpec.of(TIMELINE))),
         new Operation("Heads", WriteKind.READ, c -> c.head(TIMELINE)),
         new Operation(
@@ -185,6 +201,7 @@ class RetryMatrixTest {
             Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_LOG_BACKLOG),
             Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_DISK_FULL),
             Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_HOT_TIMELINE),
+            Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_DELIVERY_BACKLOG),
             Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_INDEX_LAG),
             Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_SEARCH_BUSY),
             Arguments.of(UNAVAILABLE, ErrorReason.ERROR_REASON_INDEX_REBUILDING));

@@ -36,6 +36,23 @@ class RouteTableTest {
   }
 
   @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "14",
+        "13fe",
+        "12feff",
+        "16012c",
+        "1c7fffffffffffffff",
+        "0c7fffffffffffffff",
+        "010101010202ff00",
+        "02e7bea400"
+      })
+  void aFieldIsEncodedAsTheServerDoes(String hex) {
+    assertThat(EncodedIdentifier.encode(decode(hex).values().get(0)))
+        .isEqualTo(HexFormat.of().parseHex(hex));
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"", "02", "0269", "020103", "1601", "30", "ff"})
   void bytesThatAreNoIdentifierAreRefused(String hex) {
     assertThatIllegalArgumentException().isThrownBy(() -> decode(hex));

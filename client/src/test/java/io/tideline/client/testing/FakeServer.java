@@ -11,13 +11,18 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.ChangeServiceGrpc;
+import io.tideline.proto.v1.ConsumerServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.HistoryServiceGrpc;
+import io.tideline.proto.v1.InboxServiceGrpc;
+import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
+import io.tideline.proto.v1.UserServiceGrpc;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -90,6 +95,11 @@ public final class FakeServer implements AutoCloseable {
               .addService(services.scripted(AccessServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(ErasureServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(HistoryServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(MemberServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(InboxServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(UserServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(ChangeServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(ConsumerServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(AdminServiceGrpc.getServiceDescriptor()))
               .build()
               .start();

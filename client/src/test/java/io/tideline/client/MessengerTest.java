@@ -1,0 +1,173 @@
+package io.tideline.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.tideline.client.search.Query;
+import io.tideline.client.search.SearchSpec;
+import io.tideline.client.testing.FakeServer;
+import io.tideline.proto.v1.AdoptMembersRequest;
+import io.tideline.proto.v1.AdoptMembersResponse;
+import io.tideline.proto.v1.AlterStoreRequest;
+import io.tideline.proto.v1.AlterStoreResponse;
+import io.tideline.proto.v1.ChangeMembersRequest;
+import io.tideline.proto.v1.ChangeMembersResponse;
+import io.tideline.proto.v1.DescribeStoreResponse;
+import io.tideline.proto.v1.Store;
+import io.tideline.proto.v1.SyncInboxRequest;
+import io.tideline.proto.v1.SyncInboxResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What the messenger does beyond single calls, against a fake server. */
+class MessengerTest {
+
+  private final FakeServer server = FakeServer.started();
+  private final TidelineClient client = TidelineClient.connect(server.address());
+  private final Messenger chat = client.messenger("chat");
+
+  @AfterEach
+  void close() {
+    client.close();
+    server.close();
+  }
+
+  @Test
+  void manyUsersTakeSeveralCallsWithLeaversFirstAndTheMessageLast() {
+    server
+        .services()
+        .script(
+            "ChangeMembers",
+            request -> ChangeMembersResponse.newBuilder().setChangedCount(7).build());
+    List<String> users = IntStream.range(0, 2_000).mapToObj(i -> "user" + i).toList();
+    MemberChange change =
+        MemberChange.builder()
+            .join(users)
+            .leave("ana")
+            .message(Message.of("text", "hi"))
+            .requestId("r")
+            .build();
+
+    assertThat(chat.changeMembers("all", change).changedCount()).isEqualTo(21);
+    assertThat(server.services().received("ChangeMembers", ChangeMembersRequest.class))
+        .extracting(
+            r ->
+                r.getRequestId()
+                    + " -"
+                    + r.getRemoveCount()
+                    + " +"
+                    + r.getJoinCount()
+                    + " "
+                    + r.hasMessage())
+        .containsExactly("r -1 +999 false", "r/1 -0 +1000 false", "r/2 -0 +1 true");
+  }
+
+  @Test
+  void whatAnOlderNodeIgnoresIsNoSuccess() {
+    StoreSpec spec =
+        StoreSpec.builder("log")
+            .identifierField("name", IdentifierType.STRING)
+            .changes(Duration.ofDays(1))
+            .build();
+
+    assertThatThrownBy(() -> chat.search("ana", "secret"))
+        .hasMessageContaining("FEATURE_NOT_ACTIVE");
+    assertThatThrownBy(() -> client.stores().create(spec))
+        .hasMessageContaining("created without changes");
+  }
+
+  @Test
+  void aTakeOverThatFailedIsResumedAndKeepsOtherAnnotations() {
+    Store.Builder first = Store.newBuilder().setName(chat.store());
+    first
+        .getOptionsBuilder()
+        .getAnnotationsBuilder()
+        .putValues("owner", ByteString.copyFromUtf8("x"));
+    AtomicReference<Store> store = new AtomicReference<>(first.build());
+    server
+        .services()
+        .script(
+            "DescribeStore",
+            request -> DescribeStoreResponse.newBuilder().setStore(store.get()).build());
+    server
+        .services()
+        .script(
+            "AlterStore",
+            request -> {
+              Store.Builder next = store.get().toBuilder();
+              next.getOptionsBuilder()
+                  .clearAnnotations()
+                  .mergeFrom(((AlterStoreRequest) request).getOptions());
+              store.set(next.build());
+              return AlterStoreResponse.newBuilder().setStore(next).build();
+            });
+    server
+        .services()
+        .script(
+            "AdoptMembers",
+            request -> {
+              throw Status.INTERNAL.asRuntimeException();
+            });
+    assertThatThrownBy(chat::createStores).isInstanceOf(TidelineException.class);
+    assertThat(client.stores().annotations(chat.store())).containsOnlyKeys("owner", "adopting");
+
+    server
+        .services()
+        .script(
+            "AdoptMembers",
+            request ->
+                AdoptMembersResponse.newBuilder()
+                    .setNextPageToken(
+                        ByteString.copyFromUtf8(
+                            ((AdoptMembersRequest) request).getPageToken().isEmpty() ? "next" : ""))
+                    .build());
+    chat.createStores().createStores();
+
+    assertThat(server.services().received("AdoptMembers", AdoptMembersRequest.class))
+        .extracting(request -> request.getPageToken().toStringUtf8())
+        .containsExactly("", "", "next");
+    assertThat(client.stores().annotations(chat.store())).containsOnlyKeys("owner");
+  }
+
+  @Test
+  void aTailThatEndsGoesOnFromItsLastPage() throws InterruptedException {
+    for (String method : List.of("SyncInbox", "TailInbox")) {
+      server
+          .services()
+          .script(
+              method,
+              request ->
+                  SyncInboxResponse.newBuilder()
+                      .setPosition(
+                          ((SyncInboxRequest) request)
+                              .getPosition()
+                              .concat(ByteString.copyFromUtf8("x")))
+                      .build());
+    }
+    DeviceTail tail = chat.tail("ana", DevicePosition.NOW);
+    for (int pages = 1; pages <= 3; pages++) {
+      assertThat(tail.next(Duration.ofMinutes(1)).orElseThrow().position().toBytes())
+          .hasSize(pages);
+    }
+    client.close();
+    assertThat(tail.isClosed()).isTrue();
+  }
+
+  @Test
+  void argumentsThatWouldSkipOrMixUpAreRefused() {
+    assertThatIllegalStateException().isThrownBy(DevicePosition.NOW::toBytes);
+    assertThatIllegalArgumentException().isThrownBy(() -> ChangePosition.fromBytes(new byte[0]));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> MemberChange.builder().join("ana").leave("ana").build());
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> chat.search("ana", SearchSpec.of("other", Query.all())));
+  }
+}

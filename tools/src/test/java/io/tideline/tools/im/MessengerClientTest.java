@@ -1,0 +1,145 @@
+package io.tideline.tools.im;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tideline.client.ChangeClient;
+import io.tideline.client.ChangeEvent;
+import io.tideline.client.ChangePage;
+import io.tideline.client.ChangePosition;
+import io.tideline.client.ChangeWorker;
+import io.tideline.client.ConsumerStatus;
+import io.tideline.client.Conversation;
+import io.tideline.client.DeviceEvent;
+import io.tideline.client.DevicePage;
+import io.tideline.client.DevicePosition;
+import io.tideline.client.DeviceTail;
+import io.tideline.client.Entry;
+import io.tideline.client.ErasureSpec;
+import io.tideline.client.Filter;
+import io.tideline.client.Identifier;
+import io.tideline.client.IdentifierType;
+import io.tideline.client.MemberChange;
+import io.tideline.client.Message;
+import io.tideline.client.Messenger;
+import io.tideline.client.MessengerSettings;
+import io.tideline.client.PartitionBacklog;
+import io.tideline.client.StoreSpec;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The calls of the Java client's messenger and change stream that the chat does not make. */
+@Tag("slow")
+class MessengerClientTest {
+
+  private static final Message LUNCH = Message.of("text", "lunch?");
+
+  @TempDir static Path directory;
+  private static ImNode node;
+  private static TidelineClient client;
+
+  @BeforeAll
+  static void start() throws Exception {
+    node = new ImNode(directory, Duration.ofDays(1));
+    client = node.client.withDeadline(Duration.ofMinutes(1));
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  @Test
+  void aMessageIsFollowedCountedChangedAndErasedWithItsSender() throws InterruptedException {
+    Messenger chat =
+        client.messenger("chat").createStores(MessengerSettings.defaults().withFanOutMembersMax(2));
+    assertThat(chat.join("team", "ana", "bob").memberCount()).isEqualTo(2);
+    chat.setTtl("team", Duration.ofDays(1));
+    long id;
+    DevicePage page;
+    try (DeviceTail tail = chat.tail("bob", DevicePosition.NOW)) {
+      id = chat.sendAsync("team", "ana", LUNCH).join().sequenceId();
+      do {
+        page = tail.next(Duration.ofMinutes(1)).orElseThrow();
+      } while (page.events().isEmpty());
+    }
+    DeviceEvent event = page.events().getFirst();
+    Entry entry = event.entry().orElseThrow();
+    assertThat(entry.message()).isEqualTo(LUNCH.toBuilder().put("sender", "ana").build());
+    assertThat(event.expireTime()).hasValue(entry.appendTime().plus(Duration.ofDays(1)));
+    assertThat(chat.unread("bob").messages()).isOne();
+    assertThat(chat.unread("bob", Filter.exists("pinned")).messages()).isZero();
+    chat.markRead("team", "bob", id);
+    assertThat(chat.conversations("bob")).extracting(Conversation::unreadCount).containsExactly(0);
+
+    chat.changeMembers("team", MemberChange.builder().join("cy").withHistory().build());
+    chat.react("team", id, "cy", "+1");
+    chat.react("team", id, "bob", "+1");
+    chat.unreact("team", id, "cy", "+1");
+    chat.edit("team", id, Message.of("text", "dinner?"));
+    chat.awaitDelivery("team");
+    assertThat(chat.describe("team").isLarge()).isTrue();
+    assertThat(chat.search("cy", "dinner").hits()).hasSize(1);
+    DeviceEvent changed = chat.sync("bob", page.position()).events().getLast();
+    assertThat(changed.kind()).isEqualTo(DeviceEvent.Kind.CHANGED);
+    assertThat(changed.entry().orElseThrow().message().getStringList("reaction:+1"))
+        .hasValue(List.of("bob"));
+    assertThat(chat.backlog()).extracting(PartitionBacklog::problem).containsExactly("");
+
+    chat.eraseUser("ana", true);
+    assertThat(chat.members("team")).containsExactly("bob", "cy");
+    assertThat(chat.history("cy", "team").entries())
+        .extracting(Entry::recalled)
+        .containsExactly(true);
+  }
+
+  @Test
+  void aConsumerGoesOnWhereItStoppedAndAnErasureMatchesItsTimelines() throws InterruptedException {
+    client
+        .stores()
+        .create(
+            StoreSpec.builder("log")
+                .identifierField("tenant", IdentifierType.INT64)
+                .identifierField("name", IdentifierType.STRING)
+                .changes(Duration.ofDays(1))
+                .build());
+    ChangeClient changes = client.changes("log");
+    TimelineKey timeline = TimelineKey.of("log", -300, "a");
+    BlockingQueue<ChangeEvent> events = new LinkedBlockingQueue<>();
+    ChangeWorker.Handler handler = page -> events.addAll(page.events());
+    changes.consume("push", handler).close();
+    for (int id = 1; id <= 2; id++) {
+      client.append(timeline, LUNCH);
+      try (ChangeWorker _ = changes.consume("push", handler)) {
+        assertThat(events.poll(1, TimeUnit.MINUTES))
+            .extracting(ChangeEvent::sequenceId)
+            .isEqualTo((long) id);
+      }
+    }
+    assertThat(changes.consumers()).extracting(ConsumerStatus::workers).containsExactly(0);
+    assertThat(changes.deleteConsumer("push")).isTrue();
+
+    Iterator<ChangePage> pages = changes.follow(ChangePosition.NOW).iterator();
+    client.stores().erase(ErasureSpec.of("log").withPrefix(-300));
+    ChangeEvent erased =
+        Stream.generate(pages::next)
+            .flatMap(page -> page.events().stream())
+            .filter(event -> event.kind() == ChangeEvent.Kind.ERASED)
+            .findFirst()
+            .orElseThrow();
+    assertThat(erased.erases(timeline.identifier())).isTrue();
+    assertThat(erased.erases(Identifier.of(300, "a"))).isFalse();
+  }
+}

@@ -13,6 +13,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.GeneratedPage;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.service.backlog.ChatStores;
 import io.tideline.server.tls.CertifiedKey;
 import io.tideline.server.tls.TestCertificates;
 import java.io.File;
@@ -78,6 +79,8 @@ final class MonitoringTest {
             HttpClient.newBuilder().sslContext(certificates.clientContext(admin)).build()) {
       node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
       node.append("im", "c", "hello");
+      ChatStores.create(node);
+      ChatStores.join(node, "ana");
       URI uri = URI.create("https://" + node.server().info().address().httpAddress() + "/metrics");
       page = client.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()).body();
     }

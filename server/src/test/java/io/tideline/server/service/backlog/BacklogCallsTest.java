@@ -7,24 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.lsm.testing.Await;
 import io.tideline.proto.v1.AwaitDeliveryRequest;
-import io.tideline.proto.v1.ChangeMembersRequest;
-import io.tideline.proto.v1.CreateStoreRequest;
-import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.DescribeBacklogRequest;
 import io.tideline.proto.v1.DropStoreRequest;
-import io.tideline.proto.v1.IdentifierType;
-import io.tideline.proto.v1.IdentifierValue;
-import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.PartitionBacklog;
 import io.tideline.proto.v1.RecoverStoreRequest;
-import io.tideline.proto.v1.SequenceMode;
-import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,17 +31,11 @@ final class BacklogCallsTest {
   @Test
   void anyNodeWaitsAndANewLeaderDeliversWhatWasLeft(@TempDir Path directory) throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
-      createStores(cluster.node(0));
+      ChatStores.create(cluster.node(0));
       cluster.awaitSettled();
       for (int i = 0; i < 3; i++) {
         TestNode node = cluster.node(i);
-        MemberServiceGrpc.newBlockingStub(node.channel())
-            .changeMembers(
-                ChangeMembersRequest.newBuilder()
-                    .setStore("chat")
-                    .setTimeline(TEAM)
-                    .addJoin(IdentifierValue.newBuilder().setStringValue("u" + i))
-                    .build());
+        ChatStores.join(node, "u" + i);
         await(node, node.append("chat", "team", "hi"));
         assertThat(node.scanned("inboxes", "u0")).isEqualTo(i + 1);
         assertThat(backlog(node).toBuilder().clearPartitionId().build())
@@ -89,26 +74,6 @@ final class BacklogCallsTest {
       assertThat(other.scanned("inboxes", "u0")).isEqualTo(4);
       assertThat(other.scanned("inboxes", "u2")).isEqualTo(2);
     }
-  }
-
-  private static void createStores(TestNode node) {
-    node.createStore("inboxes", SequenceMode.SEQUENCE_MODE_DENSE);
-    CreateStoreRequest.Builder memberships = CreateStoreRequest.newBuilder().setName("memberships");
-    for (String field : List.of("user", "conversation")) {
-      memberships
-          .addIdentifierSchemaBuilder()
-          .setName(field)
-          .setType(IdentifierType.IDENTIFIER_TYPE_STRING);
-    }
-    node.stores().createStore(memberships.build());
-    node.createStore(
-        "chat",
-        StoreOptions.newBuilder()
-            .setDelivery(
-                DeliveryOptions.newBuilder()
-                    .setInboxStore("inboxes")
-                    .setMembershipStore("memberships"))
-            .build());
   }
 
   private static void await(TestNode node, long sequenceId) {

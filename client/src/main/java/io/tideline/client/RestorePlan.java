@@ -31,4 +31,9 @@ public record RestorePlan(
     issuers = List.copyOf(issuers);
     warnings = List.copyOf(warnings);
   }
+
+  /** Whether a wanted store is not restored. The warnings name it, with the cause. */
+  public boolean leavesStoresOut() {
+    return warnings.stream().anyMatch(warning -> warning.contains(" is LEFT OUT, "));
+  }
 }

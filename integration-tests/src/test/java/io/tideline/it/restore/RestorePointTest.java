@@ -18,6 +18,8 @@ import io.tideline.client.access.AccountKind;
 import io.tideline.it.harness.InProcessCli;
 import io.tideline.proto.internal.v1.PartitionLineage;
 import io.tideline.server.backup.repository.Lease;
+import io.tideline.server.backup.repository.ProgressListener;
+import io.tideline.server.backup.repository.Prune;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.repository.TargetFailures;
 import io.tideline.server.backup.storage.TargetSettings;
@@ -72,7 +74,7 @@ final class RestorePointTest {
                       .anyMatch(
                           warning -> warning.contains("`tideline restore` brings them back")));
       assertThat(run(node, OK, "restore --store chat")).doesNotContain("Note");
-      assertThat(run(node, OK, "restore --beside"))
+      assertThat(run(node, FAILED, "restore --beside"))
           .contains("Restored 1 store", "accounts: app", "store chat_restored is LEFT OUT");
       for (String store : List.of("chat", "chat_restored")) {
         assertThat(run(node, OK, "timeline scan " + store + " family")).contains("after the copy");
@@ -96,6 +98,13 @@ final class RestorePointTest {
       var _ = client.backups().create(empty.toString());
       assertThat(run(node, FAILED, "restore --from " + empty)).contains("has no store at");
       addAsOf04(empty);
+      try (Repository repository = open(target())) {
+        Prune.Choice newest = Prune.Choice.keeping(1, Long.MAX_VALUE);
+        assertThat(
+                Prune.run(repository, newest, false, MonotonicClock.SYSTEM, ProgressListener.NONE)
+                    .deleted())
+            .isEmpty();
+      }
 
       assertThat(run(node, OK, "restore --dry-run --time " + time.toEpochMilli()))
           .contains("accounts: app");

@@ -46,6 +46,7 @@ import picocli.CommandLine.Spec;
       "The first node of --endpoint restores, so a folder is on that node's machine.",
       "The new stores appear together, or not at all. Only --replace touches live ones. Ctrl-C cancels.",
       "If the command is killed or loses its connection, the restore goes on: see 'tideline job'.",
+      "If the target lacks a store, the others are restored, and the command names it and fails.",
       "",
       "Examples:",
       "  tideline restore --from /var/backups/tideline",
@@ -158,7 +159,7 @@ public final class RestoreCommand implements Callable<Integer> {
     Duration took = Duration.ofNanos(context.nanoClock().getAsLong() - startNanos);
     output.done(
         lines(plan, took), json(plan).put("duration_ms", took.toMillis()).put("job_id", jobId));
-    return ExitCode.OK;
+    return plan.leavesStoresOut() ? ExitCode.FAILED : ExitCode.OK;
   }
 
   private RestoreSpec spec() {

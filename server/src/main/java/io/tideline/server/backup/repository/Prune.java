@@ -29,7 +29,8 @@ public final class Prune {
   private static final long ABANDONED_UPLOAD_MILLIS = 3_600_000;
 
   /**
-   * Which backups go. The newest one that has all its tables always stays.
+   * Which backups go. The newest one that has all its tables always stays. Those of an earlier
+   * founding go only by their ids.
    *
    * @param keepCount so many of the newest stay; 0 for no such rule
    * @param keepSinceMillis those of this time and later stay; {@link Long#MAX_VALUE} for no such
@@ -187,10 +188,12 @@ public final class Prune {
     Predicate<SnapshotFile> isPresent = repository.tables().present();
     Predicate<BackupManifest> isWhole = backup -> filesOf(backup).allMatch(isPresent);
     List<BackupManifest> kept = new ArrayList<>();
+    List<BackupManifest> inherited = Foundings.inherited(backups);
     int wholeCount = 0;
     for (BackupManifest backup : backups.reversed()) {
       boolean isWanted =
           !choice.hasRule()
+              || inherited.contains(backup)
               || wholeCount < Math.max(1, choice.keepCount())
               || backup.getTimeMs() >= choice.keepSinceMillis();
       if (isWanted && !choice.ids().contains(backup.getId())) {

@@ -95,7 +95,7 @@ class BadStartIT {
     Path identity = node.dataDirectory().resolve("IDENTITY");
     // The version must be looked at before the checksum: another one may be computed otherwise.
     String other =
-        Files.readString(identity).replaceFirst("tideline-data 3\n", "tideline-data 99\n");
+        Files.readString(identity).replaceFirst("tideline-data \\d+\n", "tideline-data 99\n");
     Files.writeString(identity, other);
 
     assertRefused(

@@ -12,6 +12,8 @@ import io.tideline.tools.backup.BackupCommands;
 import io.tideline.tools.backup.BackupCreateCommand;
 import io.tideline.tools.backup.RestoreCommand;
 import io.tideline.tools.certs.CertsCommands;
+import io.tideline.tools.changes.ChangesCommand;
+import io.tideline.tools.changes.ConsumerCommands;
 import io.tideline.tools.cli.ErrorReports;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
@@ -190,6 +192,11 @@ public final class Main implements Runnable {
                 metaCommands(context),
                 cursorCommands(context),
                 messengerCommands(context),
+                new ChangesCommand(context),
+                CommandTree.of(
+                    new ConsumerCommands.Group(),
+                    new ConsumerCommands.ListConsumers(context),
+                    new ConsumerCommands.Delete(context)),
                 new DeliveryCommand(context),
                 new EraseCommand(context),
                 new SearchCommand(context)));

@@ -113,6 +113,26 @@ class RealNodeTest {
 
   @Tag("slow")
   @Test
+  void changesArePrintedFromAPositionOrForAConsumer() {
+    typed(ExitCode.OK, "store create posts --id topic:string --changes 3d");
+    typed(ExitCode.OK, "timeline append posts news --field text=hello");
+    String all = typed(ExitCode.OK, "changes posts --snapshot --no-follow");
+    assertThat(all).contains("{\"kind\":\"appended\",\"timeline\":\"news\"", "hello");
+    String consume = "changes posts --consumer push --snapshot --no-follow";
+    assertThat(typed(ExitCode.OK, consume)).contains("hello");
+
+    typed(ExitCode.OK, "timeline append posts news --field text=again");
+    String position = all.replaceFirst("(?s).*\"position\":\"([^\"]+).*", "$1");
+    for (String next : List.of("changes posts --no-follow --position=" + position, consume)) {
+      assertThat(typed(ExitCode.OK, next)).contains("again").doesNotContain("hello");
+    }
+    typed(ExitCode.USAGE, "changes posts --position=?");
+    assertThat(typed(ExitCode.OK, "consumer list posts")).contains("push");
+    assertThat(typed(ExitCode.OK, "consumer delete posts push")).contains("Deleted");
+  }
+
+  @Tag("slow")
+  @Test
   void aMessengerRunsFromTheCommandLine() {
     typed(ExitCode.OK, "messenger create chat --no-index");
     assertThat(typed(ExitCode.OK, "messenger join chat team ana bob eve"))

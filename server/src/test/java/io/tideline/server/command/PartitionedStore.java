@@ -12,6 +12,7 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.inspect.EngineChecker;
 import io.tideline.lsm.testing.CrashFileSystem;
+import io.tideline.server.command.changes.RecentChanges;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.FanOutResult;
@@ -27,7 +28,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The state machines of a store's partitions on engines in memory, which split and merge. */
-final class PartitionedStore implements AutoCloseable {
+public final class PartitionedStore implements AutoCloseable {
 
   private static final byte[] OPEN = {};
   private static final EngineOptions OPTIONS = EngineOptions.DEFAULTS.withMemtableBytes(64 << 10);
@@ -54,7 +55,7 @@ final class PartitionedStore implements AutoCloseable {
   private int lastId;
   private long idleMillisMax = Long.MAX_VALUE;
 
-  PartitionedStore() throws IOException {
+  public PartitionedStore() throws IOException {
     partitions.add(open(OPEN, OPEN, newDirectory()));
   }
 
@@ -72,7 +73,8 @@ final class PartitionedStore implements AutoCloseable {
    *
    * @return the results, partition by partition; those of a fan-out one by one
    */
-  List<CommandResult> apply(long timeMillis, List<? extends Command> commands) throws IOException {
+  public List<CommandResult> apply(long timeMillis, List<? extends Command> commands)
+      throws IOException {
     List<CommandResult> results = new ArrayList<>();
     for (Partition partition : partitions) {
       List<Command> share = new ArrayList<>();
@@ -96,18 +98,34 @@ final class PartitionedStore implements AutoCloseable {
       case Command.Append append -> partition.has(append.timeline());
       case Command.Trim trim -> partition.has(trim.timeline());
       case Command.DeleteTimeline delete -> partition.has(delete.timeline());
+      case Command.Put put -> partition.has(put.timeline());
+      case Command.DeleteEntry delete -> partition.has(delete.timeline());
+      case Command.PutMeta put -> partition.has(put.timeline());
       default -> true;
     }) {
       share.add(command);
     }
   }
 
-  int partitionCount() {
+  public int partitionCount() {
     return partitions.size();
   }
 
+  /** Where the partitions after the first begin. */
+  public List<byte[]> boundaries() {
+    return partitions.stream().skip(1).map(Partition::start).toList();
+  }
+
+  public ReadView view(int at) {
+    return partitions.get(at).engine.view();
+  }
+
+  public RecentChanges recentChanges(int at) {
+    return partitions.get(at).machine.recentChanges().orElseThrow();
+  }
+
   /** Does nothing if a partition begins there. */
-  void split(byte[] point) throws IOException {
+  public void split(byte[] point) throws IOException {
     Partition whole = partitions.stream().filter(p -> p.has(point)).findFirst().orElseThrow();
     if (Arrays.equals(whole.start, point)) {
       return;
@@ -126,7 +144,7 @@ final class PartitionedStore implements AutoCloseable {
   }
 
   /** Merges a partition with the next one. */
-  void merge(int at, long timeMillis) throws IOException {
+  public void merge(int at, long timeMillis) throws IOException {
     Partition left = partitions.remove(at);
     Partition right = partitions.remove(at);
     long mergeId = lastId + 1L;
@@ -161,7 +179,7 @@ final class PartitionedStore implements AutoCloseable {
   }
 
   /** Compacts a partition, and opens it anew. */
-  void restart(int at) throws IOException {
+  public void restart(int at) throws IOException {
     Partition old = partitions.get(at);
     var _ = old.engine.flush().join();
     var _ = old.engine.compactAll().join();
@@ -199,7 +217,7 @@ final class PartitionedStore implements AutoCloseable {
   }
 
   /** The live records of a table in all partitions. */
-  int records(int table) throws IOException {
+  public int records(int table) throws IOException {
     int count = 0;
     for (Partition partition : partitions) {
       try (ReadView view = partition.engine.view();

@@ -13,6 +13,12 @@ const marks = (page) =>
     .getByRole("img")
     .evaluateAll((all) => all.map((mark) => mark.ariaLabel));
 
+async function create(cluster, name, fields, more = {}) {
+  const identifierSchema = fields.map((field) => ({ name: field, type: "IDENTIFIER_TYPE_STRING" }));
+  const options = { sequenceMode: "SEQUENCE_MODE_DENSE", ...more };
+  await cluster.call("StoreService/CreateStore", { name, identifierSchema, options });
+}
+
 /** Three messages. The user joined after the first, and the fan-out of the last is missing. */
 async function write(cluster) {
   const { store, memberships, inbox } = STORES;
@@ -21,9 +27,7 @@ async function write(cluster) {
     [memberships, ["user", "room"]],
     [inbox, ["user"]],
   ]) {
-    const identifierSchema = fields.map((field) => ({ name: field, type: "IDENTIFIER_TYPE_STRING" }));
-    const options = { sequenceMode: "SEQUENCE_MODE_DENSE" };
-    await cluster.call("StoreService/CreateStore", { name, identifierSchema, options });
+    await create(cluster, name, fields);
   }
   const append = (into, name, fields) =>
     cluster.call("TimelineService/Append", { store: into, timeline: id(name), message: { fields } });
@@ -97,6 +101,26 @@ export default function (test, cluster) {
 
     await page.getByText("The inbox has a copy at id").waitFor();
     assert.deepEqual((await marks(page)).slice(0, 3), ["Yes", "Not checked", "Yes"]);
+  });
+
+  test("delivery shows the backlog, finds a store's inboxes, and leads to its consumers", async ({ open, inspect }) => {
+    const store = "served_rooms";
+    const delivery = { inboxStore: "served_inboxes", membershipStore: "served_joined" };
+    await create(cluster, delivery.inboxStore, ["user"]);
+    await create(cluster, delivery.membershipStore, ["user", "room"]);
+    await create(cluster, store, ["room"], { delivery, changes: { retentionMs: "86400000" } });
+    const message = { fields: { text: { stringValue: "Ana joined" } } };
+    await cluster.call("MemberService/ChangeMembers", { store, timeline: id("team"), join: id("ana").fields, message });
+    await cluster.call("DeliveryService/AwaitDelivery", { store, timeline: id("team") });
+    await cluster.call("ConsumerService/LeaseShares", { store, consumer: "push", worker: "one" });
+
+    const page = await open(`delivery?store=${store}&user=ana&conversation=team`, { as: "reader" });
+    await page.getByText("The inbox has a copy at id").waitFor();
+    const row = page.getByRole("row", { name: /served_rooms served_inboxes served_joined.*all delivered/ });
+    await row.waitFor();
+    await inspect(page, "backlog");
+    await row.getByRole("link", { name: store }).click();
+    await page.getByRole("row", { name: /^push/ }).waitFor();
   });
 
   if (cluster.isSecured) {

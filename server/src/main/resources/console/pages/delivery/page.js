@@ -6,11 +6,13 @@ import { may } from "../../core/rights.js";
 import { link } from "../../core/router.js";
 import { plain } from "../../core/text.js";
 import { card, heading, notice, submitted } from "../../core/widgets.js";
+import { backlogTable, loadBacklog } from "./backlog.js";
 import { hasUsualStore, ID_FIELD, MATCH_FIELDS, NONE, question } from "./question.js";
 import { showReport } from "./report.js";
 
 /** @import { StoreJson } from "#proto/store_pb.js" */
 
+const EVERY_MS = 5_000;
 const SETTINGS = ["store", "memberships", "inbox", "fields", "idField", "match", "reader"];
 
 export class DeliveryPage extends Page {
@@ -23,6 +25,16 @@ export class DeliveryPage extends Page {
       return { request, report: await call("TimelineService", "CheckDelivery", request, { signal }) };
     },
   });
+
+  #backlogs = new Query(this, {
+    key: () => this.#delivering.length || null,
+    load: (signal) => Promise.all(this.#delivering.map((store) => loadBacklog(store, signal))),
+    everyMs: EVERY_MS,
+  });
+
+  get #delivering() {
+    return (this.#stores.value ?? []).filter(({ options }) => options?.delivery);
+  }
 
   get #isAsked() {
     return this.param("user") !== "" && this.param("conversation") !== "";
@@ -57,7 +69,8 @@ export class DeliveryPage extends Page {
             Name a user and a conversation. The check follows the message through the conversation, the membership, the
             inbox and the cursors. It shows no content.
           </p>`
-    }`;
+    }
+    ${this.#delivering.length ? card("Backlog", this.#backlogs.render(backlogTable)) : undefined}`;
   }
 
   /** @param {StoreJson[]} stores */
@@ -83,8 +96,8 @@ export class DeliveryPage extends Page {
           ${this.#input("reader", "Name of the cursors", "the user")}
         </div>
         <p class="muted">
-          “Automatic” finds the stores of <code>tideline im</code>, <code>demo</code> and <code>import</code>. An inbox
-          entry refers to its original by these fields:
+          “Automatic” finds stores with delivery, and those of <code>tideline im</code>, <code>demo</code> and
+          <code>import</code>. An inbox entry refers to its original by these fields:
         </p>
         <div class="fields">
           ${this.#input("fields", "Fields that name its conversation", "as in the identifier")}

@@ -15,7 +15,9 @@ const IMPORTED = { store: "conversations", memberships: "", inbox: "inbox" };
 
 /** @param {StoreJson[]} stores */
 export function hasUsualStore(stores) {
-  return stores.some(({ name }) => name === IM.store || name === IMPORTED.store);
+  return stores.some(
+    ({ name, options }) => options?.delivery !== undefined || name === IM.store || name === IMPORTED.store,
+  );
 }
 
 /**
@@ -30,7 +32,10 @@ export async function question(params, stores, signal) {
     return value === "" ? otherwise : value;
   };
   const store = param("store") || (await usualStore(param("conversation"), stores, signal));
-  const usual = [IM, IMPORTED].find((names) => names.store === store);
+  const delivery = stores.find(({ name }) => name === store)?.options?.delivery;
+  const usual = delivery
+    ? { memberships: delivery.membershipStore, inbox: delivery.inboxStore }
+    : [IM, IMPORTED].find((names) => names.store === store);
   const [membershipStore = "", inboxStore = ""] = /** @type {const} */ (["memberships", "inbox"]).map((role) => {
     const name = param(role, stores.find((one) => one.name === usual?.[role])?.name);
     return name === NONE ? "" : name;
@@ -57,7 +62,11 @@ export async function question(params, stores, signal) {
  */
 async function usualStore(conversation, stores, signal) {
   const [im, imported] = [IM, IMPORTED].map(({ store }) => stores.find(({ name }) => name === store));
-  if (!im && !imported) throw invalid("Choose the store of the conversations under “Stores and fields”.");
+  if (!im && !imported) {
+    const [only, another] = stores.filter(({ options }) => options?.delivery);
+    if (only?.name && !another) return only.name;
+    throw invalid("Choose the store of the conversations under “Stores and fields”.");
+  }
   if (!im || !imported) return im ? IM.store : IMPORTED.store;
   let timeline;
   try {

@@ -11,6 +11,7 @@ import { card, failure, heading, notice } from "../../core/widgets.js";
 import { Actions } from "./actions.js";
 import { rangeBar } from "./bar.js";
 import { planned, running } from "./changes.js";
+import { consumerTable } from "./consumers.js";
 import { nodeTable } from "./nodes.js";
 import { hotTimelines, partitionCard } from "./partition.js";
 import { finder, loadRanges, pager, rangeTable } from "./ranges.js";
@@ -40,6 +41,12 @@ export class StoresPage extends Page {
     key: () => this.#store || null,
     load: (signal) => call("StoreService", "DescribeStore", { name: this.#store, withoutPartitions: true }, { signal }),
     everyMs: SELDOM_MS,
+  });
+
+  #consumers = new Query(this, {
+    key: () => (this.#hasChanges ? this.#store : null),
+    load: (signal) => call("ConsumerService", "ListConsumers", { store: this.#store }, { signal }),
+    everyMs: EVERY_MS,
   });
 
   #usage = new Query(this, {
@@ -91,6 +98,12 @@ export class StoresPage extends Page {
 
   get #monitors() {
     return may(this.caller, "RIGHT_MONITOR");
+  }
+
+  /** @returns {boolean} */
+  get #hasChanges() {
+    const store = this.#described.value?.store;
+    return store?.name === this.#store && store.options?.changes !== undefined;
   }
 
   get #permitted() {
@@ -164,10 +177,18 @@ export class StoresPage extends Page {
     const store = this.#store;
     const absence = [this.#described.error, this.#usage.error, this.#ranges.error].find(isNoStore);
     if (absence) return failure(absence);
-    const about = card(
-      "Schema and options",
-      this.#described.render((reply) => storeFacts(reply, this.#usage.value)),
-    );
+    const about = [
+      card(
+        "Schema and options",
+        this.#described.render((reply) => storeFacts(reply, this.#usage.value)),
+      ),
+      this.#hasChanges
+        ? card(
+            "Consumers",
+            this.#consumers.render(({ consumers = [] }) => consumerTable(store, consumers)),
+          )
+        : undefined,
+    ];
     if (!this.#monitors) return about;
     const page = this.#ranges.value;
     const ranges = html`${this.#usage.render((usage) => rangeBar(store, usage, page))}

@@ -57,6 +57,8 @@ export function storeFacts({ store = {}, partitionCount }, usage) {
     ["Disks", options.storageType?.replace("STORAGE_TYPE_", "") ?? "any"],
     ["Message index", indexed(options.messageIndex)],
     ["Meta index", indexed(options.metaIndex)],
+    ["Keeps changes", options.changes ? duration(options.changes.retentionMs) : "no"],
+    ["Delivers to", options.delivery ? userText(options.delivery.inboxStore) : "no store"],
     ["Audits", options.auditAll ? "all callers" : "people"],
     ["Partitions", count(used?.partitionCount ?? partitionCount)],
     ["Size", sum(used, bytes(used?.sums?.bytes))],

@@ -1,6 +1,5 @@
 package io.tideline.it;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -35,12 +34,8 @@ import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.ServerProcess;
 import io.tideline.server.failpoint.Failpoint;
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -350,35 +345,7 @@ class ErasureIT {
   }
 
   private List<String> filesWith(String text, int node) {
-    List<String> found = new ArrayList<>();
-    try {
-      Files.walkFileTree(
-          cluster.get(node).dataDirectory(),
-          new SimpleFileVisitor<>() {
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-                throws IOException {
-              try {
-                if (Files.readString(file, ISO_8859_1).contains(text)) {
-                  found.add(file.toString());
-                }
-                return FileVisitResult.CONTINUE;
-              } catch (NoSuchFileException deleted) {
-                return visitFileFailed(file, deleted);
-              }
-            }
-
-            @Override
-            public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-              return e instanceof NoSuchFileException
-                  ? FileVisitResult.CONTINUE
-                  : super.visitFileFailed(file, e);
-            }
-          });
-    } catch (IOException e) {
-      throw new AssertionError(e);
-    }
-    return found;
+    return FileSearch.filesWith(text, cluster.get(node).dataDirectory());
   }
 
   private static List<String> texts(TidelineClient client, TimelineKey timeline) {

@@ -13,9 +13,12 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** The steps that clear the files of one store, on all nodes. */
 record StoreFiles(Steps steps, StoreDescriptor store) {
+  /** Then a compaction begins anew, about every five minutes: a cancelled one would never end. */
+  private static final int BLOCKED_POLLS_MAX = 300;
 
   /** Returns the id of the erasure. */
   long beginErasure(List<TimelineId> timelines) throws Exception {
@@ -35,22 +38,25 @@ record StoreFiles(Steps steps, StoreDescriptor store) {
   /** Returns when no file has what was removed before. */
   void compact() throws Exception {
     steps.report("compacting store " + store.name());
-    CompactStoreRequest request =
-        CompactStoreRequest.newBuilder()
-            .setStore(store.name())
-            .setRequestId(UUID.randomUUID().toString())
-            .build();
+    String id = UUID.randomUUID().toString();
+    AtomicLong blockedPolls = new AtomicLong();
     steps.run(
         context -> {
+          CompactStoreRequest request =
+              CompactStoreRequest.newBuilder()
+                  .setStore(store.name())
+                  .setRequestId(id + "/" + blockedPolls.get() / BLOCKED_POLLS_MAX)
+                  .build();
           Reply reply = steps.handlers().compactions().compact(request, context);
           requireDone(
               CompactStoreResponse.parser()
                   .parseFrom(reply.bytes(), 0, reply.size())
-                  .getNodesList());
+                  .getNodesList(),
+              blockedPolls);
         });
   }
 
-  private void requireDone(List<NodeCompaction> nodes) {
+  private void requireDone(List<NodeCompaction> nodes, AtomicLong blockedPolls) {
     for (NodeCompaction node : nodes) {
       if (node.getState() == NodeCompaction.State.STATE_RUNNING) {
         steps.report(
@@ -64,6 +70,7 @@ record StoreFiles(Steps steps, StoreDescriptor store) {
     }
     for (NodeCompaction node : nodes) {
       if (node.getState() != NodeCompaction.State.STATE_DONE) {
+        blockedPolls.incrementAndGet();
         throw Failure.of(
                 ERROR_REASON_ERASURE_BLOCKED,
                 "the erasure is not complete: node %s has not compacted store %s (%s)"

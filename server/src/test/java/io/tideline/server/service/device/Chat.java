@@ -83,7 +83,7 @@ public final class Chat {
         ChangeMembersRequest.newBuilder().addAllJoin(Stream.of(users).map(Chat::user).toList()));
   }
 
-  void leave(String conversation, String user) {
+  public void leave(String conversation, String user) {
     change(conversation, ChangeMembersRequest.newBuilder().addRemove(user(user)));
   }
 
@@ -100,7 +100,7 @@ public final class Chat {
     }
   }
 
-  void edit(String conversation, long id, String text) {
+  public void edit(String conversation, long id, String text) {
     var _ =
         node.timelines()
             .update(
@@ -112,7 +112,7 @@ public final class Chat {
                     .build());
   }
 
-  void recall(String conversation, long id) {
+  public void recall(String conversation, long id) {
     var _ =
         node.timelines()
             .recall(

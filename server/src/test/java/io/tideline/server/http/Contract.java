@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.DynamicMessage;
 import io.tideline.proto.v1.AppendRequest;
+import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.CreateBackupRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
@@ -14,8 +15,10 @@ import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.ReadChangesRequest;
 import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.proto.v1.SearchMessagesRequest;
+import io.tideline.proto.v1.SyncInboxRequest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -31,6 +34,9 @@ final class Contract {
               Meta.getDescriptor(),
               CommitCursorsRequest.getDescriptor(),
               EraseRequest.getDescriptor(),
+              ChangeMembersRequest.getDescriptor(),
+              SyncInboxRequest.getDescriptor(),
+              ReadChangesRequest.getDescriptor(),
               LoadTimelinesRequest.getDescriptor(),
               CreateBackupRequest.getDescriptor(),
               RestoreRequest.getDescriptor(),

@@ -71,7 +71,7 @@ final class DeliveryRules {
           path,
           asked,
           present,
-          "is %s, but the store delivers to %s; keep that, or switch delivery off first"
+          "is %s, but the store delivers to %s; keep that. To replace it, drop and purge it, and create a store of its name"
               .formatted(asked, present));
     }
   }

@@ -113,7 +113,7 @@ final class ShareLease {
   }
 
   private void call(boolean leave) {
-    LeaseSharesRequest.Builder request = identity.toBuilder().setLeave(leave);
+    LeaseSharesRequest.Builder request = identity.toBuilder().setLeave(leave).setBusy(isHandling);
     positions.forEach(
         (id, position) -> request.addSharesBuilder().setLeaseId(id).setPosition(position.bytes));
     long began = clock.nanoTime();

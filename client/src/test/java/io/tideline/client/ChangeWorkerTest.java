@@ -81,7 +81,7 @@ class ChangeWorkerTest {
     CountDownLatch release = new CountDownLatch(1);
     ChangeWorker worker = consume(1, page -> release.await());
     try {
-      await().until(() -> lastLease().getSharesCount() > 0);
+      await().until(() -> lastLease().getBusy());
       assertThat(lastLease().getShares(0).getPosition()).hasSize(1);
     } finally {
       release.countDown();

@@ -94,6 +94,13 @@ final class ArchitectureTest {
           .layer("call")
           .layer("error");
 
+  private static final PackageOrder COMMAND =
+      new PackageOrder(SERVER + ".command")
+          .layer(PARENT)
+          .layer("changes")
+          .layer("delivery", "result")
+          .layer("format");
+
   private static final PackageOrder BACKUP =
       new PackageOrder(SERVER + ".backup")
           // Jobs first; then what works without a cluster.
@@ -154,6 +161,11 @@ final class ArchitectureTest {
   }
 
   @Test
+  void commandPackagesAreLayered() {
+    COMMAND.rule().check(MAIN);
+  }
+
+  @Test
   void raftPackagesKeepTheirOrder() {
     RAFT.rule().check(MAIN);
   }
@@ -208,7 +220,7 @@ final class ArchitectureTest {
   @Test
   void everyPackageHasAPlaceInAnOrder() {
     Set<String> placed =
-        Stream.of(LAYERS, SERVICE, BACKUP, RAFT, SEARCH, TABLESTORE)
+        Stream.of(LAYERS, SERVICE, COMMAND, BACKUP, RAFT, SEARCH, TABLESTORE)
             .flatMap(PackageOrder::packages)
             .collect(toSet());
 

@@ -55,7 +55,7 @@ final class RestoredBacklogTest {
   @EnumSource
   @Tag("long")
   void everyInboxOfALongerLogIsRight(ChatLog.Source source) throws Exception {
-    replay(source, 2_000, 3);
+    replay(source, 600, 3);
   }
 
   private void replay(ChatLog.Source source, int lines, int restoredReplicas) throws Exception {

@@ -95,6 +95,7 @@ class BadInputIT {
             BadUserRequests.all(),
             BadTails.all(),
             BadDeviceSyncs.all(),
+            BadChangeRequests.all(),
             BadEdits.all(),
             BadOperations.all(),
             BadReads.all(),

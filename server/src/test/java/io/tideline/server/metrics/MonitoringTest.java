@@ -2,14 +2,19 @@ package io.tideline.server.metrics;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
+import io.tideline.proto.v1.ChangeStreamOptions;
+import io.tideline.proto.v1.ConsumerServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.LeaseSharesRequest;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.GeneratedPage;
 import io.tideline.server.node.TestNode;
@@ -24,6 +29,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,8 +88,35 @@ final class MonitoringTest {
       ChatStores.create(node);
       ChatStores.join(node, "ana");
       URI uri = URI.create("https://" + node.server().info().address().httpAddress() + "/metrics");
-      page = client.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()).body();
+      createConsumer(node);
+      page =
+          await()
+              .atMost(Duration.ofMinutes(1))
+              .pollInterval(Duration.ofSeconds(1))
+              .until(
+                  () ->
+                      client
+                          .send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString())
+                          .body(),
+                  text -> text.contains("tideline_consumer_lag_seconds{"));
     }
+  }
+
+  private static void createConsumer(TestNode node) {
+    node.createStore(
+        "posts",
+        StoreOptions.newBuilder()
+            .setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE)
+            .setChanges(ChangeStreamOptions.newBuilder().setRetentionMs(3_600_000))
+            .build());
+    var _ =
+        ConsumerServiceGrpc.newBlockingStub(node.channel())
+            .leaseShares(
+                LeaseSharesRequest.newBuilder()
+                    .setStore("posts")
+                    .setConsumer("push")
+                    .setWorker("w")
+                    .build());
   }
 
   @Test

@@ -85,6 +85,10 @@ public final class ChangeCalls {
             Math.min(
                 wait.timeRemaining(TimeUnit.MILLISECONDS), context.millisLeft() - ANSWER_MILLIS);
         if (round.hasProgress() || leftMillis <= 0 || isStopped) {
+          // A first position is always told: a retry would begin later.
+          if (!request.getPosition().isEmpty()) {
+            round.failIfStuck();
+          }
           return Reply.of(round.reply(), context);
         }
         position = round.position();

@@ -121,10 +121,13 @@ final class Round implements AutoCloseable {
   }
 
   /** Throws why a partition is away, if there is nothing else to tell. */
-  ReadChangesResponse reply() {
+  void failIfStuck() {
     if (away != null && !hasProgress()) {
       throw away;
     }
+  }
+
+  ReadChangesResponse reply() {
     ChangePosition position = position();
     long completeMillis =
         position.getRangesList().stream()

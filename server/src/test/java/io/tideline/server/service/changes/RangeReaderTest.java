@@ -278,6 +278,27 @@ final class RangeReaderTest {
     follower.catchUp(10);
   }
 
+  @Tag("slow")
+  @Test
+  void aLongSearchForFewChangesGoesOnOverPages() throws Exception {
+    setOptions(options(SequenceMode.SEQUENCE_MODE_DENSE));
+    List<Command> many =
+        IntStream.range(1_000, 7_000).mapToObj(i -> append(key(i), message("old"))).toList();
+    for (int i = 0; i < 10; i++) {
+      store.apply(++now, many);
+    }
+    Follower follower = new Follower(false);
+    store.apply(++now, List.of(append(key(99), message("new"))));
+    store.restart(0);
+
+    assertThat(follower.read(10)).isFalse();
+    assertThat(follower.events).isEmpty();
+    assertThat(follower.read(10)).isTrue();
+    assertThat(follower.events)
+        .extracting(ChangeEvent::getTimeline)
+        .containsExactly(timeline("t99"));
+  }
+
   private static void assertFails(Follower follower, ErrorReason reason) {
     assertThatThrownBy(() -> follower.read(1))
         .isInstanceOfSatisfying(

@@ -101,7 +101,7 @@ class FinalizeTest {
         Path identity = identity(cluster.config(i));
         await()
             .atMost(PATIENCE)
-            .untilAsserted(() -> assertThat(identity).content().startsWith("tideline-data 3\n"));
+            .untilAsserted(() -> assertThat(identity).content().startsWith("tideline-data 4\n"));
       }
     }
   }
@@ -120,7 +120,7 @@ class FinalizeTest {
     try (TestNode node = TestNode.start(config, InstantSource.system());
         TidelineClient client = connect(endpoint(node))) {
       assertThat(client.admin().versions().active()).isEqualTo("0.5");
-      assertThat(identity(config)).content().startsWith("tideline-data 3\n");
+      assertThat(identity(config)).content().startsWith("tideline-data 4\n");
       assertThat(countAfterAnInsert(client, "after")).isEqualTo(2);
     }
   }

@@ -129,7 +129,7 @@ class MixedVersionsIT {
       Path identity = data(0).resolve("IDENTITY");
       await()
           .atMost(PATIENCE)
-          .until(() -> Files.readString(identity).startsWith("tideline-data 3"));
+          .until(() -> Files.readString(identity).startsWith("tideline-data 4"));
       nodes.remove(0).close();
 
       assertEarlierIsRefused();

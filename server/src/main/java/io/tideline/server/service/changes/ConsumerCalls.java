@@ -31,6 +31,7 @@ import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.ChangeValidator;
+import io.tideline.server.service.validate.StoreValidator;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
@@ -138,6 +139,7 @@ public final class ConsumerCalls {
   }
 
   public Reply list(ListConsumersRequest request, CallContext context) throws Exception {
+    StoreValidator.validateName(FieldPath.of("store"), request.getStore());
     StoreDescriptor store = stores.requireCurrent(request.getStore(), context);
     PartitionDescriptor first = store.partitions().getFirst();
     Optional<Reply> elsewhere =

@@ -66,12 +66,26 @@ export function invalid(reason: Reason, field: string, found: string, limit: str
   return new TidelineError(reason, `${field} is ${value}, but must be ${limit}`, { field, value, limit });
 }
 
+/** The error for a request that a node before 0.5 has not understood. */
+export function ofOlderNode(what: string, cause?: TidelineError): TidelineError {
+  const message = `${what} needs cluster version 0.5; upgrade every node, then finalize`;
+  return new TidelineError("FEATURE_NOT_ACTIVE", message, {
+    limit: "0.5",
+    outcomeUnknown: cause?.outcomeUnknown ?? false,
+    cause,
+  });
+}
+
+export function hasReason(error: unknown, reason: Reason): error is TidelineError {
+  return error instanceof TidelineError && error.reason === reason;
+}
+
 /** Resolves to undefined where the call fails with this reason. */
 export async function unless<T>(reason: Reason, call: Promise<T>): Promise<T | undefined> {
   try {
     return await call;
   } catch (error) {
-    if (error instanceof TidelineError && error.reason === reason) return undefined;
+    if (hasReason(error, reason)) return undefined;
     throw error;
   }
 }

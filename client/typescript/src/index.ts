@@ -13,8 +13,12 @@ export type { Meta, MetaCalls, MetaItem, MetaUpdateOptions } from "./calls/meta.
 export type { ListOptions, Position, Synced, SyncOptions } from "./calls/reads.js";
 export type { EntryPage, ScanOptions } from "./calls/scan.js";
 export type { Hit, MetaHit, SearchOptions, SearchPage } from "./calls/search.js";
-export type { IndexSchema, StoreOptions } from "./calls/stores.js";
+export type { DeliveryLimits, DeliveryOptions, IndexSchema, StoreOptions } from "./calls/stores.js";
 export type { StreamOptions, TailOptions } from "./calls/tail.js";
+export type { ChangeEvent, ChangePage } from "./changes/events.js";
+export type { ChangeOptions, ChangeReadOptions } from "./changes/reads.js";
+export type { ChangeStream, ConsumerStatus } from "./changes/stream.js";
+export type { ChangeHandler, ChangeWorker } from "./changes/worker.js";
 export type { Changes } from "./data/changes.js";
 export type { Coverage, Entry, Gap, Head } from "./data/entries.js";
 export type { Filter } from "./data/filters.js";
@@ -25,6 +29,18 @@ export type { Fields, Stored, Typed } from "./data/values.js";
 export type { Reason } from "./errors.js";
 export type { InboxBatch, InboxEvent, InboxOptions, InboxReference, Membership } from "./inbox/events.js";
 export type { InboxSync } from "./inbox/sync.js";
+export type { DeviceEvent, DeviceOptions, DevicePage } from "./messenger/devices.js";
+export type { ConversationInfo, MemberChange, MemberOptions, MembersChanged } from "./messenger/members.js";
+export type { Messenger } from "./messenger/messenger.js";
+export type { PartitionBacklog, SendOptions, Sent } from "./messenger/sends.js";
+export type { MessengerOptions } from "./messenger/setup.js";
+export type {
+  EraseUserOptions,
+  ErasureReport,
+  HistoryOptions,
+  MembershipFilter,
+  UnreadTotal,
+} from "./messenger/users.js";
 export type { Page, PageOptions, Pages } from "./pages.js";
 export type { CallOptions, ClientOptions } from "./rpc/caller.js";
 export type { TlsOptions } from "./rpc/link.js";

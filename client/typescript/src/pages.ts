@@ -1,4 +1,5 @@
 import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
+import { encodeText } from "./data/scalars.js";
 import { invalid } from "./errors.js";
 import type { CallOptions } from "./rpc/caller.js";
 
@@ -46,8 +47,22 @@ export class Pages<T, P extends Page<T> = Page<T>> implements AsyncIterable<T> {
   }
 }
 
+const BASE64_URL = /^[\w-]*$/;
+const isBase64Url = (text: string) => BASE64_URL.test(text) && text.length % 4 !== 1;
+
+/** The position of a device, or of a reader of changes. */
+export function encodePosition(position: string | null | undefined): Uint8Array {
+  const text = encodeText(position ?? "", "position");
+  if (isBase64Url(text)) return base64Decode(text);
+  throw invalid("INVALID_TOKEN", "position", JSON.stringify(text), "the `position` of an earlier page");
+}
+
+export function decodePosition(position: Uint8Array): string {
+  return base64Encode(position, "url");
+}
+
 export function encodePageToken(token = ""): Uint8Array {
-  if (/^(?:[\w-]{4})*(?:[\w-]{2,3})?$/.test(token)) return base64Decode(token);
+  if (isBase64Url(token)) return base64Decode(token);
   throw invalidPageToken(token);
 }
 

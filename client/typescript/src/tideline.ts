@@ -1,7 +1,9 @@
 import { createStore, dropStore, type StoreOptions } from "./calls/stores.js";
+import { ChangeStream } from "./changes/stream.js";
 import type { Fields } from "./data/values.js";
 import type { InboxOptions } from "./inbox/events.js";
 import { InboxSync } from "./inbox/sync.js";
+import { Messenger } from "./messenger/messenger.js";
 import { Caller, type CallOptions, type ClientOptions } from "./rpc/caller.js";
 import { Store } from "./store.js";
 
@@ -28,7 +30,17 @@ export class Tideline {
     return dropStore({ caller: this.#caller, store: name }, options);
   }
 
-  /** Brings one device of a user up to date. */
+  /** The messenger on the stores `PREFIX_conversations`, `PREFIX_inboxes` and `PREFIX_memberships`. Makes no call. */
+  messenger<M extends object = Fields>(prefix: string): Messenger<M> {
+    return new Messenger(this.#caller, prefix);
+  }
+
+  /** The change stream of a store. Makes no call. */
+  changes<M extends object = Fields>(store: string): ChangeStream<M> {
+    return new ChangeStream({ caller: this.#caller, store });
+  }
+
+  /** Brings one device of a user up to date, from an inbox that the application writes. */
   inboxSync(options: InboxOptions): InboxSync {
     return new InboxSync(this.#caller, options);
   }

@@ -3,7 +3,13 @@ import { once } from "node:events";
 import { createServer, type Http2Server, type Http2Session } from "node:http2";
 import { type AddressInfo, createConnection, createServer as createTcpServer, type Socket } from "node:net";
 import type { TestContext } from "node:test";
-import { type Code, ConnectError, type HandlerContext, type ServiceImpl } from "@connectrpc/connect";
+import {
+  type Code,
+  ConnectError,
+  type ConnectRouter,
+  type HandlerContext,
+  type ServiceImpl,
+} from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { type ClientOptions, Tideline } from "@tideline/client";
 import { ErrorDetailSchema, type ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
@@ -14,10 +20,11 @@ const GOAWAY = Buffer.from("000008 07 00 00000000 7fffffff 00000000".replaceAll(
 
 /** Serves on loopback until the test ends, and returns its address. */
 export function fakeNode(t: TestContext, calls: Partial<ServiceImpl<typeof TimelineService>>): Promise<string> {
-  const server = createServer(
-    { settings: { maxConcurrentStreams: 100 } },
-    connectNodeAdapter({ routes: (router) => router.service(TimelineService, calls) }),
-  );
+  return fakeServices(t, (router) => router.service(TimelineService, calls));
+}
+
+export function fakeServices(t: TestContext, routes: (router: ConnectRouter) => void): Promise<string> {
+  const server = createServer({ settings: { maxConcurrentStreams: 100 } }, connectNodeAdapter({ routes }));
   return serve(t, server);
 }
 

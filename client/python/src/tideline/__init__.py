@@ -1,6 +1,6 @@
 """The client of Tideline. `Client` blocks, and `tideline.aio.Client` is its twin for asyncio."""
 
-from tideline import aio, inbox, query
+from tideline import aio, changes, inbox, messenger, query
 from tideline._changes import AddToSet, Increment, Remove, RemoveFromSet, SetIfAbsent
 from tideline._errors import (
     AccessError,
@@ -32,8 +32,12 @@ from tideline._model import (
     Updated,
 )
 from tideline._nodes import Tls
+from tideline._sync.change_stream import ChangeStream
+from tideline._sync.change_worker import ChangeWorker
 from tideline._sync.client import Client
+from tideline._sync.devices import DeviceTail
 from tideline._sync.inbox import InboxSync
+from tideline._sync.messenger import Messenger
 from tideline._sync.pages import Listing, Scan
 from tideline._sync.store import Store
 from tideline._sync.tails import CursorTail, Tail
@@ -44,6 +48,8 @@ __all__ = [
     "AddToSet",
     "AlreadyExistsError",
     "Appended",
+    "ChangeStream",
+    "ChangeWorker",
     "Client",
     "ConflictError",
     "Conversation",
@@ -52,6 +58,7 @@ __all__ = [
     "CursorTail",
     "CursorsReset",
     "Damaged",
+    "DeviceTail",
     "Entry",
     "FannedOut",
     "Field",
@@ -66,6 +73,7 @@ __all__ = [
     "InvalidRequestError",
     "Json",
     "Listing",
+    "Messenger",
     "Meta",
     "NotFoundError",
     "Page",
@@ -83,6 +91,8 @@ __all__ = [
     "UnavailableError",
     "Updated",
     "aio",
+    "changes",
     "inbox",
+    "messenger",
     "query",
 ]

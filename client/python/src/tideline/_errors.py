@@ -95,6 +95,7 @@ _TEMPORARY = frozenset(
         "SEARCH_BUSY",
         "INDEX_REBUILDING",
         "RATE_LIMITED",
+        "DELIVERY_BACKLOG",
     }
 )
 _INTERRUPTED = frozenset({"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"})
@@ -129,6 +130,13 @@ def invalid(reason: str, field: str, value: object, limit: str) -> InvalidReques
     error = InvalidRequestError("the request was not sent")
     error.reason, error.status = reason, "INVALID_ARGUMENT"
     error.field, error.value, error.limit = field, ascii(value)[:128], limit
+    return error
+
+
+def older_node(what: str) -> TidelineError:
+    """For a request that a node before 0.5 has not understood."""
+    error = TidelineError(f"{what} needs cluster version 0.5; upgrade and finalize")
+    error.reason, error.status, error.limit = "FEATURE_NOT_ACTIVE", "FAILED_PRECONDITION", "0.5"
     return error
 
 

@@ -2,7 +2,7 @@
 
 import asyncio
 import inspect
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable, Collection
 from typing import Any, TypeAlias, TypeVar
 
 import grpc
@@ -25,6 +25,30 @@ sleep = asyncio.sleep
 
 async def resolve(supplied: Supplied[T]) -> T:
     return await supplied if inspect.isawaitable(supplied) else supplied
+
+
+Task: TypeAlias = asyncio.Future[T]
+
+# The event loop keeps only weak references to its tasks.
+_running: set[Task[Any]] = set()
+
+
+def spawn(work: Callable[[], Pending[T]]) -> Task[T]:
+    task = asyncio.ensure_future(work())
+    _running.add(task)
+    task.add_done_callback(_running.discard)
+    return task
+
+
+def promise() -> Task[None]:
+    """A task that is done when its result is set."""
+    return asyncio.get_running_loop().create_future()
+
+
+async def wait_any(tasks: Collection[Task[Any]], seconds: float | None) -> bool:
+    """Whether one of the tasks is done in time. Cancelling the wait leaves them running."""
+    done, _ = await asyncio.wait(tasks, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
+    return bool(done)
 
 
 class Replies:

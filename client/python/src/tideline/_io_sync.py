@@ -2,6 +2,8 @@
 
 import threading
 import time
+from collections.abc import Callable, Collection
+from concurrent import futures
 from typing import Annotated, Any, TypeAlias, TypeVar
 
 import grpc
@@ -20,6 +22,34 @@ sleep = time.sleep
 
 def resolve(supplied: Supplied[T]) -> T:
     return supplied
+
+
+Task: TypeAlias = futures.Future[T]
+
+
+def spawn(work: Callable[[], T]) -> Task[T]:
+    """Runs on a daemon thread, which cancelling the task does not end."""
+    task: Task[T] = futures.Future()
+    task.set_running_or_notify_cancel()
+
+    def run() -> None:
+        try:
+            task.set_result(work())
+        except BaseException as error:  # noqa: BLE001 (the task raises it)
+            task.set_exception(error)
+
+    threading.Thread(target=run, name="tideline", daemon=True).start()
+    return task
+
+
+def promise() -> Task[None]:
+    """A task that is done when its result is set."""
+    return futures.Future()
+
+
+def wait_any(tasks: Collection[Task[Any]], seconds: float | None) -> bool:
+    """Whether one of the tasks is done in time."""
+    return bool(futures.wait(tasks, seconds, futures.FIRST_COMPLETED).done)
 
 
 class Replies:

@@ -1,6 +1,6 @@
 """What calls return. All times are in UTC."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Generic, Literal, TypeVar
 
@@ -23,6 +23,8 @@ class Entry:
     recalled: bool = False
     change: Literal["updated", "recalled", "deleted"] | None = None
     target_id: int | None = None
+    withheld: bool = field(default=False, kw_only=True, repr=False)
+    """Whether the message is left out, because it was edited after the reading user had left."""
 
 
 @dataclass(frozen=True, slots=True)

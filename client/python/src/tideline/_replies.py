@@ -28,6 +28,7 @@ def entry(timeline: TimelineId, wire: types_pb2.Entry) -> Entry:
         recalled=wire.recalled,
         change=_CHANGES.get(wire.change_type),
         target_id=wire.target_sequence_id if wire.kind == types_pb2.ENTRY_KIND_CHANGE else None,
+        withheld=wire.withheld,
     )
 
 

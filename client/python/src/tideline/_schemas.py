@@ -1,8 +1,9 @@
-"""The identifier and the indexes of a new store."""
+"""The identifier, the indexes and the delivery of a new store."""
 
 from collections.abc import Mapping
 from typing import Literal, TypeAlias, TypeVar
 
+from tideline.messenger import Delivery
 from tideline.v1 import index_pb2, store_pb2
 
 K = TypeVar("K")
@@ -51,6 +52,16 @@ def encode_index(index: Index | None) -> index_pb2.IndexSchema | None:
         for name, kind in (index or {}).items()
     ]
     return index_pb2.IndexSchema(fields=fields) if fields else None
+
+
+def encode_delivery(delivery: Delivery) -> store_pb2.DeliveryOptions:
+    return store_pb2.DeliveryOptions(
+        inbox_store=delivery.inbox_store,
+        membership_store=delivery.membership_store,
+        sender_field=delivery.sender_field,
+        fan_out_members_max=delivery.fan_out_members_max,
+        backlog_entries_max=delivery.backlog_entries_max,
+    )
 
 
 def _one_of(choices: Mapping[K, V], choice: K, field: str) -> V:

@@ -159,6 +159,10 @@ def _encode_id_field(field: object) -> identifier_pb2.IdentifierValue:
             raise TypeError(f"a timeline is a str, int, bytes or a tuple of these, not {kind}")
 
 
+def encode_user(user: str, field: str = "user") -> identifier_pb2.IdentifierValue:
+    return identifier_pb2.IdentifierValue(string_value=encode_text(user, field))
+
+
 def encode_ids(timelines: Iterable[TimelineId]) -> list[identifier_pb2.TimelineId]:
     if isinstance(timelines, str | bytes):
         raise TypeError(f"timelines must be a list, such as [{timelines!r}]")
@@ -182,6 +186,13 @@ def encode_projection(fields: Sequence[str] | None) -> types_pb2.Projection:
 
 def encode_time(time: datetime) -> int:
     return (time.astimezone(UTC) - _EPOCH) // _MILLISECOND
+
+
+def encode_retention(duration: timedelta | None, field: str) -> int:
+    """In milliseconds, of which 0 means none. So a short one must not be rounded to that."""
+    if duration is not None and duration < timedelta(seconds=1):
+        raise ValueError(f"{field} {duration} must be at least a second, or None")
+    return 0 if duration is None else duration // _MILLISECOND
 
 
 def decode_time(milliseconds: int) -> datetime:

@@ -126,6 +126,6 @@ function encodeItem({ timeline, message, expectedLastId }: AppendItem<object>, p
   };
 }
 
-function decodeAppended({ sequenceId, appendTimeMs, duplicate }: AppendResponse): Appended {
+export function decodeAppended({ sequenceId, appendTimeMs, duplicate }: AppendResponse): Appended {
   return { id: sequenceId, time: decodeTime(appendTimeMs), duplicate };
 }

@@ -1,9 +1,9 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { decodeEntry, type Entry } from "../data/entries.js";
 import type { Query } from "../data/queries.js";
-import { decodeTimeline, encodeTimeline, encodeTimelines, type Timeline } from "../data/timelines.js";
+import { decodeTimeline, encodeTimeline, encodeTimelines, type encodeUser, type Timeline } from "../data/timelines.js";
 import { encodeProjection, type Fields, type Projection } from "../data/values.js";
-import { invalid, promised } from "../errors.js";
+import { invalid, ofOlderNode, promised } from "../errors.js";
 import * as wire from "../gen/tideline/v1/search_pb.js";
 import { decodePageToken, encodePageToken, type Page, type PageOptions, Pages } from "../pages.js";
 import { decodeMeta, type Meta } from "./meta.js";
@@ -38,14 +38,20 @@ export interface SearchPage<T> extends Page<T> {
 
 const { method } = wire.SearchService;
 
-export function search<M>({ caller, store }: Target, query: Query, options: SearchOptions) {
+export function search<M>(
+  { caller, store }: Target,
+  query: Query,
+  options: SearchOptions,
+  user?: ReturnType<typeof encodeUser>,
+) {
   return new Pages<Hit<M>, SearchPage<Hit<M>>>(async (token) => {
     const reply = await caller.call(
       "read",
       method.searchMessages,
-      { store, query, ...encode(options, token) },
+      { store, query, user, ...encode(options, token) },
       options,
     );
+    if (user && !reply.forUser) throw ofOlderNode("a search for a user");
     const items = reply.hits.map((hit) => ({
       ...decodeEntry<M>(decodeTimeline(hit.timeline), promised(hit.entry)),
       ...decodeMatch(hit),

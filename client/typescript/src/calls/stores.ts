@@ -1,5 +1,5 @@
 import { encodeOptionalInt64 } from "../data/scalars.js";
-import { invalid, unless } from "../errors.js";
+import { invalid, ofOlderNode, unless } from "../errors.js";
 import { IndexFieldType } from "../gen/tideline/v1/index_pb.js";
 import { IdentifierType, SequenceMode, StoreService } from "../gen/tideline/v1/store_pb.js";
 import type { CallOptions } from "../rpc/caller.js";
@@ -21,6 +21,20 @@ const INDEX_TYPES = {
 /** The fields to index, by name or by a path into a JSON value. */
 export type IndexSchema = Record<string, keyof typeof INDEX_TYPES>;
 
+export interface DeliveryLimits {
+  /** A conversation with more members becomes a large group, which devices read directly. By default 1,000. */
+  fanOutMembersMax?: number;
+  /** A conversation with so many undelivered entries slows its senders. By default 10,000. */
+  backlogEntriesMax?: number;
+}
+
+export interface DeliveryOptions extends DeliveryLimits {
+  inboxStore: string;
+  membershipStore: string;
+  /** The message field that names the sender, by default "sender". */
+  senderField?: string;
+}
+
 /** The common options. The command line sets the others, and changes them. */
 export interface StoreOptions extends CallOptions {
   /** The one to four fields that name a timeline, in their order. */
@@ -29,12 +43,17 @@ export interface StoreOptions extends CallOptions {
   ttlMs?: number;
   index?: IndexSchema;
   metaIndex?: IndexSchema;
+  /** Switches the change stream on. Its readers may fall so far behind. */
+  changeRetentionMs?: number;
+  /** Makes the timelines conversations, which the cluster delivers. `Messenger.createStores` sets it. */
+  delivery?: DeliveryOptions;
   /** Accepts a store of this name as it is, whatever its options. */
   ifAbsent?: boolean;
 }
 
 export function createStore({ caller, store: name }: Target, options: StoreOptions): Promise<void> {
   return withKey(undefined, "request_id", async (requestId) => {
+    const retentionMs = encodeOptionalInt64(options.changeRetentionMs, "changeRetentionMs");
     const request = {
       name,
       requestId,
@@ -44,10 +63,17 @@ export function createStore({ caller, store: name }: Target, options: StoreOptio
         ttlMs: encodeOptionalInt64(options.ttlMs, "ttlMs"),
         messageIndex: options.index && { fields: encodeSchema(options.index, INDEX_TYPES, "index") },
         metaIndex: options.metaIndex && { fields: encodeSchema(options.metaIndex, INDEX_TYPES, "metaIndex") },
+        changes: retentionMs === undefined ? undefined : { retentionMs },
+        delivery: options.delivery,
       },
     };
     const creation = caller.call("repeatable", StoreService.method.createStore, request, options);
-    await (options.ifAbsent ? unless("STORE_ALREADY_EXISTS", creation) : creation);
+    const reply = await (options.ifAbsent ? unless("STORE_ALREADY_EXISTS", creation) : creation);
+    for (const option of ["changes", "delivery"] as const) {
+      if (reply && request.options[option] && !reply.store?.options?.[option]) {
+        throw ofOlderNode(`store ${name} was created without the option ${option}, which`);
+      }
+    }
   });
 }
 

@@ -12,6 +12,8 @@ export interface Entry<M = Fields> {
   message: Stored<M>;
   revision: number;
   recalled: boolean;
+  /** Set if the message is left out, because it was edited after the reading user had left. */
+  withheld?: true;
   /** Set if this entry announces that another one has changed. */
   change?: { type: "updated" | "recalled" | "deleted"; target: bigint };
 }
@@ -64,6 +66,7 @@ export function decodeEntry<M>(timeline: Timeline, entry: wire.Entry): Entry<M> 
     message: decodeMessage(entry.message) as Stored<M>,
     revision: entry.revision,
     recalled: entry.recalled,
+    ...(entry.withheld && { withheld: true }),
     ...(type && { change: { type, target: entry.targetSequenceId } }),
   };
 }

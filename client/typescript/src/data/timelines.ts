@@ -20,6 +20,10 @@ export function encodeTimelines(timelines: readonly Timeline[], field = "timelin
   return timelines.map((timeline: Timeline, index) => encodeTimeline(timeline, `${field}[${index}]`));
 }
 
+export function encodeUser(user: string, field = "user") {
+  return { kind: { case: "stringValue", value: encodeText(user, field) } } as const;
+}
+
 function kindOf(value: unknown, field: string): IdentifierValue["kind"] {
   if (typeof value === "string") return { case: "stringValue", value: encodeText(value, field) };
   if (typeof value === "number" || typeof value === "bigint") {

@@ -58,6 +58,16 @@ export class Caller {
   }
 
   /** @internal */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** @internal The options of a call whose node may wait for so long before it answers. */
+  ofLongPoll({ signal, timeoutMs = this.#timeoutMs }: CallOptions, waitMs: number): CallOptions {
+    return { signal, timeoutMs: Math.min(checkTimeout(timeoutMs) + waitMs, TIMEOUT_MS_MAX) };
+  }
+
+  /** @internal */
   call<I extends DescMessage, O extends DescMessage>(
     kind: CallKind,
     method: DescMethodUnary<I, O>,

@@ -26,6 +26,7 @@ const TEMPORARY: ReadonlySet<Reason> = new Set<Reason>([
   "SEARCH_BUSY",
   "INDEX_REBUILDING",
   "RATE_LIMITED",
+  "DELIVERY_BACKLOG",
 ]);
 
 const UNCONFIRMED: readonly number[] = [Code.Unavailable, Code.DeadlineExceeded, Code.Unknown];

@@ -14,16 +14,34 @@ from tideline._attempts import RENEWALS_MAX, Attempts
 from tideline._errors import Kind, TidelineError
 from tideline._io_async import Channel, Replies, Supplied, resolve, sleep
 from tideline._nodes import Nodes, Tls, credentials
-from tideline.v1 import cursor_pb2, meta_pb2, search_pb2, store_pb2, timeline_pb2
+from tideline.v1 import (
+    changes_pb2,
+    cursor_pb2,
+    inbox_pb2,
+    members_pb2,
+    meta_pb2,
+    search_pb2,
+    store_pb2,
+    timeline_pb2,
+)
 
 R = TypeVar("R", bound=Message)
 
 Token: TypeAlias = str | Callable[[], Supplied[str]]
 
-# Each method has a type of request of its own.
+# By the type of the request, and whether the replies are a stream.
 METHODS = {
-    method.input_type.full_name: f"/{service.full_name}/{method.name}"
-    for module in (cursor_pb2, meta_pb2, search_pb2, store_pb2, timeline_pb2)
+    (method.input_type.full_name, method.server_streaming): f"/{service.full_name}/{method.name}"
+    for module in (
+        changes_pb2,
+        cursor_pb2,
+        inbox_pb2,
+        members_pb2,
+        meta_pb2,
+        search_pb2,
+        store_pb2,
+        timeline_pb2,
+    )
     for service in module.DESCRIPTOR.services_by_name.values()
     for method in service.methods
 }
@@ -65,7 +83,7 @@ class Caller:
         with self._lock:
             channel, streams = self._with_room(address)
             replies = channel.stream(
-                METHODS[request.DESCRIPTOR.full_name],
+                METHODS[request.DESCRIPTOR.full_name, True],
                 request.SerializeToString(),
                 self.nodes.headers(token),
             )
@@ -86,9 +104,13 @@ class Caller:
         reply_type: type[R],
         kind: Kind = Kind.READ,
         key: str | None = None,
+        wait: float = 0,
     ) -> R:
-        """Tries until the timeout. `request` may be a function that makes each attempt's."""
-        attempts = Attempts(kind, self.timeout)
+        """Tries until the timeout. `request` may be a function that makes each attempt's.
+
+        The seconds that a long poll may `wait` extend the timeout.
+        """
+        attempts = Attempts(kind, self.timeout + wait)
         maybe_written = False
         while True:
             try:
@@ -110,7 +132,7 @@ class Caller:
         address = self.nodes.current
         try:
             reply, headers = await self._channels[address].unary(
-                METHODS[request.DESCRIPTOR.full_name],
+                METHODS[request.DESCRIPTOR.full_name, False],
                 request.SerializeToString(),
                 self.nodes.headers(token),
                 attempts.limit(len(self._channels)),

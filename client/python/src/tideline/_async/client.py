@@ -5,11 +5,16 @@ from datetime import timedelta
 from typing import Literal, Self
 
 from tideline._async.caller import Caller, Token
+from tideline._async.change_stream import ChangeStream
+from tideline._async.messenger import Messenger
 from tideline._async.store import Store
+from tideline._async.store_setup import create_store
 from tideline._attempts import new_key
-from tideline._errors import AlreadyExistsError, Kind
+from tideline._errors import Kind
 from tideline._nodes import Tls
-from tideline._schemas import Index, encode_identifier_schema, encode_index, encode_sequence_mode
+from tideline._schemas import Index, encode_delivery, encode_index, encode_sequence_mode
+from tideline._values import encode_retention
+from tideline.messenger import Delivery
 from tideline.v1 import store_pb2 as wire
 
 
@@ -46,6 +51,14 @@ class Client:
         """The store of this name. It makes no call, so the store need not exist yet."""
         return Store(self._caller, name)
 
+    def messenger(self, prefix: str) -> Messenger:
+        """On PREFIX_conversations, PREFIX_inboxes and PREFIX_memberships. It makes no call."""
+        return Messenger(self._caller, prefix)
+
+    def changes(self, store: str) -> ChangeStream:
+        """The change stream of a store. It makes no call."""
+        return ChangeStream(self._caller, store)
+
     async def create_store(
         self,
         name: str,
@@ -58,32 +71,26 @@ class Client:
         message_index: Index | None = None,
         meta_index: Index | None = None,
         exist_ok: bool = False,
+        change_retention: timedelta | None = None,
+        delivery: Delivery | None = None,
     ) -> Store:
         """Creates a store whose timelines are named by fields, such as `{"user": str}`.
 
         With `exist_ok`, a store of this name is returned as it is, whatever its options.
+        `change_retention` switches the change stream on, whose readers may fall so far behind.
         """
-        if ttl is not None and ttl < timedelta(seconds=1):
-            raise ValueError(f"ttl {ttl} must be at least a second; pass None to keep entries")
         options = wire.StoreOptions(
             sequence_mode=encode_sequence_mode(sequence_mode),
-            ttl_ms=None if ttl is None else ttl // timedelta(milliseconds=1),
+            ttl_ms=encode_retention(ttl, "ttl"),
             retention_max_entries=max_entries,
             replicas=replicas,
             message_index=encode_index(message_index),
             meta_index=encode_index(meta_index),
+            delivery=None if delivery is None else encode_delivery(delivery),
         )
-        request = wire.CreateStoreRequest(
-            name=name,
-            identifier_schema=encode_identifier_schema(identifier),
-            options=options,
-            request_id=new_key(),
-        )
-        try:
-            await self._caller.call(request, wire.CreateStoreResponse, Kind.REPEATABLE)
-        except AlreadyExistsError:
-            if not exist_ok:
-                raise
+        if change_retention is not None:
+            options.changes.retention_ms = encode_retention(change_retention, "change_retention")
+        await create_store(self._caller, name, identifier, options, exist_ok)
         return self.store(name)
 
     async def drop_store(self, name: str) -> None:

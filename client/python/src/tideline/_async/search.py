@@ -2,11 +2,18 @@
 
 from collections.abc import Iterable, Sequence
 
-from tideline import _replies
+from tideline import _errors, _replies
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import Listing
 from tideline._model import Entry, Hit, Meta
-from tideline._values import TimelineId, decode_id, encode_id, encode_ids, encode_projection
+from tideline._values import (
+    TimelineId,
+    decode_id,
+    encode_id,
+    encode_ids,
+    encode_projection,
+    encode_user,
+)
 from tideline.query import Query
 from tideline.v1 import search_pb2 as wire
 
@@ -22,10 +29,12 @@ class Searches(StoreCalls):
         highlight: bool = False,
         fields: Sequence[str] | None = None,
         page_size: int = 20,
+        user: str | None = None,
     ) -> Listing[Hit[Entry]]:
         """Messages in some `timelines`, below a `prefix`, or in the whole store.
 
         The newest come first. `sort` names other fields, with "-" for descending: "-_score".
+        In a store with delivery, `user` leaves only what that user may see.
         """
         scope = _scope(timelines, prefix)
         return Listing(
@@ -35,12 +44,10 @@ class Searches(StoreCalls):
                 scope=scope,
                 query=query._wire,
                 page=_page(sort, highlight, fields, page_size, token),
+                user=None if user is None else encode_user(user),
             ),
             wire.SearchMessagesResponse,
-            lambda reply: (
-                _replies.hit(_replies.entry(decode_id(h.timeline), h.entry), h.score, h.highlights)
-                for h in reply.hits
-            ),
+            lambda reply: _message_hits(reply, user),
         )
 
     def search_meta(
@@ -69,6 +76,15 @@ class Searches(StoreCalls):
                 _replies.hit(_replies.meta(h.meta), h.score, h.highlights) for h in reply.hits
             ),
         )
+
+
+def _message_hits(reply: wire.SearchMessagesResponse, user: str | None) -> list[Hit[Entry]]:
+    if user is not None and not reply.for_user:
+        raise _errors.older_node("a search for a user")
+    return [
+        _replies.hit(_replies.entry(decode_id(h.timeline), h.entry), h.score, h.highlights)
+        for h in reply.hits
+    ]
 
 
 def _scope(timelines: Iterable[TimelineId] | None, prefix: TimelineId) -> wire.SearchScope:

@@ -1,0 +1,133 @@
+"""The members and settings of a conversation."""
+
+from collections.abc import Iterable, Mapping
+from datetime import timedelta
+
+from tideline._async.appends import key_or_new
+from tideline._async.calls import StoreCalls
+from tideline._async.pages import PAGE_SIZE_MAX, Listing
+from tideline._errors import Kind, TidelineError, invalid
+from tideline._values import encode_id, encode_message, encode_retention, encode_user
+from tideline.messenger import ConversationInfo, MembersChanged
+from tideline.v1 import members_pb2 as wire
+
+# What a node takes in one call.
+_USERS_MAX = 1_000
+
+
+class Members(StoreCalls):
+    async def join(
+        self,
+        conversation: str,
+        users: Iterable[str],
+        *,
+        with_history: bool = False,
+        message: Mapping[str, object] | None = None,
+        key: str | None = None,
+    ) -> MembersChanged:
+        """See `change_members`. A conversation begins with its first join."""
+        return await self.change_members(
+            conversation, join=users, with_history=with_history, message=message, key=key
+        )
+
+    async def leave(
+        self,
+        conversation: str,
+        users: Iterable[str],
+        *,
+        message: Mapping[str, object] | None = None,
+        key: str | None = None,
+    ) -> MembersChanged:
+        """See `change_members`. Former members may still read what they could."""
+        return await self.change_members(conversation, leave=users, message=message, key=key)
+
+    async def change_members(
+        self,
+        conversation: str,
+        *,
+        join: Iterable[str] = (),
+        leave: Iterable[str] = (),
+        with_history: bool = False,
+        message: Mapping[str, object] | None = None,
+        key: str | None = None,
+    ) -> MembersChanged:
+        """Joins and removes users, in order with the messages.
+
+        `with_history` lets those who join read and search the earlier messages, which are not
+        delivered. `message` is the first of those who join, and the last of those who leave.
+
+        Up to 1,000 users change atomically. More take several steps, with the message in the last.
+        After an error, repeat the call with the error's `key`. Your own may have 120 bytes.
+        """
+        key = key_or_new(key)
+        common = wire.ChangeMembersRequest(
+            store=self._store, timeline=encode_id(conversation), with_history=with_history
+        )
+        steps = _steps(_names(join), _names(leave), key)
+        if message is not None:
+            steps[-1].message.CopyFrom(encode_message(message))
+        changed = 0
+        try:
+            for step in steps:
+                step.MergeFrom(common)
+                reply = await self._caller.call(
+                    step, wire.ChangeMembersResponse, Kind.REPEATABLE, key
+                )
+                changed += reply.changed_count
+        except TidelineError as error:
+            error.outcome_unknown |= changed > 0
+            raise
+        return MembersChanged(reply.sequence_id or None, changed, reply.member_count)
+
+    def members(self, conversation: str, *, page_size: int = PAGE_SIZE_MAX) -> Listing[str]:
+        """The present members, by name."""
+        return Listing(
+            self._caller,
+            lambda token: wire.ListMembersRequest(
+                store=self._store,
+                timeline=encode_id(conversation),
+                limit=page_size,
+                page_token=token,
+            ),
+            wire.ListMembersResponse,
+            lambda reply: (user.string_value for user in reply.users),
+        )
+
+    async def describe(self, conversation: str) -> ConversationInfo:
+        request = wire.ListMembersRequest(
+            store=self._store, timeline=encode_id(conversation), limit=1
+        )
+        reply = await self._caller.call(request, wire.ListMembersResponse)
+        ttl = timedelta(milliseconds=reply.ttl_ms) or None
+        return ConversationInfo(reply.member_count, reply.large, ttl)
+
+    async def set_ttl(
+        self, conversation: str, ttl: timedelta | None, *, remove_older: bool = False
+    ) -> None:
+        """Makes messages disappear at this age. If some are older, it needs `remove_older`."""
+        request = wire.SetConversationTtlRequest(
+            store=self._store,
+            timeline=encode_id(conversation),
+            ttl_ms=encode_retention(ttl, "ttl"),
+            remove_older=remove_older,
+        )
+        await self._caller.call(request, wire.SetConversationTtlResponse, Kind.REPEATABLE)
+
+
+def _names(users: Iterable[str]) -> set[str]:
+    if isinstance(users, str):
+        raise TypeError(f"users must be a list, such as [{users!r}]")
+    return set(users)
+
+
+def _steps(join: set[str], leave: set[str], key: str) -> list[wire.ChangeMembersRequest]:
+    """Those who leave come first, or a group could become large by replacing its members."""
+    if both := join & leave:
+        raise invalid("MALFORMED_REQUEST", "join", min(both), "a user who does not also leave")
+    steps = [wire.ChangeMembersRequest(request_id=key)]
+    # Sorted, so that a repetition by another process makes the same steps.
+    for index, user in enumerate([*sorted(leave), *sorted(join)]):
+        if index == len(steps) * _USERS_MAX:
+            steps.append(wire.ChangeMembersRequest(request_id=f"{key}/{len(steps)}"))
+        (steps[-1].remove if user in leave else steps[-1].join).append(encode_user(user))
+    return steps

@@ -1,0 +1,118 @@
+"""A messenger, with all calls about it."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import timedelta
+from types import MappingProxyType
+from typing import Self
+
+from tideline._async.caller import Caller
+from tideline._async.devices import Devices
+from tideline._async.members import Members
+from tideline._async.pages import Listing
+from tideline._async.sends import Sends
+from tideline._async.store import Store
+from tideline._async.store_setup import MessengerSetup
+from tideline._async.users import Users
+from tideline._changes import AddToSet, RemoveFromSet
+from tideline._filters import Where
+from tideline._model import Entry, Hit, Removed, Updated
+from tideline._schemas import Index, encode_index
+from tideline._values import encode_retention, encode_text
+from tideline.query import Query, search_box
+from tideline.v1.store_pb2 import DeliveryOptions, StoreOptions
+
+_INDEX: Index = MappingProxyType({"sender": "keyword", "text": "text"})
+_REACTION_PREFIX = "reaction:"
+
+
+class Messenger(Members, Sends, Devices, Users):
+    """Conversations that the cluster delivers to their members' devices, once and in order.
+
+    Get it from `Client.messenger`. It keeps no state, and needs cluster version 0.5.
+    """
+
+    def __init__(self, caller: Caller, prefix: str) -> None:
+        super().__init__(caller, f"{prefix}_conversations")
+        self.store = Store(caller, self._store)
+        """The conversation store, for meta, receipts and the other calls of a store."""
+        self._prefix = prefix
+
+    async def create_stores(
+        self,
+        *,
+        inbox_ttl: timedelta | None = timedelta(days=14),
+        index: Index | None = _INDEX,
+        fan_out_members_max: int | None = None,
+        backlog_entries_max: int | None = None,
+    ) -> Self:
+        """Creates the stores that are absent. If it fails, repeat it. `Delivery` tells the limits.
+
+        Stores that an application has fanned out itself are taken over, with the members of their
+        membership records. Stop the programs that write those records first.
+        """
+        delivery = DeliveryOptions(
+            inbox_store=f"{self._prefix}_inboxes",
+            membership_store=f"{self._prefix}_memberships",
+            fan_out_members_max=fan_out_members_max,
+            backlog_entries_max=backlog_entries_max,
+        )
+        await MessengerSetup(self._caller, self._store).run(
+            conversations=StoreOptions(message_index=encode_index(index), delivery=delivery),
+            inboxes=StoreOptions(ttl_ms=encode_retention(inbox_ttl, "inbox_ttl")),
+        )
+        return self
+
+    async def edit(
+        self,
+        conversation: str,
+        entry_id: int,
+        changes: Mapping[str, object],
+        *,
+        where: Where | None = None,
+        key: str | None = None,
+    ) -> Updated:
+        """As `Store.update`. Who may edit, recall or react is for the application to decide."""
+        return await self.store.update(
+            conversation, entry_id, changes, where=where, announce=True, key=key
+        )
+
+    async def recall(
+        self, conversation: str, entry_id: int, *, keep: Sequence[str] = (), key: str | None = None
+    ) -> Removed | None:
+        """Removes a message's content, also from the inboxes. None if another call was first."""
+        return await self.store.try_recall(
+            conversation, entry_id, keep=keep, announce=True, key=key
+        )
+
+    async def react(self, conversation: str, entry_id: int, user: str, reaction: str) -> Updated:
+        """Adds the user to the set in the message's field "reaction:REACTION"."""
+        changes = {_REACTION_PREFIX + reaction: AddToSet(user)}
+        return await self.edit(conversation, entry_id, changes)
+
+    async def unreact(self, conversation: str, entry_id: int, user: str, reaction: str) -> Updated:
+        changes = {_REACTION_PREFIX + reaction: RemoveFromSet(user)}
+        return await self.edit(conversation, entry_id, changes)
+
+    async def mark_read(self, conversation: str, user: str, entry_id: int) -> int:
+        """Moves the user's cursor forward, never back. Returns where it stands."""
+        return await self.store.cursors.commit(conversation, user, entry_id)
+
+    def search(
+        self,
+        user: str,
+        query: str | Query,
+        *,
+        conversations: Iterable[str] | None = None,
+        sort: str | Sequence[str] = (),
+        highlight: bool = False,
+        page_size: int = 20,
+    ) -> Listing[Hit[Entry]]:
+        """Searches what the user may see. A string is a `search_box` for the field "text"."""
+        return self.store.search(
+            search_box("text", query) if isinstance(query, str) else query,
+            user=encode_text(user, "user"),  # None would search everything.
+            timelines=conversations,
+            sort=sort,
+            highlight=highlight,
+            page_size=page_size,
+        )

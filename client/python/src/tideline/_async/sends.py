@@ -1,0 +1,86 @@
+"""Appends whose sender must be a member, and their delivery."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from datetime import timedelta
+
+from tideline import _errors
+from tideline._async.appends import _timed, key_or_new
+from tideline._async.calls import StoreCalls
+from tideline._errors import InvalidRequestError, Kind, TidelineError
+from tideline._values import decode_time, encode_id, encode_message, encode_user
+from tideline.messenger import PartitionBacklog, Sent
+from tideline.v1 import members_pb2 as wire
+from tideline.v1.timeline_pb2 import AppendRequest, AppendResponse, MemberMessage
+
+
+class Sends(StoreCalls):
+    async def send(
+        self,
+        conversation: str,
+        sender: str,
+        message: Mapping[str, object],
+        *,
+        key: str | None = None,
+        wait: bool = False,
+    ) -> Sent:
+        """Sends a message, which gets the field "sender". A stranger gets NOT_A_MEMBER.
+
+        Once this returns, the cluster delivers it. `wait` also waits for that, with a timeout of
+        its own; see `Sent.wait_error`.
+        """
+        request = AppendRequest(
+            store=self._store,
+            timeline=encode_id(conversation),
+            member_message=MemberMessage(
+                message=encode_message(message), sender=encode_user(sender, "sender")
+            ),
+            message_key=key_or_new(key),
+        )
+        sent = await self._append(request)
+        if wait:
+            try:
+                await self.await_delivery(conversation, sent.id)
+            except TidelineError as error:
+                return replace(sent, wait_error=error)
+        return sent
+
+    async def _append(self, request: AppendRequest) -> Sent:
+        try:
+            reply = await self._caller.call(
+                lambda attempts: _timed(request, attempts),
+                AppendResponse,
+                Kind.REPEATABLE,
+                request.message_key,
+            )
+        except InvalidRequestError as error:
+            # An older node discards a member's message, and misses the plain one.
+            if (error.reason, error.field) != ("REQUIRED", "message"):
+                raise
+            inactive = _errors.older_node("a send")
+            inactive.outcome_unknown, inactive.key = error.outcome_unknown, error.key
+            raise inactive from error
+        return Sent(reply.sequence_id, decode_time(reply.append_time_ms), reply.duplicate)
+
+    async def await_delivery(self, conversation: str, entry_id: int | None = None) -> None:
+        """Waits until all through this id is delivered, or all so far, edits included."""
+        request = wire.AwaitDeliveryRequest(
+            store=self._store, timeline=encode_id(conversation), sequence_id=entry_id
+        )
+        await self._caller.call(request, wire.AwaitDeliveryResponse)
+
+    async def backlog(self) -> list[PartitionBacklog]:
+        """What waits for delivery, for each partition."""
+        request = wire.DescribeBacklogRequest(store=self._store)
+        reply = await self._caller.call(request, wire.DescribeBacklogResponse)
+        return [
+            PartitionBacklog(
+                each.partition_id,
+                each.conversations,
+                each.entries,
+                timedelta(milliseconds=each.lag_ms),
+                each.problem,
+                each.repairing,
+            )
+            for each in reply.partitions
+        ]

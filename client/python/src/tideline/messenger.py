@@ -1,0 +1,108 @@
+"""What the calls of a `Messenger` take and return."""
+
+from dataclasses import KW_ONLY, dataclass
+from datetime import datetime, timedelta
+from typing import Literal, TypeAlias
+
+from tideline._errors import TidelineError
+from tideline._model import Appended, Entry
+
+DeviceEventKind: TypeAlias = Literal["message", "changed", "deleted", "rewound", "direct", "other"]
+
+
+@dataclass(frozen=True, slots=True)
+class Delivery:
+    """Makes the timelines of a store conversations. `Messenger.create_stores` sets it."""
+
+    inbox_store: str
+    membership_store: str
+    _: KW_ONLY
+    sender_field: str = "sender"
+    fan_out_members_max: int | None = None
+    """With more members, by default 1,000, devices read a conversation directly."""
+    backlog_entries_max: int | None = None
+    """With so many undelivered entries, by default 10,000, a conversation slows its senders."""
+
+
+@dataclass(frozen=True, slots=True)
+class Sent(Appended):
+    wait_error: TidelineError | None = None
+    """Why `wait` has ended early. It is not raised, because the message will be delivered."""
+
+
+@dataclass(frozen=True, slots=True)
+class MembersChanged:
+    id: int | None
+    """Of the message, which is appended only if anything changes."""
+    changed_count: int
+    member_count: int
+
+
+@dataclass(frozen=True, slots=True)
+class ConversationInfo:
+    member_count: int
+    large: bool
+    """Whether devices read it directly, instead of copies in their inboxes."""
+    ttl: timedelta | None
+
+
+@dataclass(frozen=True, slots=True)
+class DeviceEvent:
+    """By its `kind`:
+
+    - message: `entry` is new. It may be edited, recalled or withheld already.
+    - changed: `entry` is the present state of an earlier message. It may repeat.
+    - deleted: the message `id` is gone.
+    - rewound: a restore has lost messages. Forget those after `id`.
+    - direct: the application has appended `entry` to the inbox itself, without a conversation.
+    - other: a kind that this version does not know.
+    """
+
+    kind: DeviceEventKind
+    conversation: str | None
+    id: int
+    entry: Entry | None
+    expires: datetime | None
+    """When the device should remove the message, by the conversation's TTL."""
+
+
+@dataclass(frozen=True, slots=True)
+class DevicePage:
+    events: list[DeviceEvent]
+    position: bytes
+    """Store it together with the events. It never expires."""
+    has_more: bool
+    """Whether the device has yet to catch up, even if there are no events."""
+
+
+@dataclass(frozen=True, slots=True)
+class UnreadTotal:
+    messages: int
+    conversations: int
+    """Those with unread messages."""
+    capped: bool
+    """Whether there may be more: counting stops at 1,000 in each conversation."""
+
+
+@dataclass(frozen=True, slots=True)
+class PartitionBacklog:
+    partition_id: int
+    conversations: int
+    entries: int
+    lag: timedelta
+    problem: str
+    """What holds delivery up, or empty."""
+    repairing: bool
+    """True while inboxes are compared with their conversations, after a restore."""
+
+
+@dataclass(frozen=True, slots=True)
+class ErasureReport:
+    backup_targets: list[str]
+    """The targets whose restores leave the user out."""
+    missed_backup_targets: dict[str, str]
+    """With the reasons. A restore from them into another cluster brings the user back."""
+    unlisted_backups_until: datetime | None
+    """Backups until this time may be in targets that neither list has."""
+    related_stores: list[str]
+    """Restored copies of the stores, or their origins. Nothing was erased in them."""

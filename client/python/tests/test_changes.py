@@ -1,0 +1,94 @@
+import asyncio
+import hashlib
+import queue
+import secrets
+from dataclasses import replace
+from datetime import timedelta
+
+import pytest
+
+import tideline
+
+
+@pytest.fixture(scope="module")
+def rooms(client):
+    name = f"python-{secrets.token_hex(4)}"
+    return client.create_store(name, {"name": str}, change_retention=timedelta(hours=1))
+
+
+def catch_up(pages):
+    for page in pages:
+        yield from page.events
+        if page.caught_up:
+            return
+
+
+def test_changes_are_read_from_a_position_or_from_a_snapshot(client, rooms):
+    changes = client.changes(rooms.name)
+    rooms.append("team", {"text": "before"})
+    position = changes.read().position
+    rooms.append("team", {"text": "after"})
+    rooms.meta.put("team", {"title": "Team"})
+    rooms.cursors.commit("team", "ana", 2)
+
+    entry, meta, cursor = catch_up(changes.follow(position, page_size=1))
+    assert (entry.kind, entry.entry.message) == ("appended", {"text": "after"})
+    assert (meta.kind, meta.meta) == ("meta", {"title": "Team"})
+    assert (cursor.kind, cursor.reader, cursor.id) == ("cursor", "ana", 2)
+    everything = catch_up(changes.follow(snapshot=True))
+    assert [e.entry.id for e in everything if e.entry and e.timeline == "team"] == [1, 2]
+
+
+def test_the_next_worker_gets_the_page_that_has_failed_and_none_that_was_handled(
+    address, client, rooms
+):
+    def fail_at_the_second(page):
+        if page.events[0].entry.id == 2:
+            raise KeyError("the handler fails")
+        rooms.append("jobs", {"n": 2})
+
+    async def next_page():
+        pages = asyncio.Queue()
+        async with (
+            tideline.aio.Client(address, timeout=120) as other,
+            await other.changes(rooms.name).consume("push", pages.put),
+        ):
+            return await pages.get()
+
+    changes = client.changes(rooms.name)
+    worker = changes.consume("push", fail_at_the_second)
+    rooms.append("jobs", {"n": 1})
+    with pytest.raises(KeyError, match="the handler fails"):
+        worker.wait()
+
+    assert [event.entry.id for event in asyncio.run(next_page()).events] == [2]
+    assert ("push", 0) in [(each.name, each.workers) for each in changes.consumers()]
+    assert changes.delete_consumer("push")
+
+
+def test_a_slow_handler_renews_its_lease(client, rooms, monkeypatch):
+    call, busy, handled = client._caller.call, queue.Queue(), queue.Queue()
+
+    def listen(request, *arguments, **options):
+        reply = call(request, *arguments, **options)
+        if getattr(request, "busy", False):
+            busy.put(reply)
+        return reply
+
+    monkeypatch.setattr(client._caller, "call", listen)
+    with client.changes(rooms.name).consume("slow", lambda _: handled.put(busy.get())):
+        rooms.append("slow", {"n": 1})
+        assert len(handled.get().shares) == 1
+
+
+def test_an_erasure_matches_identifiers_by_their_leading_fields():
+    fields = ("é", -256, 0, 300, b"\0\1\2")
+    encoded = bytes.fromhex("02c3a900 12feff 14 16012c 01010101020200")
+    other = tideline.changes.ChangeEvent("meta", None, None, 0, None, None, None)
+    digest = hashlib.sha256(b"salt" + encoded).digest()[:16]
+    erasure = replace(other, kind="erased", _salt=b"salt", _hash=digest)
+
+    assert erasure.erases(fields)
+    assert erasure.erases((*fields, "more"))
+    assert not erasure.erases(fields[:-1])
+    assert not other.erases(fields)

@@ -1,0 +1,114 @@
+import type { Target } from "../calls/target.js";
+import { encodeInt64, encodeTexts } from "../data/scalars.js";
+import { encodeTimeline, encodeUser } from "../data/timelines.js";
+import { encodeMessage, type Fields } from "../data/values.js";
+import { invalid, TidelineError } from "../errors.js";
+import { MemberService } from "../gen/tideline/v1/members_pb.js";
+import { decodePageToken, encodePageToken, type PageOptions, Pages } from "../pages.js";
+import type { CallOptions } from "../rpc/caller.js";
+import { withOutcome } from "../rpc/failures.js";
+import { withKey } from "../rpc/keys.js";
+
+export interface MemberOptions<M = Fields> extends CallOptions {
+  /** Those who join may also read and search the earlier messages. These are not delivered. */
+  withHistory?: boolean;
+  /** Such as "Ana joined": the first message of those who join, and the last of those who leave. */
+  message?: M;
+  /** The request id of up to 120 bytes, by default a random one. */
+  key?: string;
+}
+
+export interface MemberChange<M = Fields> extends MemberOptions<M> {
+  join?: readonly string[];
+  leave?: readonly string[];
+}
+
+export interface MembersChanged {
+  /** Of the message, which is appended only if anything changes. */
+  id: bigint | undefined;
+  changedCount: number;
+  memberCount: number;
+}
+
+export interface ConversationInfo {
+  memberCount: number;
+  /** Whether devices read it directly, instead of copies in their inboxes. */
+  large: boolean;
+  /** 0 for none. */
+  ttlMs: number;
+}
+
+const { method } = MemberService;
+
+/** What a node takes in one call. */
+const USERS_MAX = 1000;
+
+export function change(
+  { caller, store }: Target,
+  conversation: string,
+  given: MemberChange<object>,
+): Promise<MembersChanged> {
+  return withKey(given.key, "request_id", async (key) => {
+    const common = { store, timeline: encodeTimeline(conversation), withHistory: given.withHistory };
+    const result: MembersChanged = { id: undefined, changedCount: 0, memberCount: 0 };
+    try {
+      for (const step of stepsOf(given, key)) {
+        const reply = await caller.call("repeatable", method.changeMembers, { ...common, ...step }, given);
+        result.id = reply.sequenceId || undefined;
+        result.changedCount += reply.changedCount;
+        result.memberCount = Number(reply.memberCount);
+      }
+    } catch (error) {
+      throw error instanceof TidelineError && result.changedCount > 0 ? withOutcome(error, true) : error;
+    }
+    return result;
+  });
+}
+
+/** Those who leave come first, or a group could become large by replacing its members. */
+function stepsOf({ join = [], leave = [], message }: MemberChange<object>, key: string) {
+  const leaving = new Set(encodeTexts(leave, "leave"));
+  const both = encodeTexts(join, "join").find((user) => leaving.has(user));
+  if (both !== undefined) throw invalid("MALFORMED_REQUEST", "join", both, "a user who does not also leave");
+  const users = [...leaving, ...new Set(join)];
+  const length = Math.max(1, Math.ceil(users.length / USERS_MAX));
+  return Array.from({ length }, (_, index) => {
+    const part = users.slice(index * USERS_MAX, (index + 1) * USERS_MAX);
+    return {
+      remove: part.filter((user) => leaving.has(user)).map((user) => encodeUser(user)),
+      join: part.filter((user) => !leaving.has(user)).map((user) => encodeUser(user)),
+      message: message && index === length - 1 ? encodeMessage(message, "message") : undefined,
+      requestId: index === 0 ? key : `${key}/${index}`,
+    };
+  });
+}
+
+export function list({ caller, store }: Target, conversation: string, options: PageOptions): Pages<string> {
+  const request = { store, timeline: encodeTimeline(conversation), limit: options.pageSize };
+  return new Pages(async (token) => {
+    const page = { ...request, pageToken: encodePageToken(token) };
+    const reply = await caller.call("read", method.listMembers, page, options);
+    return { items: reply.users.map(({ kind }) => String(kind.value)), next: decodePageToken(reply.nextPageToken) };
+  });
+}
+
+export async function describe(
+  { caller, store }: Target,
+  conversation: string,
+  options: CallOptions,
+): Promise<ConversationInfo> {
+  const request = { store, timeline: encodeTimeline(conversation), limit: 1 };
+  const { memberCount, large, ttlMs } = await caller.call("read", method.listMembers, request, options);
+  return { memberCount: Number(memberCount), large, ttlMs: Number(ttlMs) };
+}
+
+export async function setTtl(
+  { caller, store }: Target,
+  conversation: string,
+  ttlMs: number,
+  options: CallOptions & { removeOlder?: boolean },
+): Promise<void> {
+  const { removeOlder } = options;
+  const request = { store, timeline: encodeTimeline(conversation), ttlMs: encodeInt64(ttlMs, "ttlMs"), removeOlder };
+  await caller.call("repeatable", method.setConversationTtl, request, options);
+}

@@ -1,0 +1,174 @@
+import type { Conversation } from "../calls/conversations.js";
+import type { Cursor } from "../calls/cursors.js";
+import type { Edited, RecallOptions, Updated, UpdateOptions } from "../calls/edits.js";
+import { search, type SearchOptions } from "../calls/search.js";
+import type { Target } from "../calls/target.js";
+import type { Entry } from "../data/entries.js";
+import { type Query, query } from "../data/queries.js";
+import type { Int64 } from "../data/scalars.js";
+import { encodeUser } from "../data/timelines.js";
+import type { Fields } from "../data/values.js";
+import type { PageOptions, Pages } from "../pages.js";
+import type { Caller, CallOptions } from "../rpc/caller.js";
+import { interruptible } from "../rpc/waits.js";
+import { Store } from "../store.js";
+import * as devices from "./devices.js";
+import * as members from "./members.js";
+import * as sends from "./sends.js";
+import { conversationStoreOf, type MessengerOptions, Setup } from "./setup.js";
+import * as users from "./users.js";
+
+type EditOptions = Omit<UpdateOptions, "announce">;
+
+const REACTION_PREFIX = "reaction:";
+
+/**
+ * Conversations whose messages the cluster delivers to their members' devices, once and in order. It keeps no state,
+ * and needs cluster version 0.5.
+ *
+ * @typeParam M the shape of its messages, which nothing checks at run time
+ */
+export class Messenger<M extends object = Fields> {
+  /** The conversation store, for meta, receipts and the other calls of a store. */
+  readonly store: Store<M>;
+  readonly #prefix: string;
+  readonly #target: Target;
+
+  constructor(caller: Caller, prefix: string) {
+    this.#prefix = prefix;
+    this.#target = { caller, store: conversationStoreOf(prefix) };
+    this.store = new Store(this.#target);
+  }
+
+  /**
+   * Creates the stores that are absent. If it fails, repeat it. Stores that an application has fanned out itself are
+   * taken over with the members of their membership records; stop the programs that write those first.
+   */
+  async createStores(options: MessengerOptions = {}): Promise<this> {
+    await new Setup(this.#target.caller, options).run(this.#prefix);
+    return this;
+  }
+
+  /** A conversation begins with its first join. */
+  join(conversation: string, join: readonly string[], options: members.MemberOptions<Partial<M>> = {}) {
+    return this.changeMembers(conversation, { ...options, join });
+  }
+
+  /** Former members may still read what they could. */
+  leave(conversation: string, leave: readonly string[], options: members.MemberOptions<Partial<M>> = {}) {
+    return this.changeMembers(conversation, { ...options, leave });
+  }
+
+  /**
+   * Joins and removes users, in order with the messages. Up to 1,000 change atomically. More take several steps, with
+   * the message in the last; after a failure, repeat the call with the error's `key`.
+   */
+  changeMembers(conversation: string, change: members.MemberChange<Partial<M>>): Promise<members.MembersChanged> {
+    return members.change(this.#target, conversation, change);
+  }
+
+  /** The present members, by name. */
+  members(conversation: string, options: PageOptions = {}): Pages<string> {
+    return members.list(this.#target, conversation, options);
+  }
+
+  describe(conversation: string, options: CallOptions = {}): Promise<members.ConversationInfo> {
+    return members.describe(this.#target, conversation, options);
+  }
+
+  /** Makes messages disappear at this age; 0 keeps them. If there are older ones already, it needs `removeOlder`. */
+  setTtl(conversation: string, ttlMs: number, options: CallOptions & { removeOlder?: boolean } = {}): Promise<void> {
+    return members.setTtl(this.#target, conversation, ttlMs, options);
+  }
+
+  /** The message gets the field "sender". Once this resolves, the cluster delivers it. May fail with NOT_A_MEMBER. */
+  send(
+    conversation: string,
+    sender: string,
+    message: M | Omit<M, "sender">,
+    options: sends.SendOptions = {},
+  ): Promise<sends.Sent> {
+    return sends.send(this.#target, conversation, sender, message, options);
+  }
+
+  /** Waits until all through this id is delivered; without one, all that the conversation has now, edits included. */
+  awaitDelivery(conversation: string, id: Int64 = 0, options: CallOptions = {}): Promise<void> {
+    return sends.awaitDelivery(this.#target, conversation, id, options);
+  }
+
+  /** Sets these fields of a message. Who may edit, recall or react is for the application to decide. */
+  edit(conversation: string, id: Int64, fields: Partial<M>, options: EditOptions = {}): Promise<Updated> {
+    return this.store.update(conversation, id, { set: fields }, { ...options, announce: true });
+  }
+
+  /** Removes a message's content, also from the inboxes. Undefined if another call was first. */
+  recall(conversation: string, id: Int64, options: Omit<RecallOptions, "announce"> = {}): Promise<Edited | undefined> {
+    return this.store.tryRecall(conversation, id, { ...options, announce: true });
+  }
+
+  /** Adds the user to the set in the message's field "reaction:REACTION". */
+  react(conversation: string, id: Int64, user: string, reaction: string, options: EditOptions = {}): Promise<Updated> {
+    const addToSet = { [REACTION_PREFIX + reaction]: [user] };
+    return this.store.update(conversation, id, { addToSet }, { ...options, announce: true });
+  }
+
+  unreact(
+    conversation: string,
+    id: Int64,
+    user: string,
+    reaction: string,
+    options: EditOptions = {},
+  ): Promise<Updated> {
+    const removeFromSet = { [REACTION_PREFIX + reaction]: [user] };
+    return this.store.update(conversation, id, { removeFromSet }, { ...options, announce: true });
+  }
+
+  /** Notes that the user has read through this id. The cursor never moves back. */
+  markRead(conversation: string, user: string, id: Int64, options: CallOptions = {}): Promise<Cursor> {
+    return this.store.cursors.commit(conversation, user, id, options);
+  }
+
+  /** What is new for a device. Call again with the page's position while it `hasMore`. */
+  sync(user: string, options: devices.DeviceOptions & CallOptions = {}): Promise<devices.DevicePage<M>> {
+    return devices.sync<M>(this.#target, user, options);
+  }
+
+  /**
+   * The pages of `sync` as they come, with an empty one once it has caught up and then every 15 seconds. It opens at
+   * the first read, and resumes on any node. Leave the loop, or close the client, to end it.
+   */
+  tail(user: string, options: devices.DeviceOptions = {}): AsyncGenerator<devices.DevicePage<M>, void> {
+    return interruptible(options.signal, (signal) => devices.tail<M>(this.#target, user, { ...options, signal }));
+  }
+
+  /** The messages that the user may see in a conversation, newest first. NOT_A_MEMBER if the user never was one. */
+  history(user: string, conversation: string, options: users.HistoryOptions = {}): Pages<Entry<M>> {
+    return users.history<M>(this.#target, user, conversation, options);
+  }
+
+  /** The conversations that the user is or was in, newest first. */
+  conversations(user: string, options: users.MembershipFilter & PageOptions = {}): Pages<Conversation<M>> {
+    return users.conversations<M>(this.#target, user, options);
+  }
+
+  /** The number for a badge. The user's own messages are not unread. */
+  unread(user: string, options: users.MembershipFilter & CallOptions = {}): Promise<users.UnreadTotal> {
+    return users.unread(this.#target, user, options);
+  }
+
+  /** Searches what the user may see. A string is what was typed into a search box, for the field "text". */
+  search(user: string, wanted: string | Query, options: SearchOptions = {}) {
+    const sought = typeof wanted === "string" ? query.searchBox("text", wanted) : wanted;
+    return search<M>(this.#target, sought, options, encodeUser(user));
+  }
+
+  /** Erases a user's inbox, memberships, cursors and reactions, however long that takes. If it fails, repeat it. */
+  eraseUser(user: string, options: users.EraseUserOptions = {}): Promise<users.ErasureReport> {
+    return users.erase(this.#target, user, options);
+  }
+
+  /** What waits for delivery, for each partition. */
+  backlog(options: CallOptions = {}): Promise<sends.PartitionBacklog[]> {
+    return sends.backlog(this.#target, options);
+  }
+}

@@ -1,0 +1,94 @@
+// Appends whose sender must be a member, and their delivery.
+import { type Appended, type AppendOptions, decodeAppended } from "../calls/appends.js";
+import type { Target } from "../calls/target.js";
+import { encodeInt64, type Int64 } from "../data/scalars.js";
+import { encodeTimeline, encodeUser } from "../data/timelines.js";
+import { encodeMessage } from "../data/values.js";
+import { hasReason, ofOlderNode, TidelineError } from "../errors.js";
+import { DeliveryService } from "../gen/tideline/v1/members_pb.js";
+import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
+import type { Attempt } from "../rpc/attempt.js";
+import type { CallOptions } from "../rpc/caller.js";
+import { attemptTimes, withKey } from "../rpc/keys.js";
+
+export interface SendOptions extends CallOptions, Pick<AppendOptions, "key"> {
+  /** Also waits until the inboxes have the message, with a timeout of its own. See `waitError`. */
+  wait?: boolean;
+}
+
+export interface Sent extends Appended {
+  /** Why `wait` has ended before the delivery. It is not thrown, because the message is sent and will be delivered. */
+  waitError?: TidelineError;
+}
+
+export interface PartitionBacklog {
+  partitionId: bigint;
+  conversations: number;
+  entries: number;
+  /** How long the oldest entry has waited. */
+  lagMs: number;
+  /** What holds delivery up, or empty. */
+  problem: string;
+  /** True while inboxes are compared with their conversations, after a restore. */
+  repairing: boolean;
+}
+
+export async function send(
+  target: Target,
+  conversation: string,
+  sender: string,
+  message: object,
+  options: SendOptions,
+): Promise<Sent> {
+  const appended = await append(target, conversation, sender, message, options);
+  try {
+    if (options.wait) await awaitDelivery(target, conversation, appended.id, options);
+    return appended;
+  } catch (error) {
+    if (error instanceof TidelineError) return { ...appended, waitError: error };
+    throw error;
+  }
+}
+
+function append(
+  { caller, store }: Target,
+  conversation: string,
+  sender: string,
+  message: object,
+  options: SendOptions,
+) {
+  return withKey(options.key, "message_key", async (messageKey) => {
+    const memberMessage = { message: encodeMessage(message, "message"), sender: encodeUser(sender, "sender") };
+    const request = { store, timeline: encodeTimeline(conversation), memberMessage, messageKey };
+    const times = attemptTimes();
+    const work = (attempt: Attempt) => attempt.send(TimelineService.method.append, { ...request, ...times() });
+    try {
+      return decodeAppended(await caller.retry("repeatable", options, work));
+    } catch (error) {
+      // An older node discards a member's message, and misses the plain one.
+      throw hasReason(error, "REQUIRED") && error.field === "message" ? ofOlderNode("a send", error) : error;
+    }
+  });
+}
+
+export async function awaitDelivery(
+  { caller, store }: Target,
+  conversation: string,
+  id: Int64,
+  options: CallOptions,
+): Promise<void> {
+  const request = { store, timeline: encodeTimeline(conversation), sequenceId: encodeInt64(id, "sequence_id") };
+  await caller.call("read", DeliveryService.method.awaitDelivery, request, options);
+}
+
+export async function backlog({ caller, store }: Target, options: CallOptions): Promise<PartitionBacklog[]> {
+  const { partitions } = await caller.call("read", DeliveryService.method.describeBacklog, { store }, options);
+  return partitions.map(({ partitionId, conversations, entries, lagMs, problem, repairing }) => ({
+    partitionId,
+    conversations: Number(conversations),
+    entries: Number(entries),
+    lagMs: Number(lagMs),
+    problem,
+    repairing,
+  }));
+}

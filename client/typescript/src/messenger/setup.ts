@@ -1,0 +1,118 @@
+// Creates a messenger's stores, or takes over existing ones. Several programs may do so at once, in any language, and
+// each resumes what another has begun.
+import { equals } from "@bufbuild/protobuf";
+import {
+  createStore,
+  type DeliveryLimits,
+  type DeliveryOptions,
+  type IndexSchema,
+  type StoreOptions,
+} from "../calls/stores.js";
+import { ofOlderNode, promised, TidelineError, unless } from "../errors.js";
+import { MemberService } from "../gen/tideline/v1/members_pb.js";
+import { type Store, StoreSchema, StoreService } from "../gen/tideline/v1/store_pb.js";
+import type { Caller, CallOptions } from "../rpc/caller.js";
+
+/** What new stores get. The timeout holds for each step. */
+export interface MessengerOptions extends CallOptions, DeliveryLimits {
+  /** By default 14 days. A device that stays away for longer is served from the conversations, which costs more. */
+  inboxTtlMs?: number;
+  /** By default on "sender" and "text"; false for a messenger without search. */
+  index?: IndexSchema | false;
+}
+
+const INBOX_TTL_MS = 14 * 86_400_000;
+const INDEX: IndexSchema = { sender: "keyword", text: "text" };
+
+/** The annotation of a conversation store that has delivery, but not yet all of its members. */
+const ADOPTING = { key: "adopting", value: new TextEncoder().encode("1") };
+
+export const conversationStoreOf = (prefix: string) => `${prefix}_conversations`;
+
+export class Setup {
+  constructor(
+    private readonly caller: Caller,
+    private readonly options: MessengerOptions,
+  ) {}
+
+  async run(prefix: string): Promise<void> {
+    const { inboxTtlMs = INBOX_TTL_MS, index = INDEX, fanOutMembersMax, backlogEntriesMax } = this.options;
+    const name = conversationStoreOf(prefix);
+    const found = await unless("STORE_NOT_FOUND", this.#describe(name));
+    const delivery = found?.options?.delivery ?? {
+      inboxStore: `${prefix}_inboxes`,
+      membershipStore: `${prefix}_memberships`,
+      fanOutMembersMax,
+      backlogEntriesMax,
+    };
+    await this.#ensure(delivery.inboxStore, { id: { user: "string" }, ttlMs: inboxTtlMs });
+    const memberships = await this.#ensure(delivery.membershipStore, {
+      id: { user: "string", conversation: "string" },
+    });
+    let store =
+      found ?? (await this.#ensure(name, { id: { conversation: "string" }, index: index || undefined, delivery }));
+    while (!store.options?.delivery) {
+      [store, memberships].forEach(requireLoaded);
+      store = await this.#alter(store, delivery);
+    }
+    if (isAdopting(store)) await this.#adoptMembers(name);
+    while (isAdopting(store)) store = await this.#alter(store, undefined);
+  }
+
+  async #describe(name: string): Promise<Store> {
+    const request = { name, withoutPartitions: true };
+    return promised((await this.caller.call("read", StoreService.method.describeStore, request, this.options)).store);
+  }
+
+  /** It describes first, because that needs no right to manage. */
+  async #ensure(store: string, options: StoreOptions): Promise<Store> {
+    const found = await unless("STORE_NOT_FOUND", this.#describe(store));
+    if (found) return found;
+    const { signal, timeoutMs } = this.options;
+    await createStore({ caller: this.caller, store }, { ...options, signal, timeoutMs, ifAbsent: true });
+    return this.#describe(store);
+  }
+
+  /** Begins a take-over, or without `delivery` ends it. Returns the store after this, or after a rival's alteration. */
+  async #alter(store: Store, delivery: DeliveryOptions | undefined): Promise<Store> {
+    const values = store.options?.annotations?.values ?? [];
+    const others = values.filter(({ key }) => key !== ADOPTING.key);
+    const request = {
+      name: store.name,
+      storeId: store.storeId,
+      expectedAnnotations: { values },
+      updateFields: delivery ? ["annotations", "delivery"] : ["annotations"],
+      options: { delivery, annotations: { values: delivery ? [...others, ADOPTING] : others } },
+    };
+    try {
+      return promised(
+        (await this.caller.call("repeatable", StoreService.method.alterStore, request, this.options)).store,
+      );
+    } catch (error) {
+      if (!(error instanceof TidelineError)) throw error;
+      if (error.field.startsWith("update_fields")) throw ofOlderNode("delivery", error);
+      if (error.reason !== "CONDITION_FAILED") throw error;
+      const present = await this.#describe(store.name);
+      if (equals(StoreSchema, present, store)) throw error;
+      return present;
+    }
+  }
+
+  async #adoptMembers(store: string): Promise<void> {
+    const request: { store: string; pageToken?: Uint8Array } = { store };
+    do {
+      const reply = await this.caller.call("repeatable", MemberService.method.adoptMembers, request, this.options);
+      request.pageToken = reply.nextPageToken;
+    } while (request.pageToken.length > 0);
+  }
+}
+
+function isAdopting({ options }: Store): boolean {
+  return options?.annotations?.values.some(({ key }) => key === ADOPTING.key) ?? false;
+}
+
+/** Members who are loaded after the take-over would never get a message. */
+function requireLoaded({ name, options }: Store): void {
+  if (options?.loading.length)
+    throw new TidelineError("CONDITION_FAILED", `store ${name} is being loaded; finish that first`);
+}

@@ -1,0 +1,109 @@
+import { type Conversation, decodeConversation } from "../calls/conversations.js";
+import type { Target } from "../calls/target.js";
+import { decodeEntry, type Entry } from "../data/entries.js";
+import type { Filter } from "../data/filters.js";
+import { decodeTime, encodeOptionalInt64, type Int64 } from "../data/scalars.js";
+import { encodeTimeline, encodeUser } from "../data/timelines.js";
+import { promised, unless } from "../errors.js";
+import type { EraseResponse } from "../gen/tideline/v1/erasure_pb.js";
+import { UserService } from "../gen/tideline/v1/inbox_pb.js";
+import { decodePageToken, encodePageToken, invalidPageToken, type PageOptions, Pages } from "../pages.js";
+import type { CallOptions } from "../rpc/caller.js";
+import { withKey } from "../rpc/keys.js";
+
+export interface HistoryOptions extends PageOptions {
+  /** Only smaller ids. */
+  before?: Int64;
+}
+
+export interface MembershipFilter {
+  /** Only conversations whose membership record matches, such as those without the field "muted". */
+  where?: Filter;
+}
+
+export interface UnreadTotal {
+  messages: number;
+  /** Those with unread messages. */
+  conversations: number;
+  /** Whether there may be more: counting stops at 1,000 in each conversation. */
+  capped: boolean;
+}
+
+export interface EraseUserOptions extends CallOptions {
+  /** Also recalls all that the user has sent. */
+  withMessages?: boolean;
+  /** The request id, by default a random one. */
+  key?: string;
+}
+
+export interface ErasureReport {
+  /** The targets whose restores leave the user out. */
+  backupTargets: string[];
+  /** Targets that could not be updated, with the reasons. A restore into another cluster brings the user back. */
+  missedBackupTargets: Record<string, string>;
+  /** Backups until this time may be in targets that neither list has. */
+  unlistedBackupsUntil: Date | undefined;
+  /** Restored copies of the stores, or their origins. Nothing was erased in them. */
+  relatedStores: string[];
+}
+
+const { method } = UserService;
+
+export function history<M>(
+  { caller, store }: Target,
+  user: string,
+  conversation: string,
+  options: HistoryOptions,
+): Pages<Entry<M>> {
+  const request = { store, user: encodeUser(user), timeline: encodeTimeline(conversation), limit: options.pageSize };
+  return new Pages(async (token) => {
+    if (token !== undefined && !/^\d{1,19}$/.test(token)) throw invalidPageToken(token);
+    const beforeSequenceId = encodeOptionalInt64(token === undefined ? options.before : BigInt(token), "before");
+    const reply = await caller.call("read", method.readHistory, { ...request, beforeSequenceId }, options);
+    const items = reply.entries.map((entry) => decodeEntry<M>(conversation, entry));
+    return { items, next: reply.nextBeforeSequenceId === 0n ? undefined : String(reply.nextBeforeSequenceId) };
+  });
+}
+
+export function conversations<M>(
+  { caller, store }: Target,
+  user: string,
+  options: MembershipFilter & PageOptions,
+): Pages<Conversation<M>> {
+  const request = { store, user: encodeUser(user), membershipFilter: options.where, limit: options.pageSize ?? 1000 };
+  return new Pages(async (token) => {
+    const page = { ...request, pageToken: encodePageToken(token) };
+    const reply = await caller.call("read", method.listUserConversations, page, options);
+    return { items: reply.conversations.map(decodeConversation<M>), next: decodePageToken(reply.nextPageToken) };
+  });
+}
+
+export async function unread(
+  { caller, store }: Target,
+  user: string,
+  options: MembershipFilter & CallOptions,
+): Promise<UnreadTotal> {
+  const request = { store, user: encodeUser(user), membershipFilter: options.where };
+  const reply = await caller.call("read", method.totalUnread, request, options);
+  return { messages: Number(reply.messages), conversations: reply.conversations, capped: reply.capped };
+}
+
+export function erase({ caller, store }: Target, user: string, options: EraseUserOptions): Promise<ErasureReport> {
+  return withKey(options.key, "request_id", async (requestId) => {
+    const request = { store, user: encodeUser(user), withMessages: options.withMessages, requestId };
+    for (;;) {
+      // The node waits before it gives this answer.
+      const reply = await unless("ERASURE_RUNNING", caller.call("repeatable", method.eraseUser, request, options));
+      if (reply) return decodeReport(promised(reply.erasure));
+    }
+  });
+}
+
+function decodeReport(report: EraseResponse): ErasureReport {
+  return {
+    backupTargets: report.backupTargets,
+    missedBackupTargets: Object.fromEntries(report.missedBackupTargets.map(({ target, reason }) => [target, reason])),
+    unlistedBackupsUntil: report.unlistedBackupsUntilMs === 0n ? undefined : decodeTime(report.unlistedBackupsUntilMs),
+    relatedStores: report.relatedStores,
+  };
+}

@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
+import { test } from "node:test";
+import { ConnectError, createClient } from "@connectrpc/connect";
+import { createGrpcTransport } from "@connectrpc/connect-node";
+import type { ChangeEvent, ChangeOptions, Timeline } from "@tideline/client";
+import { encodeTimelines } from "../dist/data/timelines.js";
+import { ChangeService, ConsumerService } from "../dist/gen/tideline/v1/changes_pb.js";
+import { ErasureService } from "../dist/gen/tideline/v1/erasure_pb.js";
+import { ErrorDetailSchema, ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
+import { connect, fakeServices } from "./fake-node.js";
+import { newStore, setting, tideline } from "./real-node.js";
+
+const changeRetentionMs = 3_600_000;
+const rooms = await newStore({ changeRetentionMs });
+const changes = tideline.changes(rooms.name);
+
+async function catchUp(store: string, options: ChangeOptions): Promise<ChangeEvent[]> {
+  const events: ChangeEvent[] = [];
+  for await (const page of tideline.changes(store).follow(options)) {
+    events.push(...page.events);
+    if (page.caughtUp) break;
+  }
+  return events;
+}
+
+/** The client has no such call. */
+async function erase(store: string, timelines: Timeline[], prefixes: Timeline[]): Promise<void> {
+  const transport = createGrpcTransport({ baseUrl: `http://${setting("TIDELINE_ADDRESS")}` });
+  const request = { store, requestId: "e", timelines: encodeTimelines(timelines), prefixes: encodeTimelines(prefixes) };
+  try {
+    await createClient(ErasureService, transport).erase(request);
+  } catch (error) {
+    if (ConnectError.from(error).findDetails(ErrorDetailSchema)[0]?.reason !== ErrorReason.ERASURE_RUNNING) throw error;
+    await erase(store, timelines, prefixes);
+  }
+}
+
+test("changes are read from a position, or from a snapshot", async () => {
+  await rooms.append("team", { text: "before" });
+  const { position } = await changes.read();
+  await rooms.append("team", { text: "after" });
+  await rooms.meta.put("team", { title: "Team" });
+  await rooms.cursors.commit("team", "ana", 2);
+
+  const events = await catchUp(rooms.name, { position, pageSize: 1 });
+  assert.deepEqual(
+    events.map(({ kind, entry, meta, reader }) => [kind, entry?.message ?? meta ?? reader]),
+    [
+      ["appended", { text: "after" }],
+      ["meta", { title: "Team" }],
+      ["cursor", "ana"],
+    ],
+  );
+  const all = await catchUp(rooms.name, { snapshot: true });
+  assert.deepEqual(
+    all.flatMap(({ entry }) => entry?.id ?? []),
+    [1n, 2n],
+  );
+});
+
+test("the next worker gets the page that has failed, and none that was handled", async () => {
+  const failure = new Error("the handler fails");
+  const first = await changes.consume("push", async ({ events }) => {
+    if (events[0]?.id === 2n) throw failure;
+    await rooms.append("jobs", { n: 2 });
+  });
+  await Promise.all([assert.rejects(first.done, failure), rooms.append("jobs", { n: 1 })]);
+
+  const seen: bigint[] = [];
+  const second = await changes.consume("push", ({ events }) => {
+    seen.push(...events.map(({ id }) => id));
+    second.stop();
+  });
+  await second.done;
+  assert.deepEqual(seen, [2n]);
+  assert.deepEqual(
+    (await changes.consumers()).map(({ name, workers }) => [name, workers]),
+    [["push", 0]],
+  );
+  assert.equal(await changes.deleteConsumer("push"), true);
+});
+
+test("a slow handler keeps its share, and its page is committed only afterwards", async (t) => {
+  const calls = new EventEmitter();
+  const node = await fakeServices(t, (router) => {
+    router.service(ChangeService, { readChanges: () => ({ events: [{}], position: Uint8Array.of(2) }) });
+    router.service(ConsumerService, {
+      leaseShares({ busy, leave, shares }) {
+        if (busy || leave) calls.emit(leave ? "leave" : "busy", shares[0]?.position[0]);
+        return { shares: [{ leaseId: 1n, position: Uint8Array.of(1) }] };
+      },
+    });
+  });
+  const left = once(calls, "leave");
+  const worker = await connect(t, node)
+    .changes("s")
+    .consume("push", async () => {
+      assert.deepEqual(await once(calls, "busy"), [1]);
+      worker.stop();
+    });
+  await worker.done;
+  assert.deepEqual(await left, [2]);
+});
+
+test("an erasure matches its timelines, whatever their fields", async () => {
+  const store = await newStore({ id: { a: "string", b: "int64", c: "bytes" }, changeRetentionMs });
+  const timelines = [-256, 0, 300, 301].map((number) => ["é", number, Uint8Array.of(0, 1, 2)]);
+  await store.appendAll(timelines.map((timeline) => ({ timeline, message: { n: 1 } })));
+  const { position } = await tideline.changes(store.name).read();
+  await erase(store.name, timelines.slice(0, 2), [["é", 300]]);
+
+  const erased = [];
+  for (const event of await catchUp(store.name, { position }))
+    erased.push(...((await event.erasedAmong?.(timelines)) ?? []));
+  assert.deepEqual(new Set(erased), new Set(timelines.slice(0, 3)));
+});

@@ -1,0 +1,150 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { Code } from "@connectrpc/connect";
+import { type DeviceEvent, filter, type Messenger } from "@tideline/client";
+import { ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
+import { SearchService } from "../dist/gen/tideline/v1/search_pb.js";
+import { StoreService } from "../dist/gen/tideline/v1/store_pb.js";
+import { TimelineService } from "../dist/gen/tideline/v1/timeline_pb.js";
+import { connect, fakeNode, fakeServices, refusal, tcpProxy } from "./fake-node.js";
+import { setting, tideline } from "./real-node.js";
+
+const prefix = `m${randomUUID()}`;
+const chat = await tideline.messenger(prefix).createStores();
+const brief = (events: DeviceEvent[]) => events.map(({ kind, entry }) => [kind, entry?.message.text]);
+
+async function catchUp(messenger: Messenger, user: string, position?: string) {
+  const events: DeviceEvent[] = [];
+  for (;;) {
+    const page = await messenger.sync(user, { position });
+    events.push(...page.events);
+    position = page.position;
+    if (!page.hasMore) return { events, position };
+  }
+}
+
+test("a message reaches a device once, and so does its recall", async () => {
+  await chat.join("team", ["ana", "bob"]);
+  const { id, waitError } = await chat.send("team", "ana", { text: "lunch?" }, { wait: true, key: "k" });
+  assert.ifError(waitError);
+  assert.ok((await chat.send("team", "ana", { text: "lunch?" }, { key: "k" })).duplicate);
+  await assert.rejects(chat.send("team", "eve", { text: "me too" }), { reason: "NOT_A_MEMBER" });
+
+  const { events, position } = await catchUp(chat, "bob");
+  assert.deepEqual(
+    events.map(({ conversation, entry }) => [conversation, entry?.message]),
+    [["team", { sender: "ana", text: "lunch?" }]],
+  );
+  await assert.rejects(chat.sync("ana", { position }), { reason: "INVALID_TOKEN" });
+  await assert.rejects(chat.sync("bob", { position: "?" }), { reason: "INVALID_TOKEN" });
+
+  assert.deepEqual(await chat.unread("bob"), { messages: 1, conversations: 1, capped: false });
+  assert.equal((await chat.unread("bob", { where: filter.exists("pinned") })).messages, 0);
+  await chat.markRead("team", "bob", id);
+  assert.deepEqual(
+    (await chat.conversations("bob").toArray()).map(({ timeline, unread }) => [timeline, unread]),
+    [["team", 0]],
+  );
+  assert.deepEqual((await chat.react("team", id, "bob", "👍")).values, { "reaction:👍": ["bob"] });
+  assert.deepEqual((await chat.unreact("team", id, "bob", "👍")).values["reaction:👍"] ?? [], []);
+
+  await chat.recall("team", id);
+  await chat.awaitDelivery("team");
+  assert.deepEqual(brief((await catchUp(chat, "bob", position)).events).at(-1), ["changed", undefined]);
+  assert.deepEqual(
+    (await chat.backlog()).map(({ problem }) => problem),
+    [""],
+  );
+});
+
+test("history and search show what a user may see", async () => {
+  await chat.join("club", ["cy", "di"], { message: { text: "tea one" } });
+  await chat.changeMembers("club", { join: ["ed"], leave: ["di"], message: { text: "tea two" } });
+  await chat.edit("club", 1, { text: "tea secret" });
+  await chat.join("club", ["flo"], { withHistory: true });
+  const seenBy = async (user: string) =>
+    (await chat.history(user, "club", { pageSize: 1 }).toArray()).map((entry) => entry.withheld ?? entry.message.text);
+
+  assert.deepEqual(await seenBy("di"), ["tea two", true]);
+  assert.deepEqual(await seenBy("flo"), ["tea two", "tea secret"]);
+  assert.deepEqual(
+    (await chat.search("ed", "tea").toArray()).map(({ id }) => id),
+    [2n],
+  );
+  await chat.setTtl("club", 86_400_000);
+  assert.deepEqual(await chat.describe("club"), { memberCount: 3, large: false, ttlMs: 86_400_000 });
+});
+
+test("more users than one call takes join with one message", async () => {
+  const users = Array.from({ length: 1001 }, (_, index) => `u${index}`).sort();
+  const joined = await chat.join("all", users, { message: { text: "welcome" } });
+  assert.deepEqual(joined, { id: 1n, changedCount: 1001, memberCount: 1001 });
+  assert.deepEqual(await chat.members("all").toArray(), users);
+  await assert.rejects(chat.changeMembers("all", { join: ["u0"], leave: users }), { reason: "MALFORMED_REQUEST" });
+});
+
+test("a device's tail resumes after its last page", async (t) => {
+  const proxy = await tcpProxy(t, setting("TIDELINE_ADDRESS"));
+  await chat.join("live", ["gus"]);
+  await chat.send("live", "gus", { text: "one" });
+  const seen: DeviceEvent[] = [];
+  for await (const { events } of connect(t, proxy.address).messenger(prefix).tail("gus")) {
+    if (events.length === 0) continue;
+    if (seen.push(...events) > 1) break;
+    proxy.drop();
+    await chat.send("live", "gus", { text: "two" });
+  }
+  assert.deepEqual(brief(seen), [
+    ["message", "one"],
+    ["message", "two"],
+  ]);
+});
+
+test("two programs take over the same stores, and a user is erased", async () => {
+  const old = tideline.messenger(`${prefix}o`);
+  await tideline.createStore(old.store.name, { id: { conversation: "string" } });
+  const records = await tideline.createStore(`${prefix}o_memberships`, {
+    id: { user: "string", conversation: "string" },
+  });
+  await records.meta.put(["ana", "team"], { after: 0 });
+  await old.store.append("team", { sender: "ana", text: "before" });
+
+  await Promise.all([old.createStores(), old.createStores()]);
+  await old.send("team", "ana", { text: "after" }, { wait: true });
+  assert.deepEqual(brief((await catchUp(old, "ana")).events), [
+    ["message", "before"],
+    ["message", "after"],
+  ]);
+
+  assert.deepEqual((await old.eraseUser("ana", { withMessages: true })).missedBackupTargets, {});
+  assert.deepEqual(await old.members("team").toArray(), []);
+  assert.equal((await old.store.get("team", 1))?.recalled, true);
+});
+
+test("a send outlasts a backlog, and a failed wait does not fail it", async (t) => {
+  let attempts = 0;
+  const node = await fakeNode(t, {
+    append() {
+      if (attempts++ === 0) throw refusal(Code.ResourceExhausted, ErrorReason.DELIVERY_BACKLOG);
+      return { sequenceId: 7n };
+    },
+  });
+  const sent = await connect(t, node).messenger("m").send("team", "ana", { text: "a" }, { wait: true });
+  assert.deepEqual([sent.id, sent.waitError?.reason], [7n, "NOT_IMPLEMENTED"]);
+});
+
+test("what an older node ignores is an error", async (t) => {
+  const node = await fakeServices(t, (router) => {
+    router.service(SearchService, { searchMessages: () => ({}) });
+    router.service(StoreService, { createStore: () => ({ store: { options: {} } }) });
+    router.service(TimelineService, {
+      append: () => Promise.reject(refusal(Code.InvalidArgument, ErrorReason.REQUIRED, "message")),
+    });
+  });
+  const older = connect(t, node);
+  const inactive = { reason: "FEATURE_NOT_ACTIVE" };
+  await assert.rejects(older.messenger("m").search("ana", "tea").page(), inactive);
+  await assert.rejects(older.messenger("m").send("team", "ana", { text: "a" }), inactive);
+  await assert.rejects(older.createStore("s", { id: { name: "string" }, changeRetentionMs: 1000 }), inactive);
+});

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
@@ -21,13 +22,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Java blocks of a page. Each becomes a part of the resource {@code pages/Application.java},
- * which has the imports and what the blocks presume; the messenger's page has {@code
- * pages/Messenger.java}. That is compiled for Java 17 with nothing but the client, and run.
+ * which has the imports and what the blocks presume; some pages have a resource of their own. That
+ * is compiled for Java 17 with nothing but the client, and run.
  */
 final class Snippets {
 
   private static final String BLOCKS = "// The blocks of the page.";
-  private static final String ADDRESS = "\"node-\\d:7420\"";
+  private static final String ADDRESS = "\"(node-\\d|localhost):7420\"";
+  private static final Map<String, String> OWN_FRAMES =
+      Map.of("README.md", "Readme", "docs/coding/im.md", "Recipes");
 
   private Snippets() {}
 
@@ -38,7 +41,7 @@ final class Snippets {
             .map(block -> "run(() -> {\n" + block.text() + "});\n")
             .collect(Collectors.joining())
             .replaceAll(ADDRESS, '"' + endpoint + '"');
-    String name = page.name().equals("docs/coding/im.md") ? "Messenger" : "Application";
+    String name = OWN_FRAMES.getOrDefault(page.name(), "Application");
     try (InputStream frame = Snippets.class.getResourceAsStream("/pages/" + name + ".java")) {
       String source = new String(frame.readAllBytes(), StandardCharsets.UTF_8);
       assertThat(source).containsOnlyOnce(BLOCKS);

@@ -129,6 +129,7 @@ final class MessengerErasureTest {
   }
 
   @Test
+  @Tag("long")
   void messagesStayUnlessAskedAndALaterErasureStillFindsThem() {
     chat.join("films", "fay", "gus");
     send("films", "fay", "ykeptatfirst");

@@ -462,7 +462,10 @@ public final class CommandFormat {
       case WRITE_CONVERSATION ->
           new Command.WriteConversation(
               ProtoFormat.parse(
-                  ConversationWrite.parser(), in.readBytes(), "a conversation's write"));
+                  ConversationWrite.parser(),
+                  in.readBytes(),
+                  "a conversation's write",
+                  ConversationWrite::hasSettle));
       case FAN_OUT -> readFanOut(in);
       case COMMIT_CURSORS -> new Command.CommitCursors(readMoves(in));
       case COMMIT_CURSORS_AGAIN -> new Command.CommitCursors(readMoves(in), in.readLong());

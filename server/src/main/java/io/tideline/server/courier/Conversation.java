@@ -5,11 +5,14 @@ import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.NamedMember;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +28,8 @@ final class Conversation {
   private static final long REACTION_MILLIS_MIN = 1_000;
   private static final long REACTION_MILLIS_MAX = 10_000;
   private static final long REACTION_MILLIS_PER_MEMBER = 10;
+
+  private static final int SMALL_MEMBERS_MAX = 16;
 
   private static final Stretch.Limits TO_FIRST_MESSAGE = new Stretch.Limits(1, 1, Long.MAX_VALUE);
 
@@ -131,38 +136,72 @@ final class Conversation {
     return step.nowMillis < nextReactionsMillis;
   }
 
-  /** One seek for each lane, however many members there are. */
   private void findLegs(Step step) throws IOException {
+    Map<Lane, Leg> known = new HashMap<>();
+    legs.forEach(leg -> known.put(leg.lane, leg));
+    if (due.goal().recheckVersion() != 0) {
+      findMembershipLegs(MemberPage.Of.ALL, known.keySet(), step);
+    } else if (due.work().getHasUnpublished()) {
+      findMembershipLegs(MemberPage.Of.UNPUBLISHED, known.keySet(), step);
+    }
+    findInboxLegs(known, step);
+  }
+
+  /** One seek for each lane, however many members there are. */
+  private void findMembershipLegs(MemberPage.Of changed, Set<Lane> known, Step step)
+      throws IOException {
     ReadView view = step.view(source);
-    Set<Lane> known = new HashSet<>();
-    legs.forEach(leg -> known.add(leg.lane));
     StoreDescriptor memberships = source.route.membershipStore();
-    MemberPage.Of changed =
-        due.goal().recheckVersion() == 0 ? MemberPage.Of.UNPUBLISHED : MemberPage.Of.ALL;
-    boolean publishes = changed == MemberPage.Of.ALL || due.work().getHasUnpublished();
-    byte[] user = !publishes ? null : MemberPage.first(view, changed, key, UserRange.ALL.start());
+    byte[] user = MemberPage.first(view, changed, key, UserRange.ALL.start());
     while (user != null) {
       PartitionDescriptor partition = memberships.partitionOf(Bytes.concat(user, key));
       UserRange users = UserRange.ofMemberships(partition, key);
       Lane lane = step.lanes.of(memberships, partition);
-      if (known.add(lane)) {
+      if (!known.contains(lane)) {
         legs.addFirst(new MembershipLeg(this, lane, users, recorded));
         legs.getFirst().waitingSinceMillis = step.nowMillis;
       }
       user = firstAfter(view, changed, users);
     }
-    StoreDescriptor inboxes = source.route.inboxStore();
-    user = MemberPage.first(view, MemberPage.Of.ALL, key, UserRange.ALL.start());
-    while (user != null) {
-      PartitionDescriptor partition = inboxes.partitionOf(user);
-      UserRange users = UserRange.ofInboxes(partition);
-      Lane lane = step.lanes.of(inboxes, partition);
-      if (known.add(lane)) {
-        legs.add(new InboxLeg(this, lane, users, due.work().getDeliveredThrough()));
-        legs.getLast().waitingSinceMillis = step.nowMillis;
-      }
-      user = firstAfter(view, MemberPage.Of.ALL, users);
+  }
+
+  /** Likewise, but a single read gives a small conversation all its legs and their members. */
+  private void findInboxLegs(Map<Lane, Leg> known, Step step) throws IOException {
+    ReadView view = step.view(source);
+    MemberPage first =
+        MemberPage.read(view, MemberPage.Of.ALL, key, UserRange.ALL, SMALL_MEMBERS_MAX);
+    Map<Leg, List<NamedMember>> members = new LinkedHashMap<>();
+    for (NamedMember member : first.members()) {
+      members
+          .computeIfAbsent(
+              inboxLeg(member.getUser().toByteArray(), known, step), _ -> new ArrayList<>(1))
+          .add(member);
     }
+    if (first.rest() == null) {
+      members.forEach(
+          (leg, all) ->
+              step.rosters.keep(leg, new MemberPage(all, null), due.state().getMembersVersion()));
+      return;
+    }
+    byte[] user = first.rest().start();
+    while (user != null) {
+      user = firstAfter(view, MemberPage.Of.ALL, inboxLeg(user, known, step).users);
+    }
+  }
+
+  private Leg inboxLeg(byte[] user, Map<Lane, Leg> known, Step step) {
+    StoreDescriptor inboxes = source.route.inboxStore();
+    PartitionDescriptor partition = inboxes.partitionOf(user);
+    return known.computeIfAbsent(
+        step.lanes.of(inboxes, partition),
+        lane -> {
+          Leg leg =
+              new InboxLeg(
+                  this, lane, UserRange.ofInboxes(partition), due.work().getDeliveredThrough());
+          leg.waitingSinceMillis = step.nowMillis;
+          legs.add(leg);
+          return leg;
+        });
   }
 
   private byte @Nullable [] firstAfter(ReadView view, MemberPage.Of which, UserRange users)

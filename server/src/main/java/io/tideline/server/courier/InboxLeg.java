@@ -126,7 +126,7 @@ final class InboxLeg extends Leg {
     } else if (copies && !stretch.rows().isEmpty() && stretch.leavesCopiesAlone()) {
       conversation.sentReactions(step);
     }
-    outbox.addAll(Turn.appends(conversation.writes, due, stretch, members));
+    outbox.addAll(Turn.appends(conversation.writes, step.residents.copies, due, stretch, members));
   }
 
   private Stretch.Limits limits(Step step, Due due, List<NamedMember> members) {

@@ -38,7 +38,7 @@ final class Rosters {
     return page;
   }
 
-  private void keep(Leg leg, MemberPage page, long version) {
+  void keep(Leg leg, MemberPage page, long version) {
     remove(leg);
     long size = 0;
     for (NamedMember member : page.members()) {

@@ -6,14 +6,12 @@ import io.tideline.proto.internal.v1.InboxItem;
 import io.tideline.proto.internal.v1.MemberPeriod;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.NamedMember;
-import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import io.tideline.server.command.delivery.MemberIds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,21 +32,23 @@ final class Turn {
   private record Share(long previous, long after, long through, List<Stretch.Row> removals) {}
 
   private final Writes writes;
+  private final Copies copies;
   private final Due due;
   private final Stretch stretch;
   private final Map<Share, List<ByteString>> shares = new LinkedHashMap<>();
-  private final Map<Long, InboxItem> encoded = new HashMap<>();
 
-  private Turn(Writes writes, Due due, Stretch stretch) {
+  private Turn(Writes writes, Copies copies, Due due, Stretch stretch) {
     this.writes = writes;
+    this.copies = copies;
     this.due = due;
     this.stretch = stretch;
   }
 
   /** The commands, in the order in which they must be applied. */
   static List<DeliveryWrite> appends(
-      Writes writes, Due due, Stretch stretch, List<NamedMember> members) throws IOException {
-    Turn turn = new Turn(writes, due, stretch);
+      Writes writes, Copies copies, Due due, Stretch stretch, List<NamedMember> members)
+      throws IOException {
+    Turn turn = new Turn(writes, copies, due, stretch);
     members.forEach(turn::divide);
     List<Map.Entry<Share, List<ByteString>>> ordered = new ArrayList<>(turn.shares.entrySet());
     ordered.sort(Comparator.comparingLong(it -> it.getKey().after));
@@ -145,16 +145,7 @@ final class Turn {
     if (value == null) {
       return writes.item(origin(message).setKind(OriginKind.ORIGIN_KIND_REFERENCE));
     }
-    InboxItem item = encoded.get(message.id());
-    if (item == null) {
-      long ttl = due.state().getTtlMs();
-      item =
-          writes.item(
-              origin(message).setExpireTimeMs(ttl > 0 ? message.timeMillis() + ttl : 0),
-              Entry.parseFrom(value));
-      encoded.put(message.id(), item);
-    }
-    return item;
+    return copies.of(writes, message, value, due.state().getTtlMs());
   }
 
   private Origin.Builder origin(Stretch.Row row) {

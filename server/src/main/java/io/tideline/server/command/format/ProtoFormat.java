@@ -8,6 +8,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.function.Predicate;
 
 /**
  * Reads and writes protobuf messages that the log and records hold. Unlike a request, such a
@@ -40,6 +41,15 @@ public final class ProtoFormat {
    */
   public static <M extends Message> M parse(Parser<M> parser, byte[] bytes, String what)
       throws FormatException {
+    return parse(parser, bytes, what, _ -> false);
+  }
+
+  /**
+   * As above, but spares frequent messages the slow search for unknown parts. Only the version gate
+   * keeps those out of them.
+   */
+  public static <M extends Message> M parse(
+      Parser<M> parser, byte[] bytes, String what, Predicate<M> isFrequent) throws FormatException {
     M message;
     try {
       message = parser.parseFrom(bytes);
@@ -48,7 +58,7 @@ public final class ProtoFormat {
       wrapped.initCause(e);
       throw wrapped;
     }
-    if (!isKnown(message)) {
+    if (!isFrequent.test(message) && !isKnown(message)) {
       throw new FormatException(
           what + " has parts that this program does not know; start the program that wrote it");
     }

@@ -155,7 +155,7 @@ class RealNodeTest {
     assertThat(typed(ExitCode.OK, "messenger unread chat bob"))
         .contains("3 unread in 1 conversation.");
     typed(ExitCode.OK, "messenger ttl chat team 7d");
-    assertThat(typed(ExitCode.OK, "messenger ttl chat team")).contains("after 7d");
+    assertThat(typed(ExitCode.OK, "messenger ttl chat team")).contains("after 7 d.");
     assertThat(typed(ExitCode.OK, "messenger backlog chat")).contains("ENTRIES");
     typed(ExitCode.USAGE, "messenger erase-user chat ana");
     typed(ExitCode.OK, "messenger erase-user chat ana --with-messages --yes");

@@ -4,6 +4,7 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.RowCursor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationOutcome.Status;
+import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.internal.v1.Settlement;
@@ -62,7 +63,13 @@ final class ConversationWrites {
   private void setTtl(long ttlMillis) throws IOException {
     if (ttlMillis != records.state().getTtlMs()) {
       expire(); // A longer TTL brings nothing back that reads have hidden.
-      records.putState(records.state().toBuilder().setTtlMs(ttlMillis));
+      ConversationState.Builder state = records.state().toBuilder();
+      ApplyContext.Head head = context.head(conversation);
+      if (ttlMillis != 0 && (state.getTtlMs() == 0 || ttlMillis < state.getTtlMs())) {
+        state.setTtlUnknownThrough(head.lastSequenceId());
+      }
+      records.putState(state.setTtlMs(ttlMillis));
+      context.conversations().noteCapped(conversation, 0, head.trimmedThrough());
       expire();
       context.conversations().noteDue(conversation);
     }

@@ -111,6 +111,18 @@ final class Conversations {
                 .setWithdrawFromTimeMs(fromMillis));
   }
 
+  /**
+   * A cap leaves the copies of the ids (after, through], but for those that would outlive a TTL.
+   */
+  void noteCapped(byte[] timeline, long after, long through) throws IOException {
+    if (isTracked(timeline) && records(timeline).state().getTtlMs() != 0) {
+      long unknown = Math.min(through, records(timeline).state().getTtlUnknownThrough());
+      if (unknown > Math.max(0, after)) {
+        withdraw(timeline, unknown);
+      }
+    }
+  }
+
   /** After the last command: notes the conversations that got a row as due. */
   void noteAppends() throws IOException {
     if (!areTracked()) {

@@ -2,7 +2,9 @@ package io.tideline.server.command;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.internal.v1.ConversationWrite;
+import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.FieldUpdate;
+import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.format.FormatException;
 import java.util.List;
 
@@ -24,10 +26,14 @@ public final class Removals {
           Command.RemoveCursors _ ->
           true;
       case Command.WriteConversation(ConversationWrite write) ->
-          write.hasSettle() || write.hasExpire() || write.hasForget() || write.hasClose();
+          write.hasSettle()
+              || write.hasExpire()
+              || write.hasForget()
+              || write.hasClose()
+              || isLeave(write);
       case Command.ReplaceEntry replace -> isRecall(replace);
       case Command.UpdateFields update -> isRecall(update);
-      case Command.Deliver deliver -> deliver.write().hasWithdraw();
+      case Command.Deliver deliver -> deliver.write().hasWithdraw() || isLeave(deliver.write());
       default -> false;
     };
   }
@@ -41,6 +47,18 @@ public final class Removals {
       }
     }
     return false;
+  }
+
+  private static boolean isLeave(ConversationWrite write) {
+    return write.hasChange()
+        && write.getChange().getJoinCount() == 0
+        && write.getChange().getEntry().isEmpty();
+  }
+
+  private static boolean isLeave(DeliveryWrite write) {
+    return write.hasPublish()
+        && write.getPublish().getMembersList().stream()
+            .noneMatch(member -> MemberIds.isPresent(member.getState()));
   }
 
   private static boolean isSettlement(Command command) {

@@ -96,6 +96,7 @@ final class Retention {
     if (through > head.trimmedThrough() && !(countsIds && through < 1)) {
       context.out.trim(timeline, head.trimmedThrough(), through);
       context.setHead(timeline, head.withTrim(through));
+      context.conversations().noteCapped(timeline, head.trimmedThrough(), through);
     }
   }
 

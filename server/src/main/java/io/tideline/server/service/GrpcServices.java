@@ -65,6 +65,7 @@ import io.tideline.server.service.admin.ErasureCalls;
 import io.tideline.server.service.admin.HotTimelineCalls;
 import io.tideline.server.service.admin.JobCalls;
 import io.tideline.server.service.admin.LeaderCalls;
+import io.tideline.server.service.admin.Leftovers;
 import io.tideline.server.service.admin.MergeCalls;
 import io.tideline.server.service.admin.MoveCalls;
 import io.tideline.server.service.admin.NodeCalls;
@@ -507,7 +508,7 @@ public final class GrpcServices {
             new ServiceTable(MemberServiceGrpc.getServiceDescriptor(), runner, true)
                 .on(
                     MemberServiceGrpc.getChangeMembersMethod(),
-                    new MemberCalls(stores, waits, messages)::change)
+                    new MemberCalls(stores, rosters, waits, messages)::change)
                 .on(MemberServiceGrpc.getListMembersMethod(), rosters::list)
                 .on(
                     MemberServiceGrpc.getSetConversationTtlMethod(),
@@ -550,7 +551,16 @@ public final class GrpcServices {
                 .on(NodeHeatServiceGrpc.getReadHeatMethod(), heat::readOwn)
                 .build(),
             storeService(
-                new StoreCalls(catalog, controller, members, stores, protos, cluster, clock),
+                new StoreCalls(
+                    catalog,
+                    controller,
+                    members,
+                    stores,
+                    protos,
+                    cluster,
+                    new Leftovers(
+                        stores, new TimelineListing(stores, forwarding, validator), metas),
+                    clock),
                 new DroppedStoreCalls(catalog, controller, stores),
                 new RemovalEstimates(stores, forwarding, clock),
                 runner),

@@ -212,6 +212,27 @@ final class ConversationWritesTest {
   }
 
   @Test
+  void aCapWithdrawsTheCopiesFromBeforeATtl() throws IOException {
+    team.alter(options().setRetentionMaxEntries(1));
+    sendEachSecond(1);
+    team.apply(team.settlement(1), send("ana", ""));
+    team.apply(write(w -> w.setSetTtlMs(MachineFixture.DAY)));
+    assertThat(team.due().map(DueWork::getWithdrawThrough)).contains(1L);
+
+    team.apply(team.settlement(2), send("ana", ""));
+    assertThat(team.due().map(DueWork::getWithdrawThrough)).contains(2L);
+    team.apply(team.settlement(3), send("ana", ""));
+    assertThat(team.due().map(DueWork::getWithdrawThrough)).contains(0L);
+  }
+
+  @Test
+  void aLeavePassesTheDiskReserve() {
+    assertThat(List.of(leave("ana"), join("bob")))
+        .map(Removals::isRemoval)
+        .containsExactly(true, false);
+  }
+
+  @Test
   void removingATtlBringsNothingBack() throws IOException {
     team.apply(write(w -> w.setSetTtlMs(2_000)));
     sendEachSecond(2);

@@ -24,6 +24,7 @@ import io.tideline.proto.v1.AlterStoreResponse;
 import io.tideline.proto.v1.Annotations;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.CreateStoreResponse;
+import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DescribeStoreResponse;
 import io.tideline.proto.v1.DropStoreRequest;
@@ -44,6 +45,7 @@ import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.PartitionFailures;
 import io.tideline.server.service.error.RequestIds;
@@ -88,6 +90,7 @@ public final class StoreCalls {
   private final VersionGate gate;
   private final StoredSchemas schemas;
   private final DeliveryRules deliveries;
+  private final Leftovers leftovers;
   private final InstantSource clock;
 
   public StoreCalls(
@@ -97,6 +100,7 @@ public final class StoreCalls {
       Stores stores,
       StoreProtos protos,
       ClusterNodes cluster,
+      Leftovers leftovers,
       InstantSource clock) {
     this.catalog = catalog;
     this.controller = controller;
@@ -107,6 +111,7 @@ public final class StoreCalls {
     this.gate = new VersionGate(catalog, stores);
     this.schemas = new StoredSchemas(gate);
     this.deliveries = new DeliveryRules(catalog);
+    this.leftovers = leftovers;
     this.clock = clock;
   }
 
@@ -136,6 +141,9 @@ public final class StoreCalls {
     }
     if (catalog.find(request.getName()).isEmpty()) {
       deliveries.requireTtlsFit(request.getName(), options);
+      if (options.hasDelivery()) {
+        requireNoLeftovers(request.getName(), options.getDelivery(), context);
+      }
     }
     CreateStore.Builder create =
         CreateStore.newBuilder()
@@ -168,6 +176,19 @@ public final class StoreCalls {
             .setStore(layout.write(StoreProtos.store(store)))
             .addAllPartitions(protos.partitions(store))
             .build());
+  }
+
+  private void requireNoLeftovers(String name, DeliveryOptions delivery, CallContext context)
+      throws Exception {
+    try {
+      leftovers.requireNone(delivery, context);
+    } catch (FailureException refused) {
+      stores.awaitCurrent();
+      // If a concurrent request or a dropped store has the name, the catalog says so.
+      if (catalog.image().find(name).isEmpty()) {
+        throw refused;
+      }
+    }
   }
 
   /** False if the request id has created the store in another form. */
@@ -278,7 +299,8 @@ public final class StoreCalls {
         AlterStoreResponse.newBuilder().setStore(layout.write(StoreProtos.store(store))).build());
   }
 
-  private void requireDeliveryFits(AlterStoreRequest request, CallContext context) {
+  private void requireDeliveryFits(AlterStoreRequest request, CallContext context)
+      throws Exception {
     boolean isDeliveryNew = request.getUpdateFieldsList().contains("delivery");
     boolean isTtlNew = request.getUpdateFieldsList().contains("ttl_ms");
     if (isDeliveryNew) {
@@ -300,6 +322,7 @@ public final class StoreCalls {
       altered.setDelivery(asked.getDelivery());
       deliveries.requireSettable(store.name(), store.schema(), altered.build(), context);
       DeliveryRules.requireSameTargets(store.options().getDelivery(), asked.getDelivery());
+      leftovers.requireNoneIfEmpty(store, asked.getDelivery(), context);
     } else if (isDeliveryNew) {
       altered.clearDelivery();
     }

@@ -1,5 +1,7 @@
 package io.tideline.server.service.erase;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
+
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
@@ -12,6 +14,7 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.service.admin.ErasureCalls;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.validate.UserValidator;
@@ -34,6 +37,7 @@ public final class EraseCalls {
   public Reply erase(EraseRequest request, CallContext context) throws Exception {
     StoreDescriptor store = erasures.requireStore(request.getStore(), context);
     if (!store.options().hasDelivery()) {
+      requireNoCopies(store);
       return Reply.of(complete(store, request, context));
     }
     DeliveryStores all = requireManaged(store, context);
@@ -47,6 +51,22 @@ public final class EraseCalls {
         steps -> new ConversationErasure(steps, keys).run(),
         context);
     return Reply.of(withRelated(complete(store, named, context), all, context));
+  }
+
+  /** A store that was restored under another name has its original's delivery id, but no copies. */
+  private static void requireNoCopies(StoreDescriptor store) {
+    List<String> sources = store.facts().getRestore().getRestoredFromList();
+    if (store.options().getDeliveryId() != 0 && sources.stream().allMatch(store.name()::equals)) {
+      throw Failure.of(
+              ERROR_REASON_CONDITION_FAILED,
+              "the delivery of store "
+                  + store.name()
+                  + " is switched off, so copies and membership records would stay; nothing was erased. Set it again, with new stores if the old ones are purged")
+          .withStore(store.name())
+          .withField("store")
+          .withValue(store.name())
+          .toException();
+    }
   }
 
   public Reply eraseUser(EraseUserRequest request, CallContext context) throws Exception {

@@ -2,11 +2,13 @@ package io.tideline.server.service.member;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.MembersChange;
 import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.ChangeMembersResponse;
+import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.server.service.backlog.DeliveryWaits;
 import io.tideline.server.service.call.CallContext;
@@ -15,8 +17,8 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.StoredEntry;
-import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.MemberValidator;
 import io.tideline.server.service.validate.MessageValidator;
 import java.util.ArrayList;
@@ -25,24 +27,34 @@ import java.util.List;
 /** MemberService.ChangeMembers. */
 public final class MemberCalls {
   private final Stores stores;
+  private final Leavers leavers;
   private final DeliveryWaits waits;
   private final MessageValidator messages;
 
-  public MemberCalls(Stores stores, DeliveryWaits waits, MessageValidator messages) {
+  public MemberCalls(
+      Stores stores, Rosters rosters, DeliveryWaits waits, MessageValidator messages) {
     this.stores = stores;
+    this.leavers = new Leavers(stores, rosters);
     this.waits = waits;
     this.messages = messages;
   }
 
   public Reply change(ChangeMembersRequest request, CallContext context) throws Exception {
     MemberValidator.validate(request, messages);
-    DeliveryStores all = stores.requireDelivery(request.getStore(), context);
+    StoreDescriptor store = stores.requireConversations(request.getStore(), context);
+    boolean leavesWithoutInboxes = request.getJoinCount() == 0 && !stores.hasInboxStore(store);
+    StoreDescriptor memberships =
+        leavesWithoutInboxes
+            ? stores.requireMembershipStore(store)
+            : stores.requireDelivery(request.getStore(), context).memberships();
+    IdentifierField user = memberships.schema().getFirst();
     Conversation conversation =
         Conversation.of(stores.requireWritable(request.getStore(), context), request.getTimeline());
     MembersChange.Builder change =
         MembersChange.newBuilder()
-            .addAllJoin(users(FieldPath.of("join"), request.getJoinList(), all, conversation))
-            .addAllRemove(users(FieldPath.of("remove"), request.getRemoveList(), all, conversation))
+            .addAllJoin(users(FieldPath.of("join"), request.getJoinList(), user, conversation))
+            .addAllRemove(
+                users(FieldPath.of("remove"), request.getRemoveList(), user, conversation))
             .setWithHistory(request.getWithHistory())
             .setRequestId(request.getRequestIdBytes());
 
@@ -52,7 +64,11 @@ public final class MemberCalls {
     Conversation.Written written =
         conversation.write(stores, ConversationWrite.newBuilder().setChange(change), context);
     ConversationOutcome outcome = written.outcome();
-    waits.published(all.conversations(), conversation.key(), outcome.getMembersVersion(), context);
+    if (leavesWithoutInboxes) {
+      leavers.publish(conversation, change.getRemoveList(), memberships, context);
+    } else {
+      waits.published(store, conversation.key(), outcome.getMembersVersion(), context);
+    }
     return Reply.of(
         ChangeMembersResponse.newBuilder()
             .setSequenceId(outcome.getSequenceId())
@@ -64,10 +80,13 @@ public final class MemberCalls {
 
   /** Sorted, so that a retry may name them in another order. */
   private static List<ByteString> users(
-      FieldPath path, List<IdentifierValue> named, DeliveryStores all, Conversation conversation) {
+      FieldPath path,
+      List<IdentifierValue> named,
+      IdentifierField field,
+      Conversation conversation) {
     List<ByteString> users = new ArrayList<>(named.size());
     for (int i = 0; i < named.size(); i++) {
-      byte[] user = all.user(path.index(i), named.get(i));
+      byte[] user = Identifiers.encodeField(path.index(i), named.get(i), field);
       Check.bytes(
           path.index(i),
           user.length,

@@ -41,18 +41,7 @@ public final class TimelineListing {
   public Reply list(ListTimelinesRequest request, CallContext context) throws Exception {
     validator.validate(request);
     StoreDescriptor store = stores.require(request.getStore(), context);
-    Listing.Asked asked =
-        new Listing.Asked(
-            request.getPrefixList(),
-            request.hasStart() ? request.getStart() : null,
-            request.hasEnd() ? request.getEnd() : null,
-            request.getBackward(),
-            request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT,
-            request.getPageToken(),
-            request.getRead());
-    Listing.Page<TimelineHead> page =
-        new Listing<>(store, asked, new Heads(request, store, forwarding, context), context)
-            .fill(stores, forwarding);
+    Listing.Page<TimelineHead> page = page(request, store, context);
     return Reply.of(
         ListTimelinesResponse.newBuilder()
             .addAllHeads(page.items())
@@ -62,6 +51,22 @@ public final class TimelineListing {
             .setSessionToken(page.sessionToken())
             .build(),
         context);
+  }
+
+  /** For a valid request, whoever calls. */
+  public Listing.Page<TimelineHead> page(
+      ListTimelinesRequest request, StoreDescriptor store, CallContext context) throws Exception {
+    Listing.Asked asked =
+        new Listing.Asked(
+            request.getPrefixList(),
+            request.hasStart() ? request.getStart() : null,
+            request.hasEnd() ? request.getEnd() : null,
+            request.getBackward(),
+            request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT,
+            request.getPageToken(),
+            request.getRead());
+    return new Listing<>(store, asked, new Heads(request, store, forwarding, context), context)
+        .fill(stores, forwarding);
   }
 
   private record Heads(

@@ -146,6 +146,15 @@ public final class Stores {
         .getFirst();
   }
 
+  /** By what this node has heard so far. */
+  public boolean hasInboxStore(StoreDescriptor conversations) {
+    return catalog.find(conversations.options().getDelivery().getInboxStore()).isPresent();
+  }
+
+  public StoreDescriptor requireMembershipStore(StoreDescriptor conversations) {
+    return requireTarget(conversations, conversations.options().getDelivery().getMembershipStore());
+  }
+
   private StoreDescriptor requireTarget(StoreDescriptor conversations, String name) {
     Optional<StoreDescriptor> found = catalog.find(name);
     if (found.isEmpty()) {

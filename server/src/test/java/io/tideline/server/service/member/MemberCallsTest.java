@@ -25,10 +25,14 @@ import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.ErasureServiceGrpc;
+import io.tideline.proto.v1.GetMetaRequest;
 import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMembersResponse;
 import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.PurgeStoreRequest;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.RecoverStoreRequest;
@@ -130,6 +134,17 @@ final class MemberCallsTest {
                 .getStore())
         .isEqualTo(store + "_in");
 
+    assertThat(change(users("remove", "ana", "stranger")).getChangedCount()).isOne();
+    String record = "store: '$_of' timeline {" + users("fields", "ana", "team") + "}";
+    assertThat(
+            node.metas()
+                .getMeta(parse(GetMetaRequest.class, record))
+                .getMeta()
+                .getFields()
+                .getFieldsOrThrow("through")
+                .getInt64Value())
+        .isEqualTo(2);
+
     node.stores().recoverStore(parse(RecoverStoreRequest.class, "name: '$_in'"));
     awaitDelivery();
     assertThat(node.scanned(store + "_in", "ana")).isEqualTo(2);
@@ -193,6 +208,26 @@ final class MemberCallsTest {
     assertThat(longer.getEarlierRetentionMs()).isEqualTo(5_000);
     alter("$", "changes", "");
     assertThat(alter("$", "changes", options).getChanges().getStreamId()).isNotIn(0L, streamId);
+  }
+
+  @Test
+  void whatDeliveryHasWrittenIsNeitherOverlookedNorInherited() {
+    createConversations(DELIVERY);
+    change(users("join", "ana"));
+    alter("$", "delivery", "");
+    EraseRequest erase = parse(EraseRequest.class, TEAM.replace("timeline", "timelines"));
+    assertRefused(
+        ERROR_REASON_CONDITION_FAILED,
+        () -> ErasureServiceGrpc.newBlockingStub(node.channel()).erase(erase));
+
+    node.stores().dropStore(parse(DropStoreRequest.class, "name: '$'"));
+    node.stores().purgeStore(parse(PurgeStoreRequest.class, "name: '$'"));
+    assertThat(
+            assertRefused(ERROR_REASON_CONDITION_FAILED, () -> createConversations(DELIVERY))
+                .getValue())
+        .isEqualTo(store + "_of");
+    createConversations("");
+    assertRefused(ERROR_REASON_CONDITION_FAILED, () -> alter("$", "delivery", DELIVERY));
   }
 
   @Test

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ConsumerLags implements AutoCloseable {
 
-  private static final long SAMPLE_MILLIS = 5_000;
+  private static final long SAMPLE_MILLIS = 2_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(ConsumerLags.class);
 

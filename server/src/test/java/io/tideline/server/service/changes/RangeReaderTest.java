@@ -283,7 +283,7 @@ final class RangeReaderTest {
   void aLongSearchForFewChangesGoesOnOverPages() throws Exception {
     setOptions(options(SequenceMode.SEQUENCE_MODE_DENSE));
     List<Command> many =
-        IntStream.range(1_000, 7_000).mapToObj(i -> append(key(i), message("old"))).toList();
+        IntStream.range(1_000, 8_000).mapToObj(i -> append(key(i), message("old"))).toList();
     for (int i = 0; i < 10; i++) {
       store.apply(++now, many);
     }

@@ -80,6 +80,10 @@ final class Conversations {
     if (!known.hasState()) {
       return null;
     }
+    if (known.state().hasLargeAfter()
+        && due(conversation).getDeliveredThrough() >= known.state().getLargeAfter()) {
+      return null; // No inbox is owed its entries.
+    }
     long entries =
         context.head(conversation).appendedCount() - due(conversation).getDeliveredCount();
     long entriesMax = DeliveryDefaults.backlogEntriesMax(options());

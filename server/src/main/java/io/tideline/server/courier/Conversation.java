@@ -235,7 +235,14 @@ final class Conversation {
     Progress all = due.goal();
     recorded = all;
     long since = Long.MAX_VALUE;
-    for (Leg leg : legs) {
+    boolean isMembershipDown = false;
+    for (int i = 0; i < legs.size(); i++) {
+      Leg leg = legs.get(i);
+      if (leg instanceof InboxLeg inbox) {
+        inbox.arrangeForerunner(isMembershipDown, step);
+      } else {
+        isMembershipDown |= leg.lane.isDown(step.nowMillis);
+      }
       if (!leg.done.covers(due.goal())) {
         all = all.min(leg.done);
         recorded = leg instanceof MembershipLeg ? all : recorded;

@@ -26,8 +26,11 @@ import org.jspecify.annotations.Nullable;
  * Brings a conversation to the inboxes of one partition. A round has up to three passes over the
  * members, each page by page.
  *
- * <p>Invariant: a copy is withdrawn only after the inbox's mark has passed it. In the other order,
- * a former leader's late append would bring the copy back.
+ * <p>Invariant: a withdrawal counts only after the inbox's mark has passed the copy. In the other
+ * order, a former leader's late append would bring the copy back.
+ *
+ * <p>While a leg cannot append, a <i>forerunner</i> makes its withdrawals early, so that recalled
+ * text is no longer served. The leg repeats them in their place.
  */
 final class InboxLeg extends Leg {
   // Bounds of a turn, so that conversations share a lane.
@@ -47,6 +50,9 @@ final class InboxLeg extends Leg {
 
   private record Check(long mark, boolean follows) {}
 
+  private final boolean isForerunner;
+  private @Nullable InboxLeg forerunner;
+
   private @Nullable Due round;
   private long roundMillis;
   private Pass pass = Pass.ENTRIES;
@@ -64,8 +70,35 @@ final class InboxLeg extends Leg {
   private long lowestMark = NOT_BEHIND;
 
   InboxLeg(Conversation conversation, Lane lane, UserRange users, long delivered) {
-    super(conversation, lane, users, Progress.NONE.withDelivered(delivered));
+    this(conversation, lane, users, Progress.NONE.withDelivered(delivered), false);
+  }
+
+  private InboxLeg(
+      Conversation conversation, Lane lane, UserRange users, Progress done, boolean isForerunner) {
+    super(conversation, lane, users, done);
     this.page = users;
+    this.isForerunner = isForerunner;
+  }
+
+  /** Adds a forerunner to the end of the conversation's legs while one is needed. */
+  void arrangeForerunner(boolean isMembershipDown, Step step) {
+    boolean isPending = !done.covers(conversation.due().goal());
+    if (forerunner != null && !isPending && !forerunner.isBusy) {
+      conversation.legs.remove(forerunner);
+      step.rosters.remove(forerunner);
+      forerunner = null;
+    } else if (forerunner == null
+        && !isForerunner
+        && isPending
+        && (lane.isDiskFull() || (isMembershipDown && !isReady()))) {
+      forerunner = new InboxLeg(conversation, lane.bypass(), users, done, true);
+      forerunner.waitingSinceMillis = waitingSinceMillis;
+      conversation.legs.add(forerunner);
+    }
+  }
+
+  private @Nullable Due nextRound() {
+    return isForerunner ? conversation.due() : conversation.publishedFor(users);
   }
 
   @Override
@@ -73,7 +106,7 @@ final class InboxLeg extends Leg {
     if (round != null) {
       return true;
     }
-    Due next = conversation.publishedFor(users);
+    Due next = nextRound();
     return next != null && !done.covers(next.goal());
   }
 
@@ -86,8 +119,9 @@ final class InboxLeg extends Leg {
 
   @Override
   void plan(Step step) throws IOException {
-    if (round == null) {
-      round = Objects.requireNonNull(conversation.publishedFor(users));
+    boolean isClosed = conversation.due().state().getClosed();
+    if (round == null || (isClosed && !round.state().getClosed())) {
+      round = isClosed ? conversation.due() : Objects.requireNonNull(nextRound());
       roundMillis = step.nowMillis;
       begin(round.state().getClosed() && rechecks(round) ? Pass.MEMBERS : Pass.ENTRIES);
     }
@@ -126,7 +160,10 @@ final class InboxLeg extends Leg {
     } else if (copies && !stretch.rows().isEmpty() && stretch.leavesCopiesAlone()) {
       conversation.sentReactions(step);
     }
-    outbox.addAll(Turn.appends(conversation.writes, step.residents.copies, due, stretch, members));
+    if (!isForerunner) {
+      outbox.addAll(
+          Turn.appends(conversation.writes, step.residents.copies, due, stretch, members));
+    }
   }
 
   private Stretch.Limits limits(Step step, Due due, List<NamedMember> members) {
@@ -285,6 +322,7 @@ final class InboxLeg extends Leg {
         && done.withdrawn() < Math.min(goal.withdrawn(), due.copiesThrough())) {
       begin(Pass.TRIM);
     } else if (pass != Pass.MEMBERS
+        && !isForerunner
         && (rechecks(due)
             || (due.state().hasLargeAfter() && done.membersVersion() < goal.membersVersion()))) {
       begin(Pass.MEMBERS);

@@ -60,6 +60,7 @@ final class Lane {
 
   private final String store;
   private final long partitionId;
+  private final Scheduler scheduler;
   private final Backoff backoff;
   private final LinkedHashSet<Leg> queue = new LinkedHashSet<>();
 
@@ -69,11 +70,14 @@ final class Lane {
   /** Why the last write has failed; null if it has not. */
   private @Nullable String failure;
 
+  private boolean isDiskFull;
+  private @Nullable Lane bypass;
   private long retryMillis = Long.MIN_VALUE;
   private long upSinceMillis = Long.MIN_VALUE;
 
   Lane(String store, long partitionId, Scheduler scheduler) {
     this.store = store;
+    this.scheduler = scheduler;
     this.partitionId = partitionId;
     this.backoff = Backoff.exponential(scheduler, RETRY_MILLIS_MIN, RETRY_MILLIS_MAX);
   }
@@ -91,6 +95,18 @@ final class Lane {
 
   void remove(Leg leg) {
     queue.remove(leg);
+  }
+
+  /** A second lane to the partition, for withdrawals alone. A full disk still takes those. */
+  Lane bypass() {
+    if (bypass == null) {
+      bypass = new Lane(store, partitionId, scheduler);
+    }
+    return bypass;
+  }
+
+  boolean isDiskFull() {
+    return isDiskFull;
   }
 
   boolean isIdle() {
@@ -154,6 +170,13 @@ final class Lane {
       upSinceMillis = step.nowMillis;
     }
     inFlight = null;
+    boolean wasDiskFull = isDiskFull;
+    isDiskFull =
+        outcome instanceof WriteOutcome.Refused(Refusal why)
+            && why.reason() == Refusal.Reason.DISK_FULL;
+    if (isDiskFull && !wasDiskFull) {
+      queue.forEach(leg -> step.changed(leg.conversation));
+    }
     switch (outcome) {
       case WriteOutcome.Applied(List<DeliveryOutcome> results, long _) -> applied(batch, results);
       case WriteOutcome.Refused(Refusal refusal) -> failed(batch, refusal.detail(), step);

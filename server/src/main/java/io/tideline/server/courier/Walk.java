@@ -29,6 +29,12 @@ final class Walk {
   /** Whether work was turned away during this round. */
   private boolean isHurried;
 
+  /** Whether this round looks for such work, or is the first. It makes no pauses then. */
+  private boolean searches = true;
+
+  /** Whether it waits for room in memory. */
+  private boolean isStalled;
+
   private long dueMillis = Long.MIN_VALUE;
   private long stalledSinceMillis = Long.MAX_VALUE;
 
@@ -46,10 +52,10 @@ final class Walk {
   }
 
   boolean isStalled() {
-    return stalledSinceMillis != Long.MAX_VALUE;
+    return isStalled;
   }
 
-  /** For how long the present round has been short of room for conversations. */
+  /** Since when it has lacked room, and found more work on every page. */
   long stalledMillis(Step step) {
     return step.nowMillis - Math.min(step.nowMillis, stalledSinceMillis);
   }
@@ -78,6 +84,7 @@ final class Walk {
       try {
         if (!visit(name, step)) {
           from = name;
+          isStalled = true;
           stalledSinceMillis = Math.min(stalledSinceMillis, step.nowMillis);
           return;
         }
@@ -85,11 +92,16 @@ final class Walk {
         source.failed(name, e, step);
       }
     }
+    isStalled = false;
+    boolean hasAdmitted = source.admissions() > before;
+    if (!hasAdmitted) {
+      stalledSinceMillis = Long.MAX_VALUE;
+    }
     if (page.next() == null) {
       endRound(step);
     } else {
       from = page.next();
-      if (source.admissions() > before && source.problem().isEmpty()) {
+      if (searches || isHurried || (hasAdmitted && source.problem().isEmpty())) {
         dueMillis = step.nowMillis;
       }
     }
@@ -103,6 +115,7 @@ final class Walk {
     from = ByteString.EMPTY;
     counted = new Backlog();
     goesOn = false;
+    searches = isHurried;
     isHurried = false;
     stalledSinceMillis = Long.MAX_VALUE;
   }

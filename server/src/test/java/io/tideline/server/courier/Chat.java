@@ -45,6 +45,7 @@ import java.util.stream.Stream;
 /** A messenger on a {@link FakeCluster}. Inboxes and memberships are divided at the user "m". */
 final class Chat implements AutoCloseable {
   static final long INBOX_TTL_MILLIS = 3_600_000;
+  static final int BACKLOG_MAX = 2_000;
 
   final FakeCluster cluster = new FakeCluster();
   final Courier courier;
@@ -71,7 +72,7 @@ final class Chat implements AutoCloseable {
         .setInboxStore("inboxes")
         .setMembershipStore("memberships")
         .setFanOutMembersMax(fanOutMax)
-        .setBacklogEntriesMax(10_000);
+        .setBacklogEntriesMax(BACKLOG_MAX);
     cluster.create(CONVERSATIONS, "chat", delivered, "conversation");
     cluster.create(MEMBERSHIPS, "memberships", options, "user", "conversation");
     cluster.divide(MEMBERSHIPS, List.of(name("m")));

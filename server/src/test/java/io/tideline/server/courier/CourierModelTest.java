@@ -72,6 +72,7 @@ final class CourierModelTest {
         disturb(chat, random, conversation, user);
         checkWaits(chat);
       }
+      chat.cluster.isDiskFull = false;
       chat.settle();
       lateWrites.forEach(Runnable::run);
       for (int i = 0; i < users; i++) {
@@ -129,6 +130,8 @@ final class CourierModelTest {
           cluster.divide(
               FakeCluster.MEMBERSHIPS, List.of(Chat.name(user).concat(Chat.name(conversation))));
       case 3 -> chat.write(conversation, it -> it.setRecheck(true));
+      case 4 -> cluster.isDiskFull = true;
+      case 5, 6, 7, 8 -> cluster.isDiskFull = false;
       default -> cluster.scheduler.advance(random.nextInt(80));
     }
     chat.courier.dispatcher().step();

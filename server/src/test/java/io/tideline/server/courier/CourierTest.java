@@ -91,6 +91,55 @@ final class CourierTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void copiesAreWithdrawnWhileNothingCanBeAppended(boolean isDiskFull) throws IOException {
+    try (Chat chat = new Chat()) {
+      chat.join("team", "ana");
+      chat.send("team", "trimmed");
+      chat.send("team", "recalled");
+      chat.settle();
+      chat.cluster.isDiskFull = isDiskFull;
+      if (!isDiskFull) {
+        chat.down.add(chat.partitionOf(MEMBERSHIPS, "bob"));
+        chat.join("team", "bob");
+      }
+      chat.send("team", "waits");
+      chat.runFor(1_000);
+      chat.recall("team", 2);
+      chat.apply(new Command.Trim(Chat.key("team"), 1));
+      CompletableFuture<Boolean> done = chat.await("team", false);
+      chat.runFor(1_000);
+
+      assertThat(chat.inbox("ana")).containsExactly("REFERENCE 1", "REFERENCE 2");
+      assertThat(done).isNotDone();
+      chat.cluster.isDiskFull = false;
+      chat.down.clear();
+      chat.settle();
+      assertThat(chat.inbox("ana")).hasSize(4).endsWith("COPY 3", "CHANGES 4");
+    }
+  }
+
+  @Test
+  void aNewLeaderFindsWorkBehindManyIdleConversationsAtOnce() throws IOException {
+    try (Chat chat = new Chat()) {
+      for (String idle : users("idle", 600)) {
+        chat.write(idle, it -> it.setSetTtlMs(60_000));
+        chat.send(idle, "hi");
+      }
+      chat.runFor(2_000);
+      chat.cluster.term = 0;
+      chat.runFor(200);
+      chat.join("team", "ana");
+      chat.send("team", "hi");
+      chat.cluster.term = 2;
+      chat.cluster.scheduler.advance(200);
+      chat.run();
+
+      assertThat(chat.inbox("ana")).containsExactly("COPY 1");
+    }
+  }
+
   @Test
   void aBigGroupTakesTurnsWithOthers() throws IOException {
     try (Chat chat = new Chat(SEQUENCE_MODE_DENSE, 2_000, Residents.WEIGHT_MAX)) {
@@ -180,9 +229,12 @@ final class CourierTest {
       chat.hung.add(chat.partitionOf(INBOXES, "zoe"));
       chat.send("team", "large");
       chat.settle();
-      chat.hung.clear();
       chat.join("team", "eve");
       chat.recall("team", 1);
+      for (int i = 0; i <= Chat.BACKLOG_MAX; i++) {
+        chat.send("team", "needs no inbox, so it is not refused");
+      }
+      chat.hung.clear();
       chat.settle();
 
       assertThat(chat.inbox("ana")).containsExactly("REFERENCE 1", "FOLLOW 1");

@@ -23,6 +23,7 @@ import io.tideline.server.clock.ManualScheduler;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.PartitionOptions;
+import io.tideline.server.command.Removals;
 import io.tideline.server.command.TimelineStateMachine;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.replica.ChangeListener;
@@ -62,6 +63,7 @@ final class FakeCluster implements Cluster, AutoCloseable {
   final List<Flight> flights = new ArrayList<>();
   ChangeListener listener = ChangeListener.NONE;
   long term = 1;
+  boolean isDiskFull;
   @Nullable Refusal refusal;
 
   private final EngineResources resources;
@@ -166,6 +168,10 @@ final class FakeCluster implements Cluster, AutoCloseable {
   @Override
   public CompletableFuture<WriteOutcome<List<DeliveryOutcome>>> deliver(
       long partitionId, List<DeliveryWrite> writes) {
+    if (isDiskFull && !writes.stream().map(Command.Deliver::new).allMatch(Removals::isRemoval)) {
+      return CompletableFuture.completedFuture(
+          new WriteOutcome.Refused<>(Refusal.of(Refusal.Reason.DISK_FULL, "the disk is full", 0)));
+    }
     PartitionDescriptor partition =
         stores.values().stream()
             .flatMap(it -> it.partition(partitionId).stream())

@@ -91,4 +91,6 @@ def test_an_erasure_matches_identifiers_by_their_leading_fields():
     assert erasure.erases(fields)
     assert erasure.erases((*fields, "more"))
     assert not erasure.erases(fields[:-1])
+    assert replace(erasure, _range=(encoded, b"")).erases(fields)
+    assert not replace(erasure, _range=(b"", encoded)).erases(fields)
     assert not other.erases(fields)

@@ -9,19 +9,19 @@ _TAG_TEXT = 0x02
 _TAG_ZERO = 0x14
 
 
-def matches(salt: bytes, hashed: bytes, timeline: TimelineId) -> bool:
-    """Whether the hash is of the identifier, or of some leading fields of it."""
-    digest = hashlib.sha256(salt)
+def matches(salt: bytes, hashed: bytes, start: bytes, end: bytes, timeline: TimelineId) -> bool:
+    """Whether the identifier is in [start, end), and the hash is of it or of leading fields."""
+    key = b""
+    found = False
     for field in encode_id(timeline).fields:
         if field.HasField("int64_value"):
-            digest.update(_number(field.int64_value))
+            key += _number(field.int64_value)
         elif field.HasField("bytes_value"):
-            digest.update(_content(_TAG_BYTES, field.bytes_value))
+            key += _content(_TAG_BYTES, field.bytes_value)
         else:
-            digest.update(_content(_TAG_TEXT, field.string_value.encode()))
-        if digest.digest().startswith(hashed):
-            return True
-    return False
+            key += _content(_TAG_TEXT, field.string_value.encode())
+        found = found or hashlib.sha256(salt + key).digest().startswith(hashed)
+    return found and start <= key and (not end or key < end)
 
 
 def _number(number: int) -> bytes:

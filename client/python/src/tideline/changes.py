@@ -45,10 +45,11 @@ class ChangeEvent:
     reader: str | None
     _salt: bytes = field(default=b"", repr=False)
     _hash: bytes = field(default=b"", repr=False)
+    _range: tuple[bytes, bytes] = field(default=(b"", b""), repr=False)
 
     def erases(self, timeline: TimelineId) -> bool:
         """Whether this is an erasure of what the timeline had before `time`."""
-        return bool(self._hash) and _erased.matches(self._salt, self._hash, timeline)
+        return bool(self._hash) and _erased.matches(self._salt, self._hash, *self._range, timeline)
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,3 +73,5 @@ class ConsumerStatus:
     slowest_partition_id: int
     expired: bool
     """Whether it can no longer be read. Delete the consumer then, and begin with a snapshot."""
+    in_snapshot: bool
+    """Whether its snapshot is unfinished. The lag does not count what is left of that."""

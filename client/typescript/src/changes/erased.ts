@@ -9,9 +9,15 @@ const TAGS = { bytes: 0x01, text: 0x02, zero: 0x14 };
 export async function erasedAmong<T extends Timeline>(erased: ErasedTimelines, timelines: readonly T[]): Promise<T[]> {
   const found: T[] = [];
   for (const timeline of timelines) {
-    if (await matches(erased, timeline)) found.push(timeline);
+    if (isInRange(erased, timeline) && (await matches(erased, timeline))) found.push(timeline);
   }
   return found;
+}
+
+function isInRange({ start, end }: ErasedTimelines, timeline: Timeline): boolean {
+  // With one character for each byte, strings compare as the keys do.
+  const key = String.fromCharCode(...encodeTimeline(timeline).fields.flatMap(encodeField));
+  return key >= String.fromCharCode(...start) && (end.length === 0 || key < String.fromCharCode(...end));
 }
 
 async function matches({ salt, hash }: ErasedTimelines, timeline: Timeline): Promise<boolean> {

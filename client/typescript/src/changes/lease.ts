@@ -60,18 +60,18 @@ export class Lease {
 
   /** Commits, and gives all shares back. */
   leave(): Promise<void> {
-    return this.#call({ leave: true });
+    return this.#call({ renewal: true, leave: true });
   }
 
   async #tryRenew(busy: boolean): Promise<void> {
     try {
-      await this.#call({ busy });
+      await this.#call({ renewal: true, busy });
     } catch (error) {
       if (!(error instanceof TidelineError && error.retryable)) throw error;
     }
   }
 
-  async #call(flags: { leave?: boolean; busy?: boolean }): Promise<void> {
+  async #call(flags: { renewal?: boolean; leave?: boolean; busy?: boolean }): Promise<void> {
     const { caller, store } = this.target;
     const shares = [...this.positions].map(([leaseId, position]) => ({ leaseId, position: encodePosition(position) }));
     const request = { store, consumer: this.consumer, worker: this.#worker, start: startOf(this.snapshot), shares };

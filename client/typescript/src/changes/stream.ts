@@ -18,6 +18,8 @@ export interface ConsumerStatus {
   slowestPartitionId: bigint;
   /** Whether it can no longer be read. Delete the consumer then, and begin with a snapshot. */
   expired: boolean;
+  /** Whether its snapshot is unfinished. The lag does not count what is left of that. */
+  inSnapshot: boolean;
 }
 
 const { method } = ConsumerService;
@@ -63,8 +65,8 @@ export class ChangeStream<M extends object = Fields> {
   async consumers(options: CallOptions = {}): Promise<ConsumerStatus[]> {
     const { caller, store } = this.#target;
     const { consumers } = await caller.call("read", method.listConsumers, { store }, options);
-    return consumers.map(({ name, workers, shares, lagMs, slowestPartitionId, expired }) => {
-      return { name, workers, shares, lagMs: Number(lagMs), slowestPartitionId, expired };
+    return consumers.map(({ name, workers, shares, lagMs, slowestPartitionId, expired, inSnapshot }) => {
+      return { name, workers, shares, lagMs: Number(lagMs), slowestPartitionId, expired, inSnapshot };
     });
   }
 

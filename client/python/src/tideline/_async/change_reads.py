@@ -106,4 +106,5 @@ def _event(event: wire.ChangeEvent) -> ChangeEvent:
         reader=event.reader or None,
         _salt=event.erased.salt,
         _hash=event.erased.hash,
+        _range=(event.erased.start, event.erased.end),
     )

@@ -45,6 +45,7 @@ class ChangeStream(ChangeReads):
                 timedelta(milliseconds=each.lag_ms),
                 each.slowest_partition_id,
                 each.expired,
+                each.in_snapshot,
             )
             for each in reply.consumers
         ]

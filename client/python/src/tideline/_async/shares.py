@@ -42,6 +42,7 @@ class Lease:
 
     async def acquire(self) -> None:
         await self._call()
+        self._identity.renewal = True
 
     async def renew_if_due(self) -> None:
         """To be called between pages, because it may hand shares to other workers."""

@@ -5,6 +5,7 @@ import io.tideline.proto.v1.ErasedTimelines;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.Optional;
 
 /**
@@ -121,9 +122,19 @@ public final class ChangeEvent {
     return erased.getHash().toByteArray();
   }
 
+  /** With ERASED, the lowest encoded identifier that it concerns; empty for no bound. */
+  public byte[] erasedStart() {
+    return erased.getStart().toByteArray();
+  }
+
+  /** With ERASED, the encoded identifier above all that it concerns; empty for no bound. */
+  public byte[] erasedEnd() {
+    return erased.getEnd().toByteArray();
+  }
+
   /** Whether this event erases what the timeline had before {@link #time}. */
   public boolean erases(Identifier identifier) {
-    if (kind != Kind.ERASED) {
+    if (kind != Kind.ERASED || !isInRange(identifier)) {
       return false;
     }
     ByteString salted = erased.getSalt();
@@ -134,6 +145,16 @@ public final class ChangeEvent {
       }
     }
     return false;
+  }
+
+  private boolean isInRange(Identifier identifier) {
+    ByteString key = ByteString.EMPTY;
+    for (Value field : identifier.values()) {
+      key = key.concat(ByteString.copyFrom(EncodedIdentifier.encode(field)));
+    }
+    Comparator<ByteString> order = ByteString.unsignedLexicographicalComparator();
+    return order.compare(key, erased.getStart()) >= 0
+        && (erased.getEnd().isEmpty() || order.compare(key, erased.getEnd()) < 0);
   }
 
   private static ByteString sha256(ByteString bytes) {

@@ -11,6 +11,7 @@ public final class ConsumerStatus {
   private final Duration lag;
   private final long slowestPartitionId;
   private final boolean isExpired;
+  private final boolean isInSnapshot;
 
   ConsumerStatus(io.tideline.proto.v1.ConsumerStatus wire) {
     this.name = wire.getName();
@@ -19,6 +20,7 @@ public final class ConsumerStatus {
     this.lag = Duration.ofMillis(wire.getLagMs());
     this.slowestPartitionId = wire.getSlowestPartitionId();
     this.isExpired = wire.getExpired();
+    this.isInSnapshot = wire.getInSnapshot();
   }
 
   public String name() {
@@ -50,6 +52,11 @@ public final class ConsumerStatus {
     return isExpired;
   }
 
+  /** True until its snapshot is finished. The lag does not count what is left of that. */
+  public boolean isInSnapshot() {
+    return isInSnapshot;
+  }
+
   @Override
   public String toString() {
     return "ConsumerStatus[name="
@@ -64,6 +71,8 @@ public final class ConsumerStatus {
         + slowestPartitionId
         + ", isExpired="
         + isExpired
+        + ", isInSnapshot="
+        + isInSnapshot
         + "]";
   }
 }

@@ -39,6 +39,7 @@ final class ShareLease {
   private long renewedNanoTime;
 
   private boolean isHandling;
+  private boolean isAcquired;
 
   ShareLease(StoreCalls calls, String consumer, String worker, ChangePosition start) {
     this.calls = calls;
@@ -54,6 +55,7 @@ final class ShareLease {
 
   synchronized void acquire() {
     call(false);
+    isAcquired = true;
     renewedNanoTime = clock.nanoTime();
   }
 
@@ -113,7 +115,8 @@ final class ShareLease {
   }
 
   private void call(boolean leave) {
-    LeaseSharesRequest.Builder request = identity.toBuilder().setLeave(leave).setBusy(isHandling);
+    LeaseSharesRequest.Builder request =
+        identity.toBuilder().setLeave(leave).setBusy(isHandling).setRenewal(isAcquired);
     positions.forEach(
         (id, position) -> request.addSharesBuilder().setLeaseId(id).setPosition(position.bytes));
     long began = clock.nanoTime();

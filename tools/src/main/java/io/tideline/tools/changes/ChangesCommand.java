@@ -159,7 +159,10 @@ public final class ChangesCommand implements Callable<Integer> {
       case CURSOR_DELETED -> json.put("reader", event.reader());
       case META -> json.set("meta", event.meta().map(ValueJson::write).orElse(null));
       case ERASED ->
-          json.put("salt", base64(event.erasedSalt())).put("hash", base64(event.erasedHash()));
+          json.put("salt", base64(event.erasedSalt()))
+              .put("hash", base64(event.erasedHash()))
+              .put("start", base64(event.erasedStart()))
+              .put("end", base64(event.erasedEnd()));
       case UNKNOWN -> {}
     }
     event.entry().ifPresent(entry -> json.set("entry", EntryJson.write(entry)));

@@ -46,6 +46,8 @@ public final class ConsumerCommands {
             Column.number("SHARES", "shares"),
             Column.number("LAG MS", "lag_ms"),
             Column.number("SLOWEST PARTITION", "slowest_partition_id"),
+            new Column(
+                "IN SNAPSHOT", false, row -> row.path("in_snapshot").asBoolean() ? "yes" : "no"),
             new Column("EXPIRED", false, row -> row.path("expired").asBoolean() ? "yes" : "no"));
 
     private final ToolContext context;
@@ -81,6 +83,7 @@ public final class ConsumerCommands {
           .put("shares", consumer.shares())
           .put("lag_ms", consumer.lag().toMillis())
           .put("slowest_partition_id", consumer.slowestPartitionId())
+          .put("in_snapshot", consumer.isInSnapshot())
           .put("expired", consumer.isExpired());
     }
   }

@@ -115,13 +115,13 @@ public final class ConsumerCalls {
       throws Exception {
     FieldPath path = FieldPath.of("consumer");
     String name = request.getConsumer();
-    if (request.getSharesCount() > 0) {
+    if (request.getRenewal() || request.getSharesCount() > 0) {
       throw Check.refuse(
           ERROR_REASON_CONSUMER_NOT_FOUND,
           path,
           name,
           "a consumer of the store",
-          name + " was deleted; a call without shares creates it anew");
+          name + " was deleted; a new worker creates it anew");
     }
     try (ReadView view = view(first, context)) {
       if (ConsumerRecords.names(view).size() >= CONSUMERS_MAX) {

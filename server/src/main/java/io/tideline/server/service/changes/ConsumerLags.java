@@ -64,9 +64,12 @@ public final class ConsumerLags implements AutoCloseable {
     List<ConsumerStatus> consumers = new ArrayList<>();
     for (String name : ConsumerRecords.names(view)) {
       ConsumerState state = ConsumerRecords.read(view, name).orElseThrow();
-      ChangeRange slowest =
+      List<ChangeRange> ranges =
           state.getSharesList().stream()
               .flatMap(share -> share.getPosition().getRangesList().stream())
+              .toList();
+      ChangeRange slowest =
+          ranges.stream()
               .min(Comparator.comparingLong(ChangeRange::getCompleteTimeMs))
               .orElseThrow();
       long lagMillis = Math.max(0, nowMillis - slowest.getCompleteTimeMs());
@@ -80,6 +83,7 @@ public final class ConsumerLags implements AutoCloseable {
                           .count())
               .setShares(state.getSharesCount())
               .setLagMs(lagMillis)
+              .setInSnapshot(ranges.stream().anyMatch(ChangeRange::hasSnapshot))
               .setSlowestPartitionId(PartitionChanges.partitionOf(store, slowest).partitionId())
               .setExpired(
                   !Positions.isOf(state.getShares(0).getPosition(), store)

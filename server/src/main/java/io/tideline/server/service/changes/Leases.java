@@ -25,8 +25,9 @@ import java.util.TreeSet;
  * What a worker's call makes of its consumer: a pure function.
  *
  * <p>Invariants: (1) the shares cover the store without overlap; (2) a share leaves a live worker
- * only in a call of that worker between pages, so no other overtakes it; (3) a share that gets
- * another worker or other bounds gets a new lease id, so late commits are refused.
+ * only in a call of that worker between pages, so no other overtakes it (unless an erasure removes
+ * its bound); (3) a share that gets another worker or other bounds gets a new lease id, so late
+ * commits are refused.
  */
 final class Leases {
 

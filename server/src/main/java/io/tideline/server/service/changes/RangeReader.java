@@ -96,7 +96,7 @@ final class RangeReader {
         .setIndex(view.state().position().index())
         .setCompleteTimeMs(nowMillis)
         .setFloorTimeMs(IdFloor.read(view).timeMillis())
-        .setErasedTimeMs(ErasureMarks.lastAppliedMillis(view));
+        .setErasedTimeMs(Math.max(ErasureMarks.lastAppliedMillis(view), view.state().timeMillis()));
   }
 
   private void requireNoGap(ChangeRange.Builder range, ChangeStreamOptions options)
@@ -120,13 +120,21 @@ final class RangeReader {
         ErasureMarks.after(view, range.getErasedTimeMs(), range.getErasedHash(), page.room() + 1)) {
       ChangeEvent.Builder event =
           ChangeEvent.newBuilder().setKind(CHANGE_EVENT_KIND_ERASED).setTimeMs(erasure.millis());
-      event.getErasedBuilder().setSalt(erasure.salt()).setHash(erasure.hash());
+      event
+          .getErasedBuilder()
+          .setSalt(erasure.salt())
+          .setHash(erasure.hash())
+          .setStart(range.getStart())
+          .setEnd(range.getEnd());
       if (!page.offer(event.build().toByteString())) {
         return false;
       }
       range.setErasedTimeMs(erasure.millis()).setErasedHash(erasure.hash());
     }
-    range.clearErasedHash();
+    // Later erasures get later times. So the old marks that a merge brings are not sent again.
+    range
+        .clearErasedHash()
+        .setErasedTimeMs(Math.max(range.getErasedTimeMs(), view.state().timeMillis()));
     return true;
   }
 

@@ -1,5 +1,6 @@
 package io.tideline.server.service.changes;
 
+import static io.tideline.proto.v1.ChangeStart.CHANGE_START_SNAPSHOT;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONSUMER_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
@@ -254,7 +255,12 @@ final class ChangeCallsTest {
       assertRefused(
           ERROR_REASON_CONSUMER_NOT_FOUND,
           () -> consumers(node).leaseShares(lease().addAllShares(shares).build()));
+      assertRefused(
+          ERROR_REASON_CONSUMER_NOT_FOUND,
+          () -> consumers(node).leaseShares(lease().setRenewal(true).build()));
       assertThat(list(node)).isEmpty();
+      var _ = consumers(node).leaseShares(lease().setStart(CHANGE_START_SNAPSHOT).build());
+      assertThat(list(node).getFirst().getInSnapshot()).isTrue();
     }
   }
 

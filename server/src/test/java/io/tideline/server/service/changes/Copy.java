@@ -13,7 +13,9 @@ import static io.tideline.proto.v1.ChangeEventKind.CHANGE_EVENT_KIND_UNSPECIFIED
 import static io.tideline.proto.v1.ChangeEventKind.CHANGE_EVENT_KIND_UPDATED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.tideline.manager.ErasureHash;
+import io.tideline.proto.internal.v1.ChangeRange;
 import io.tideline.proto.v1.ChangeEvent;
 import io.tideline.proto.v1.ErasedTimelines;
 import io.tideline.proto.v1.TimelineId;
@@ -72,7 +74,10 @@ final class Copy {
   }
 
   private static boolean isErased(TimelineId timeline, ErasedTimelines erased) {
-    return ErasureHash.of(erased.getSalt(), IdentifierCodec.encode(timeline.getFieldsList()))
-        .equals(erased.getHash());
+    byte[] key = IdentifierCodec.encode(timeline.getFieldsList());
+    ChangeRange.Builder range =
+        ChangeRange.newBuilder().setStart(erased.getStart()).setEnd(erased.getEnd());
+    return Ranges.contains(range, ByteString.copyFrom(key))
+        && ErasureHash.of(erased.getSalt(), key).equals(erased.getHash());
   }
 }

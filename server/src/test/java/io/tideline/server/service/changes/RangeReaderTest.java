@@ -268,6 +268,25 @@ final class RangeReaderTest {
   }
 
   @Test
+  void anErasureSparesWhatWasWrittenAgainBeforeASplitOrMerge() throws Exception {
+    setOptions(options(SequenceMode.SEQUENCE_MODE_DENSE));
+    Follower follower = new Follower(false);
+    store.apply(++now, List.of(new Command.Erase(now, new byte[] {1}, List.of(key(0)))));
+    fill();
+    store.split(key(5));
+    follower.catchUp(100);
+
+    // Only the right partition's time is ahead, so its mark is the later one.
+    store.apply(now + 10, List.of(append(key(9), message("ahead"))));
+    store.apply(++now, List.of(new Command.Erase(now, new byte[] {1}, List.of(key(0)))));
+    now += 20;
+    fill();
+    follower.catchUp(100);
+    store.merge(0, now);
+    follower.catchUp(100);
+  }
+
+  @Test
   void aPageEndsAtAMebibyteButTakesOneLargerEntry() throws Exception {
     setOptions(options(SequenceMode.SEQUENCE_MODE_DENSE));
     Follower follower = new Follower(false);

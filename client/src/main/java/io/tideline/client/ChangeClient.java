@@ -52,14 +52,15 @@ public final class ChangeClient {
   }
 
   /**
-   * All pages after the position, without end. The first comes at once, and an idle store gives an
-   * empty one every few seconds.
+   * All pages after the position, without end. This call reads the first, and an idle store gives
+   * an empty one every few seconds.
    *
    * <p>After the first page, outages are waited out. The iterator throws refusals, CANCELLED if its
    * thread is interrupted, and CLIENT_CLOSED.
    */
   public Iterable<ChangePage> follow(ChangePosition position) {
-    return () -> Stream.iterate(read(position), this::after).iterator();
+    ChangePage first = read(position);
+    return () -> Stream.iterate(first, this::after).iterator();
   }
 
   private ChangePage after(ChangePage previous) {

@@ -18,7 +18,7 @@ record MemberCalls(StoreCalls calls, MessageKeys requestIds) {
   static final int REQUEST_ID_BYTES_MAX = 120;
 
   /** What the server takes in one call. */
-  private static final int USERS_MAX = 1_000;
+  static final int USERS_MAX = 1_000;
 
   MemberChangeResult change(TimelineKey conversation, MemberChange change) {
     ChangeMembersResponse last = ChangeMembersResponse.getDefaultInstance();
@@ -59,9 +59,7 @@ record MemberCalls(StoreCalls calls, MessageKeys requestIds) {
           request.addJoin(WireNames.toWire(change.joining.get(i - leaving)));
         }
       }
-      if (end == count) {
-        change.message.ifPresent(message -> request.setMessage(WireValues.toWire(message)));
-      }
+      change.message.ifPresent(message -> request.setMessage(WireValues.toWire(message)));
       requests.add(request.build());
     }
     return requests;

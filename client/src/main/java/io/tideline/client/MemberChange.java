@@ -71,7 +71,7 @@ public final class MemberChange {
 
     /**
      * Such as "Ana joined": the first message of those who join, and the last of those who leave.
-     * It is sent only if anything changes.
+     * It is sent only if anything changes, and allows at most 1,000 users.
      */
     public Builder message(Message announcement) {
       message = announcement;
@@ -97,6 +97,15 @@ public final class MemberChange {
     public MemberChange build() {
       if (joining.isEmpty() && leaving.isEmpty()) {
         throw new IllegalArgumentException("the change names no user; let one join or leave");
+      }
+      int count = joining.size() + leaving.size();
+      if (message != null && count > MemberCalls.USERS_MAX) {
+        throw new IllegalArgumentException(
+            "a change with a message names "
+                + count
+                + " users; name at most "
+                + MemberCalls.USERS_MAX
+                + ", or send the message separately");
       }
       for (String user : leaving) {
         if (joining.contains(user)) {

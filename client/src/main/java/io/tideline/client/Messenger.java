@@ -62,6 +62,7 @@ public final class Messenger {
    * that their membership records name. Stop the programs that write those records first.
    *
    * @return this messenger
+   * @throws TidelineException CONDITION_FAILED if delivery was switched off
    */
   public Messenger createStores(MessengerSettings settings) {
     new MessengerSetup(client.stores(), calls, settings).run();
@@ -104,8 +105,7 @@ public final class Messenger {
    * Joins and removes users, in order with the messages. Joining a member or removing a stranger
    * changes nothing.
    *
-   * <p>Up to 1,000 users change atomically. More take several steps, with the message in the last.
-   * If that fails, repeat it.
+   * <p>Up to 1,000 users change atomically. More take several steps; if that fails, repeat it.
    */
   public MemberChangeResult changeMembers(String conversation, MemberChange change) {
     return members.change(conversation(conversation), change);

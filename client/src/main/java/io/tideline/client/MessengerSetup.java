@@ -53,6 +53,7 @@ final class MessengerSetup {
     settings.index.ifPresent(spec::messageIndex);
     Store store = createIfAbsent(spec.build());
     while (!store.getOptions().hasDelivery()) {
+      requireNotSwitchedOff(store);
       requireLoaded(store);
       requireLoaded(memberships);
       store = alter(store, takeOver(store));
@@ -99,6 +100,19 @@ final class MessengerSetup {
       }
     }
     return stores.wireStore(spec.name());
+  }
+
+  /** A program's start must not undo an operator's decision. */
+  private static void requireNotSwitchedOff(Store store) {
+    if (store.getOptions().getDeliveryId() != 0) {
+      throw Failure.local(
+              ErrorCode.CONDITION_FAILED,
+              Status.Code.FAILED_PRECONDITION,
+              "delivery of store "
+                  + store.getName()
+                  + " was switched off; switch it on with `tideline store alter`")
+          .toException();
+    }
   }
 
   /** Members who are loaded after the take-over would never get a message. */

@@ -41,33 +41,23 @@ class MessengerTest {
   }
 
   @Test
-  void manyUsersTakeSeveralCallsWithLeaversFirstAndTheMessageLast() {
+  void manyUsersTakeSeveralCallsWithLeaversFirst() {
     server
         .services()
         .script(
             "ChangeMembers",
             request -> ChangeMembersResponse.newBuilder().setChangedCount(7).build());
     List<String> users = IntStream.range(0, 2_000).mapToObj(i -> "user" + i).toList();
-    MemberChange change =
-        MemberChange.builder()
-            .join(users)
-            .leave("ana")
-            .message(Message.of("text", "hi"))
-            .requestId("r")
-            .build();
+    MemberChange change = MemberChange.builder().join(users).leave("ana").requestId("r").build();
 
     assertThat(chat.changeMembers("all", change).changedCount()).isEqualTo(21);
     assertThat(server.services().received("ChangeMembers", ChangeMembersRequest.class))
-        .extracting(
-            r ->
-                r.getRequestId()
-                    + " -"
-                    + r.getRemoveCount()
-                    + " +"
-                    + r.getJoinCount()
-                    + " "
-                    + r.hasMessage())
-        .containsExactly("r -1 +999 false", "r/1 -0 +1000 false", "r/2 -0 +1 true");
+        .extracting(r -> r.getRequestId() + " -" + r.getRemoveCount() + " +" + r.getJoinCount())
+        .containsExactly("r -1 +999", "r/1 -0 +1000", "r/2 -0 +1");
+    assertThatIllegalArgumentException()
+        .isThrownBy(
+            () -> MemberChange.builder().join(users).message(Message.of("text", "hi")).build())
+        .withMessageContaining("at most 1000");
   }
 
   @Test

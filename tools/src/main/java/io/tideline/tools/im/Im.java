@@ -111,6 +111,9 @@ public final class Im {
     String conversation =
         user.compareTo(other) < 0 ? "single:" + user + ":" + other : "single:" + other + ":" + user;
     create(conversation, "single", List.of(user, other));
+    if (!isMember(conversation, user)) {
+      join(conversation, user); // The user was erased, and has come back.
+    }
     return conversation;
   }
 

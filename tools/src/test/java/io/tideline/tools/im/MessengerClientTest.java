@@ -1,6 +1,7 @@
 package io.tideline.tools.im;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.client.ChangeClient;
 import io.tideline.client.ChangeEvent;
@@ -23,6 +24,7 @@ import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.PartitionBacklog;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
@@ -40,7 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The calls of the Java client's messenger and change stream that the chat does not make. */
+/** The calls of the Java client's messenger and change stream against a real node. */
 @Tag("slow")
 class MessengerClientTest {
 
@@ -106,6 +108,26 @@ class MessengerClientTest {
   }
 
   @Test
+  void createStoresLeavesDeliveryOffOnceItWasSwitchedOff() {
+    Messenger chat =
+        client.messenger("off").createStores(MessengerSettings.defaults().withoutIndex());
+    client.stores().alter(chat.store(), StoreAlteration.builder().noDelivery().build());
+
+    assertThatThrownBy(chat::createStores).hasMessageContaining("was switched off");
+  }
+
+  @Test
+  void anErasedUserWhoComesBackIsInTheirConversationOfTwoAgain() {
+    String chat = node.im.single("ana", "bob");
+    node.im.send(chat, "ana", "before", Im.newKey());
+    ImStores.messenger(client).eraseUser("bob", false);
+
+    node.im.send(node.im.single("bob", "ana"), "ana", "after", Im.newKey());
+
+    assertThat(node.phone("bob").pull().shown(chat)).containsExactly("* bob joined", "ana: after");
+  }
+
+  @Test
   void aConsumerGoesOnWhereItStoppedAndAnErasureMatchesItsTimelines() throws InterruptedException {
     client
         .stores()
@@ -131,8 +153,9 @@ class MessengerClientTest {
     assertThat(changes.consumers()).extracting(ConsumerStatus::workers).containsExactly(0);
     assertThat(changes.deleteConsumer("push")).isTrue();
 
-    Iterator<ChangePage> pages = changes.follow(ChangePosition.NOW).iterator();
+    Iterable<ChangePage> followed = changes.follow(ChangePosition.NOW);
     client.stores().erase(ErasureSpec.of("log").withPrefix(-300));
+    Iterator<ChangePage> pages = followed.iterator();
     ChangeEvent erased =
         Stream.generate(pages::next)
             .flatMap(page -> page.events().stream())

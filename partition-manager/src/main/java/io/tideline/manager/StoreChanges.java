@@ -149,12 +149,13 @@ final class StoreChanges {
         return CatalogOutcome.newBuilder().setUnexpectedIndex("annotations").build();
       }
     }
+    var facts = store.facts().toBuilder();
+    if (present.hasDelivery() && !options.hasDelivery()) {
+      facts.setLastDelivery(present.getDelivery());
+    }
     return Outcomes.done(
         edit.put(
-            store.with(
-                store.facts().toBuilder()
-                    .setOptions(options)
-                    .setOptionsRevision(store.optionsRevision() + 1))));
+            store.with(facts.setOptions(options).setOptionsRevision(store.optionsRevision() + 1))));
   }
 
   private static StoreOptions altered(StoreOptions present, AlterStore alter) {

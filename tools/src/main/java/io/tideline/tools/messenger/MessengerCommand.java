@@ -1,11 +1,13 @@
 package io.tideline.tools.messenger;
 
 import io.tideline.client.Messenger;
+import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.data.ConnectionOptions;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -39,6 +41,16 @@ abstract class MessengerCommand implements Callable<Integer> {
       return run(client.messenger(prefix), outputOptions.output(context));
     } catch (IllegalArgumentException wrong) {
       throw new ParameterException(spec.commandLine(), wrong.getMessage(), wrong);
+    }
+  }
+
+  /** The name of the store that has the prefix and this ending, if the caller sees one. */
+  final Optional<String> findStore(String ending) {
+    try (TidelineClient client = connection.connect()) {
+      return client.stores().listWithDropped().stream()
+          .map(StoreInfo::name)
+          .filter((prefix + ending)::equals)
+          .findAny();
     }
   }
 

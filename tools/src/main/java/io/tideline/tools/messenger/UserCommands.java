@@ -86,6 +86,13 @@ public final class UserCommands {
       if (!yes) {
         throw wrong("erasing user " + user + " needs --yes: it cannot be undone");
       }
+      findStore("_members")
+          .ifPresent(
+              old ->
+                  output.warn(
+                      "store "
+                          + old
+                          + " may keep the user's name from before a take-over; drop and purge it"));
       Set<String> told = new HashSet<>();
       ErasureReport report =
           chat.eraseUser(

@@ -58,7 +58,11 @@ final class DeliveryRules {
   }
 
   /** Other stores would lack the members, and recalls would miss the copies in the present ones. */
-  static void requireSameTargets(DeliveryOptions present, DeliveryOptions asked) {
+  static void requireSameTargets(StoreDescriptor store, DeliveryOptions asked) {
+    DeliveryOptions present =
+        store.options().hasDelivery()
+            ? store.options().getDelivery()
+            : store.facts().getLastDelivery();
     requireSame(DeliverySchemas.INBOX_STORE, present.getInboxStore(), asked.getInboxStore());
     requireSame(
         DeliverySchemas.MEMBERSHIP_STORE, present.getMembershipStore(), asked.getMembershipStore());

@@ -321,7 +321,7 @@ public final class StoreCalls {
     if (isDeliveryNew && asked.hasDelivery()) {
       altered.setDelivery(asked.getDelivery());
       deliveries.requireSettable(store.name(), store.schema(), altered.build(), context);
-      DeliveryRules.requireSameTargets(store.options().getDelivery(), asked.getDelivery());
+      DeliveryRules.requireSameTargets(store, asked.getDelivery());
       leftovers.requireNoneIfEmpty(store, asked.getDelivery(), context);
     } else if (isDeliveryNew) {
       altered.clearDelivery();

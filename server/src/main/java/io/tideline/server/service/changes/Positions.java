@@ -54,7 +54,10 @@ final class Positions {
     } catch (IOException e) {
       throw invalid(path, token.size() + " bytes", "is damaged: " + e.getMessage());
     }
-    throw invalid(path, token.size() + " bytes", "is no position of a change stream");
+    throw invalid(
+        path,
+        token.size() + " bytes",
+        "is no position of a change stream (" + token.size() + " bytes)");
   }
 
   private static ByteString checksum(ByteString bytes) {

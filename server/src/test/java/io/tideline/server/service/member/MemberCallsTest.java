@@ -219,6 +219,13 @@ final class MemberCallsTest {
     assertRefused(
         ERROR_REASON_CONDITION_FAILED,
         () -> ErasureServiceGrpc.newBlockingStub(node.channel()).erase(erase));
+    create("name: '$_other'" + FIELD.formatted("user"));
+    assertThat(
+            assertRefused(
+                    ERROR_REASON_CONDITION_FAILED,
+                    () -> alter("$", "delivery", DELIVERY.replace("$_in", "$_other")))
+                .getLimit())
+        .isEqualTo(store + "_in");
 
     node.stores().dropStore(parse(DropStoreRequest.class, "name: '$'"));
     node.stores().purgeStore(parse(PurgeStoreRequest.class, "name: '$'"));

@@ -1,6 +1,7 @@
 package io.tideline.server.courier;
 
 import com.google.protobuf.ByteString;
+import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.CopyWithdrawal;
 import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.DeliveryWrite;
@@ -237,7 +238,12 @@ final class InboxLeg extends Leg {
     // An inbox skips what is older than its erasure.
     long joinedMillis =
         read.members().stream().mapToLong(it -> it.getState().getJoinTimeMs()).max().orElse(0);
-    long epoch = IdFloor.read(step.view(conversation.source)).timeMillis();
+    // A device may have listed a new membership store before it was filled.
+    StoreDescriptor memberships = writes.route().memberships();
+    long epoch =
+        Math.max(
+            IdFloor.read(step.view(conversation.source)).timeMillis(),
+            memberships == null ? 0 : memberships.createTimeMillis());
     checks.forEach(
         (check, some) -> {
           InboxAppend.Builder append =

@@ -116,18 +116,24 @@ final class Turn {
         share.removals.isEmpty() ? rows(share.after, share.through) : share.removals;
     List<InboxItem> items = new ArrayList<>();
     Set<Long> targets = new LinkedHashSet<>();
+    Set<Long> removed = new LinkedHashSet<>();
     for (int i = 0; i < rows.size(); i++) {
       Stretch.Row next = i + 1 < rows.size() ? rows.get(i + 1) : null;
       switch (rows.get(i)) {
         case Stretch.Change change -> {
           targets.add(change.target());
+          if (change.removes()) {
+            removed.add(change.target());
+          }
           if (!(next instanceof Stretch.Change)) {
             items.add(
                 writes.item(
                     origin(change)
                         .setKind(OriginKind.ORIGIN_KIND_CHANGES)
-                        .addAllTargetSequenceIds(targets)));
+                        .addAllTargetSequenceIds(targets)
+                        .addAllRemovedSequenceIds(removed)));
             targets.clear();
+            removed.clear();
           }
         }
         case Stretch.Message message -> {

@@ -115,8 +115,11 @@ final class InboxWalk {
         .forEach(key -> excerpts.put(key, new Excerpt(key, pages.next(), position, page)));
   }
 
+  /** The original of an expired copy may live on: its TTL may have been raised since. */
   private boolean isTrustedCopy(Entry row) {
-    return row.getOrigin().getKind() == ORIGIN_KIND_COPY && !position.doubts(row.getSequenceId());
+    return row.getOrigin().getKind() == ORIGIN_KIND_COPY
+        && !position.doubts(row.getSequenceId())
+        && !hasExpired(row.getOrigin());
   }
 
   private boolean takeDirect(Entry row) {
@@ -150,7 +153,10 @@ final class InboxWalk {
       // A cap has removed the original, and leaves its copies.
       return excerpt.takeThrough(id - 1) && takeCopy(row);
     }
-    if (!excerpt.takeThrough(id)) {
+    boolean lacksNotices =
+        copiedThrough.getOrDefault(conversation, 0L) + 1
+            < excerpt.read().getFirstRetainedSequenceId();
+    if ((lacksNotices && !takeWithdrawals(row)) || !excerpt.takeThrough(id)) {
       return false;
     }
     return id <= excerpt.read().getLastSequenceId() || takeWithdrawals(row);
@@ -158,18 +164,16 @@ final class InboxWalk {
 
   private boolean takeCopy(Entry row) {
     Origin origin = row.getOrigin();
-    if (!hasExpired(origin)) {
-      DeviceEvent event =
-          DeviceEvent.newBuilder()
-              .setKind(DEVICE_EVENT_KIND_MESSAGE)
-              .setConversation(Identifiers.decode(origin.getConversation().toByteArray()))
-              .setSequenceId(origin.getSequenceId())
-              .setEntry(format.original(row))
-              .setExpireTimeMs(origin.getExpireTimeMs())
-              .build();
-      if (!page.add(origin.getConversation(), event, origin.getAppendTimeMs())) {
-        return false;
-      }
+    DeviceEvent event =
+        DeviceEvent.newBuilder()
+            .setKind(DEVICE_EVENT_KIND_MESSAGE)
+            .setConversation(Identifiers.decode(origin.getConversation().toByteArray()))
+            .setSequenceId(origin.getSequenceId())
+            .setEntry(format.original(row))
+            .setExpireTimeMs(origin.getExpireTimeMs())
+            .build();
+    if (!page.add(origin.getConversation(), event, origin.getAppendTimeMs())) {
+      return false;
     }
     position.move(origin.getConversation(), origin.getSequenceId());
     return true;
@@ -181,12 +185,15 @@ final class InboxWalk {
         || (storeTtlMillis > 0 && origin.getAppendTimeMs() < device.nowMillis() - storeTtlMillis);
   }
 
-  /** Recalls and deletions after the user has left. They do not move the conversation's id. */
+  /**
+   * Recalls and deletions whose notices are trimmed, or follow the user's leaving. They do not move
+   * the conversation's id.
+   */
   private boolean takeWithdrawals(Entry row) throws Exception {
     ByteString conversation = row.getOrigin().getConversation();
     int sent = position.sentTargets();
     List<Long> targets =
-        row.getOrigin().getTargetSequenceIdsList().stream().distinct().skip(sent).toList();
+        row.getOrigin().getRemovedSequenceIdsList().stream().distinct().skip(sent).toList();
     if (targets.isEmpty() || page.room().isFull()) {
       return targets.isEmpty();
     }

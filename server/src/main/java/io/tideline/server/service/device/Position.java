@@ -194,13 +194,22 @@ final class Position {
         && inbox.getEpoch() == next.getInboxEpoch();
   }
 
-  /** Goes before the inbox's first row, and begins a fall-back. */
-  void restart(long storesHash, Coverage inbox) {
-    next.setStores(storesHash)
+  /** Begins a fall-back. In the same inbox it does not go back, or DIRECT events would repeat. */
+  void restart(Device device, Coverage inbox) {
+    long createdMillis = device.stores().inboxes().createTimeMillis();
+    boolean isSameInbox =
+        next.getInboxStoreTimeMs() == createdMillis
+            && next.getInboxEpoch() == inbox.getEpoch()
+            && inboxAfter() <= inbox.getLastSequenceId();
+    next.setStores(device.storesHash())
+        .setInboxStoreTimeMs(createdMillis)
         .setInboxEpoch(inbox.getEpoch())
         .setDoubtedThrough(inbox.getLastSequenceId())
         .setFallBackFrom(ByteString.EMPTY);
-    passInbox(Math.max(0, inbox.getFirstRetainedSequenceId() - 1));
+    passInbox(
+        Math.max(
+            isSameInbox && !inbox.getRewound() ? inboxAfter() : 0,
+            inbox.getFirstRetainedSequenceId() - 1));
   }
 
   boolean isFallingBack() {

@@ -97,7 +97,7 @@ final class Pull {
 
   private Coverage restart() throws Exception {
     Coverage inbox = sources.inbox(0, 1, 1).getCoverage();
-    position.restart(device.storesHash(), inbox);
+    position.restart(device, inbox);
     return inbox;
   }
 
@@ -136,7 +136,7 @@ final class Pull {
     int rowsMax = position.doubts(after + 1) ? Limits.PAGE_ENTRIES_MAX : room.events();
     SyncResult inbox = sources.inbox(after, rowsMax, room.bytes());
     if (!position.isContinuedBy(inbox.getCoverage())) {
-      position.restart(device.storesHash(), inbox.getCoverage());
+      position.restart(device, inbox.getCoverage());
       return false;
     }
     if (inbox.getCoverage().getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED) {

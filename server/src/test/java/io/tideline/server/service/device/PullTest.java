@@ -61,12 +61,34 @@ final class PullTest {
   void consecutiveCopiesNeedNoConversation() throws Exception {
     sources.away.add(key("a"));
     deliver(ORIGIN_KIND_COPY, "a", 1);
-    deliver(origin(ORIGIN_KIND_COPY, "a", 2).setExpireTimeMs(NOW_MILLIS));
+    deliver(ORIGIN_KIND_COPY, "a", 2);
     deliver(ORIGIN_KIND_COPY, "a", 1);
     deliver(ORIGIN_KIND_COPY, "a", 3);
 
-    assertThat(pull(10)).containsExactly("a 1 MESSAGE copy", "a 3 MESSAGE copy");
+    assertThat(pull(10))
+        .containsExactly("a 1 MESSAGE copy", "a 2 MESSAGE copy", "a 3 MESSAGE copy");
     assertThat(hasMore).isFalse();
+  }
+
+  @Test
+  void theConversationDecidesWhetherAMessageHasExpired() throws Exception {
+    deliver(origin(ORIGIN_KIND_COPY, "a", 1).setExpireTimeMs(NOW_MILLIS));
+
+    assertThat(pull(10)).containsExactly("a 1 MESSAGE");
+  }
+
+  @Test
+  void aFallBackInTheSameInboxRepeatsNoDirectEvent() throws Exception {
+    sources.rows.add(Entry.newBuilder().setSequenceId(1).build());
+    assertThat(pull(10)).containsExactly("1 DIRECT");
+    StoreDescriptor restored =
+        store(2).with(store(2).facts().toBuilder().setCreateTimeMs(2_000).build());
+    Device later =
+        new Device(
+            new DeliveryStores(store(1), store(1), restored), DEVICE.user(), true, NOW_MILLIS);
+
+    assertThat(new Pull(later, sources, position).next(new Room(10, 1 << 20)).getEventsList())
+        .isEmpty();
   }
 
   @Test
@@ -99,7 +121,7 @@ final class PullTest {
   void theWithdrawalsOfOneRowSpanPages() throws Exception {
     deliver(ORIGIN_KIND_REFERENCE, "a", FakeSources.LAST_ID);
     assertThat(pull(10)).hasSize(FakeSources.LAST_ID);
-    deliver(origin(ORIGIN_KIND_CHANGES, "a", 20).addAllTargetSequenceIds(List.of(4L, 1L, 2L)));
+    deliver(origin(ORIGIN_KIND_CHANGES, "a", 20).addAllRemovedSequenceIds(List.of(4L, 1L, 2L)));
 
     assertThat(pull(2)).containsExactly("a 4 DELETED", "a 1 DELETED");
     assertThat(pull(2)).containsExactly("a 2 DELETED");
@@ -116,7 +138,7 @@ final class PullTest {
     assertThat(HexFormat.of().formatHex(sound))
         .isEqualTo(
             "090ac09c6b4e72f533112bd38fef8e1c70c818042a1057e993233240eab909cc4be851bca9c1"
-                + "320201023a0302670021b1eb8d");
+                + "320201023a0302670058e807c7482297");
     for (int i = 0; i < sound.length; i++) {
       byte[] damaged = sound.clone();
       damaged[i] ^= 1;

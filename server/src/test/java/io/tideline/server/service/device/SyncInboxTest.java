@@ -12,6 +12,7 @@ import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
+import io.tideline.proto.v1.TrimRequest;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
@@ -215,6 +216,30 @@ final class SyncInboxTest {
             .build();
 
     assertNext(device.setPosition(Position.seal(ahead)), "d 1 REWOUND");
+  }
+
+  @Test
+  void aRecallArrivesThoughItsNoticeIsTrimmed() {
+    chat.join("g", "gil");
+    chat.send("g", "secret", "kept");
+    SyncInboxRequest.Builder device = chat.device("gil");
+    assertNext(device, "g 1 MESSAGE secret", "g 2 MESSAGE kept");
+    chat.recall("g", 1);
+    chat.edit("g", 2, "edited");
+    chat.send("g", "new");
+    chat.awaitDelivery("g");
+    var _ =
+        cluster
+            .node(0)
+            .timelines()
+            .trim(
+                TrimRequest.newBuilder()
+                    .setStore("chat")
+                    .setTimeline(TestNode.timeline("g"))
+                    .setThroughSequenceId(4)
+                    .build());
+
+    assertNext(device, "g 1 DELETED", "g 5 MESSAGE new");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tideline.it;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_BLOCKED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_RUNNING;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
@@ -13,14 +14,18 @@ import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.TidelineClient;
+import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.EraseUserRequest;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
+import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
@@ -29,6 +34,7 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -192,6 +198,56 @@ final class MessengerErasureTest {
     assertInNoFile("HELDUP", "heldwords");
   }
 
+  @Test
+  void aConversationIsRefusedWhileDeliveryIsOff() {
+    Messenger paused =
+        client.messenger("paused").createStores(MessengerSettings.defaults().withoutIndex());
+    paused.join("team", "kim");
+    var _ =
+        cluster
+            .node(0)
+            .stores()
+            .alterStore(
+                AlterStoreRequest.newBuilder()
+                    .setName(paused.store())
+                    .setOptions(StoreOptions.getDefaultInstance())
+                    .addUpdateFields("delivery")
+                    .build());
+
+    Refusals.assertRefused(
+        ERROR_REASON_CONDITION_FAILED,
+        () -> complete(erasure("team").setStore(paused.store()).build(), 0));
+  }
+
+  @Test
+  @Tag("long")
+  void aJoinDuringAUsersErasureIsErasedToo() throws Exception {
+    String user = "l-LATEJOINER";
+    Messenger busy =
+        client.messenger("busy").createStores(MessengerSettings.defaults().withoutIndex());
+    busy.join("first", user);
+    EraseUserRequest request =
+        EraseUserRequest.newBuilder()
+            .setStore(busy.store())
+            .setUser(TestNode.timeline(user).getFields(0))
+            .setRequestId("one")
+            .build();
+    Callable<?> erase =
+        () -> UserServiceGrpc.newBlockingStub(cluster.node(0).channel()).eraseUser(request);
+
+    cluster.stop(2);
+    try {
+      Refusals.assertRefused(ERROR_REASON_ERASURE_BLOCKED, () -> complete(erase));
+      busy.join("second", user, "max");
+    } finally {
+      cluster.start(2);
+    }
+    complete(erase, ERROR_REASON_ERASURE_BLOCKED);
+
+    assertThat(busy.members("second")).containsExactly("max");
+    assertInNoFile("LATEJOINER");
+  }
+
   private EraseRequest.Builder erasure(String conversation) {
     return EraseRequest.newBuilder()
         .setStore(chat.store())
@@ -200,6 +256,12 @@ final class MessengerErasureTest {
   }
 
   private void complete(EraseRequest request, int node, ErrorReason... alsoPassing) {
+    complete(
+        () -> ErasureServiceGrpc.newBlockingStub(cluster.node(node).channel()).erase(request),
+        alsoPassing);
+  }
+
+  private static void complete(Callable<?> call, ErrorReason... alsoPassing) {
     Set<ErrorReason> passing = EnumSet.of(ERROR_REASON_ERASURE_RUNNING, alsoPassing);
     passing.add(ERROR_REASON_PARTITION_UNAVAILABLE);
     var _ =
@@ -209,10 +271,7 @@ final class MessengerErasureTest {
                 e ->
                     e instanceof StatusRuntimeException refused
                         && passing.contains(Refusals.detail(refused).getReason()))
-            .until(
-                () ->
-                    ErasureServiceGrpc.newBlockingStub(cluster.node(node).channel()).erase(request),
-                _ -> true);
+            .until(call, _ -> true);
   }
 
   private long send(String conversation, String sender, String text) {

@@ -42,8 +42,8 @@ final class Contributions {
             : request.getReactionPrefix();
   }
 
-  /** Returns when that, and all before it, is delivered. */
-  void remove() throws Exception {
+  /** Waits until that, and all before it, is delivered. Returns the first retained id. */
+  long remove() throws Exception {
     StaleCopies copies = new StaleCopies(conversation);
     Coverage covered = Coverage.newBuilder().setNextSequenceId(1).build();
     do {
@@ -57,8 +57,7 @@ final class Contributions {
           page.getEntriesList().stream().filter(entry -> !reactions(entry).isEmpty()).toList());
       covered = page.getCoverage();
     } while (covered.getHasMore());
-    // A cap removes entries and leaves their copies, and nothing tells whose these are.
-    copies.withdrawThrough(covered.getFirstRetainedSequenceId() - 1);
+    return covered.getFirstRetainedSequenceId();
   }
 
   private ScanResponse scan(long from, int limit) throws Exception {

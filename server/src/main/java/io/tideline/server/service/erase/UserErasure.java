@@ -36,15 +36,27 @@ final class UserErasure {
   void run() throws Exception {
     DeliveryStores all = steps.cleanup().stores();
     cleanByMemberships();
-    // A membership record may be unwritten or deleted. After an earlier erasure, not even rosters
-    // tell where the user has been.
-    boolean isAgain =
-        steps.ask(
-            _ -> steps.handlers().erasures().wasErased(all.memberships(), user.toByteArray()));
-    ConversationSteps.forEach(
-        steps,
-        ListRostersRequest.newBuilder().setUser(isAgain ? ByteString.EMPTY : user),
-        this::clean);
+    cleanByRosters(); // A membership record may be unwritten or deleted.
+    if (steps.ask(
+        _ -> steps.handlers().erasures().wasErased(all.memberships(), user.toByteArray()))) {
+      // After an earlier erasure, nothing tells where the user has been.
+      steps.report("reading all conversations");
+      ConversationSteps.forEach(
+          steps, ListRostersRequest.newBuilder(), one -> new Contributions(one, request).remove());
+    }
+    long cleanedCount;
+    do {
+      cleanedCount = conversationCount;
+      clearStores(all);
+      cleanByRosters(); // The user may have joined meanwhile.
+    } while (conversationCount > cleanedCount);
+  }
+
+  private void cleanByRosters() throws Exception {
+    ConversationSteps.forEach(steps, ListRostersRequest.newBuilder().setUser(user), this::clean);
+  }
+
+  private void clearStores(DeliveryStores all) throws Exception {
     removeCursors();
     StoreFiles inboxes = new StoreFiles(steps, all.inboxes());
     inboxes.awaitErasure(inboxes.beginErasure(List.of(Identifiers.decode(user.toByteArray()))));
@@ -83,7 +95,9 @@ final class UserErasure {
       conversation.write(
           ConversationWrite.newBuilder().setChange(MembersChange.newBuilder().addRemove(user)));
     }
-    new Contributions(conversation, request).remove();
+    long firstRetained = new Contributions(conversation, request).remove();
+    // A cap removes entries and leaves their copies, and nothing tells whose these are.
+    new StaleCopies(conversation).withdrawThrough(firstRetained - 1);
     if (isKnown) {
       ConversationWrite.Builder forget = ConversationWrite.newBuilder();
       forget

@@ -17,6 +17,7 @@ import io.tideline.proto.internal.v1.PartitionHit;
 import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.SearchPlan;
 import io.tideline.proto.internal.v1.SortValue;
+import io.tideline.proto.internal.v1.TimelineSight;
 import io.tideline.proto.v1.AggregateRequest;
 import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.ErrorReason;
@@ -125,10 +126,19 @@ public final class SearchCalls {
             request.getQuery(),
             request.getAllowPartial()),
         round -> {
-          if (request.hasUser()) {
-            round.narrowTo(request.getUser());
+          if (!request.hasUser()) {
+            return page(round, request.getPage(), hits, context);
           }
-          return page(round, request.getPage(), hits, context);
+          round.narrowTo(request.getUser(), context);
+          Reply reply;
+          List<TimelineSight> searched;
+          do {
+            searched = round.scope.sights();
+            reply = page(round, request.getPage(), hits, context);
+            // The user may have left meanwhile, and a hit may be from after that.
+            round.narrowTo(request.getUser(), context);
+          } while (!searched.equals(round.scope.sights()));
+          return reply;
         },
         context);
   }
@@ -344,10 +354,10 @@ public final class SearchCalls {
       this.scope = scope(asked.scope());
     }
 
-    void narrowTo(IdentifierValue user) throws Exception {
+    void narrowTo(IdentifierValue user, CallContext call) throws Exception {
       scope =
-          new UserScope(scope, context)
-              .narrow(stores.requireDelivery(store.name(), context), user, memberships);
+          new UserScope(scope, call)
+              .narrow(stores.requireDelivery(store.name(), call), user, memberships);
       isForUser = true;
     }
 

@@ -2,10 +2,10 @@ import pickle
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from tideline.v1 import types_pb2
 
 import tideline
 from tideline import Field, InvalidRequestError, _values, inbox, query
+from tideline.v1 import types_pb2
 
 
 @pytest.mark.parametrize(

@@ -66,6 +66,19 @@ def test_the_next_worker_gets_the_page_that_has_failed_and_none_that_was_handled
     assert changes.delete_consumer("push")
 
 
+def test_a_failed_last_commit_does_not_hide_the_error_of_the_handler(client, rooms):
+    changes = client.changes(rooms.name)
+
+    def delete_and_fail(_):
+        changes.delete_consumer("doomed")
+        raise KeyError("the handler fails")
+
+    worker = changes.consume("doomed", delete_and_fail)
+    rooms.append("doomed", {"n": 1})
+    with pytest.raises(KeyError, match="CONSUMER_NOT_FOUND"):
+        worker.wait()
+
+
 def test_a_slow_handler_renews_its_lease(client, rooms, monkeypatch):
     call, busy, handled = client._caller.call, queue.Queue(), queue.Queue()
 

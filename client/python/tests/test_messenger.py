@@ -6,6 +6,7 @@ import pytest
 
 import tideline
 from tideline.messenger import ConversationInfo, MembersChanged, UnreadTotal
+from tideline.v1.store_pb2 import AlterStoreRequest, AlterStoreResponse
 
 PREFIX = f"python-{secrets.token_hex(4)}"
 
@@ -70,9 +71,11 @@ def test_history_and_search_show_what_a_user_may_see(chat):
     assert chat.describe("club") == ConversationInfo(3, False, timedelta(days=1))
 
 
-def test_more_users_than_one_call_takes_join_with_one_message(chat):
+def test_more_users_than_one_call_takes_join_in_steps_but_not_with_a_message(chat):
     users = sorted(f"u{n}" for n in range(1_001))
-    assert chat.join("all", users, message={"text": "welcome"}) == MembersChanged(1, 1_001, 1_001)
+    with pytest.raises(tideline.InvalidRequestError, match="TOO_MANY"):
+        chat.join("all", users, message={"text": "welcome"})
+    assert chat.join("all", users) == MembersChanged(None, 1_001, 1_001)
     assert list(chat.members("all")) == users
     with pytest.raises(TypeError, match="must be a list"):
         chat.leave("all", "u1")
@@ -109,3 +112,8 @@ def test_stores_are_taken_over_and_a_user_is_erased(client):
     assert old.erase_user("ana", with_messages=True).missed_backup_targets == {}
     assert list(old.members("team")) == []
     assert old.store.get("team", 1).recalled
+
+    off = AlterStoreRequest(name=old.store.name, update_fields=["delivery"], options={})
+    client._caller.call(off, AlterStoreResponse)
+    with pytest.raises(tideline.ConflictError, match="was switched off"):
+        old.create_stores()

@@ -76,10 +76,10 @@ test("history and search show what a user may see", async () => {
   assert.deepEqual(await chat.describe("club"), { memberCount: 3, large: false, ttlMs: 86_400_000 });
 });
 
-test("more users than one call takes join with one message", async () => {
+test("more users than one call takes join in steps, but not with a message", async () => {
   const users = Array.from({ length: 1001 }, (_, index) => `u${index}`).sort();
-  const joined = await chat.join("all", users, { message: { text: "welcome" } });
-  assert.deepEqual(joined, { id: 1n, changedCount: 1001, memberCount: 1001 });
+  await assert.rejects(chat.join("all", users, { message: { text: "welcome" } }), { reason: "TOO_MANY" });
+  assert.deepEqual(await chat.join("all", users), { id: undefined, changedCount: 1001, memberCount: 1001 });
   assert.deepEqual(await chat.members("all").toArray(), users);
   await assert.rejects(chat.changeMembers("all", { join: ["u0"], leave: users }), { reason: "MALFORMED_REQUEST" });
 });
@@ -132,6 +132,12 @@ test("a send outlasts a backlog, and a failed wait does not fail it", async (t) 
   });
   const sent = await connect(t, node).messenger("m").send("team", "ana", { text: "a" }, { wait: true });
   assert.deepEqual([sent.id, sent.waitError?.reason], [7n, "NOT_IMPLEMENTED"]);
+});
+
+test("delivery that was switched off stays off", async (t) => {
+  const describeStore = () => ({ store: { options: { deliveryId: 7n } } });
+  const node = await fakeServices(t, (router) => router.service(StoreService, { describeStore }));
+  await assert.rejects(connect(t, node).messenger("m").createStores(), /was switched off/);
 });
 
 test("what an older node ignores is an error", async (t) => {

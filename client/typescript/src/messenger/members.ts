@@ -71,13 +71,16 @@ function stepsOf({ join = [], leave = [], message }: MemberChange<object>, key: 
   const both = encodeTexts(join, "join").find((user) => leaving.has(user));
   if (both !== undefined) throw invalid("MALFORMED_REQUEST", "join", both, "a user who does not also leave");
   const users = [...leaving, ...new Set(join)];
+  if (message && users.length > USERS_MAX) {
+    throw invalid("TOO_MANY", "users", String(users.length), `at most ${USERS_MAX} with a message; send it separately`);
+  }
   const length = Math.max(1, Math.ceil(users.length / USERS_MAX));
   return Array.from({ length }, (_, index) => {
     const part = users.slice(index * USERS_MAX, (index + 1) * USERS_MAX);
     return {
       remove: part.filter((user) => leaving.has(user)).map((user) => encodeUser(user)),
       join: part.filter((user) => !leaving.has(user)).map((user) => encodeUser(user)),
-      message: message && index === length - 1 ? encodeMessage(message, "message") : undefined,
+      message: message && encodeMessage(message, "message"),
       requestId: index === 0 ? key : `${key}/${index}`,
     };
   });

@@ -60,8 +60,8 @@ export class Messenger<M extends object = Fields> {
   }
 
   /**
-   * Joins and removes users, in order with the messages. Up to 1,000 change atomically. More take several steps, with
-   * the message in the last; after a failure, repeat the call with the error's `key`.
+   * Joins and removes users, in order with the messages. Up to 1,000 change atomically. More take several steps, and
+   * no message; after a failure, repeat the call with the error's `key`.
    */
   changeMembers(conversation: string, change: members.MemberChange<Partial<M>>): Promise<members.MembersChanged> {
     return members.change(this.#target, conversation, change);

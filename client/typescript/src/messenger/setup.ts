@@ -52,6 +52,7 @@ export class Setup {
     let store =
       found ?? (await this.#ensure(name, { id: { conversation: "string" }, index: index || undefined, delivery }));
     while (!store.options?.delivery) {
+      requireNotSwitchedOff(store);
       [store, memberships].forEach(requireLoaded);
       store = await this.#alter(store, delivery);
     }
@@ -109,6 +110,13 @@ export class Setup {
 
 function isAdopting({ options }: Store): boolean {
   return options?.annotations?.values.some(({ key }) => key === ADOPTING.key) ?? false;
+}
+
+/** A program's start must not undo an operator's decision. */
+function requireNotSwitchedOff({ name, options }: Store): void {
+  if (!options?.deliveryId) return;
+  const message = `delivery of store ${name} was switched off; switch it on with 'tideline store alter'`;
+  throw new TidelineError("CONDITION_FAILED", message);
 }
 
 /** Members who are loaded after the take-over would never get a message. */

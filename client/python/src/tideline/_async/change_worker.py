@@ -7,6 +7,7 @@ from typing import Self
 
 from tideline._async.caller import Caller
 from tideline._async.shares import Lease, ShareReads
+from tideline._errors import TidelineError
 from tideline._io_async import promise, resolve, spawn, wait_any
 from tideline.changes import ChangePage
 
@@ -62,13 +63,19 @@ class ChangeWorker:
         try:
             while not self._is_stopping and not self._caller.is_closed:
                 await self._step()
-        except Exception as error:
+        except BaseException as error:
             _LOG.warning("A worker of a consumer ends: %r", error)
+            try:
+                await self._leave()
+            except TidelineError as later:
+                error.add_note(f"The last commit has failed too: {later}")
             raise
-        finally:
-            self._reads.read({})
-            if not self._caller.is_closed:
-                await self._lease.leave()
+        await self._leave()
+
+    async def _leave(self) -> None:
+        self._reads.read({})
+        if not self._caller.is_closed:
+            await self._lease.leave()
 
     async def _step(self) -> None:
         await self._lease.renew_if_due()

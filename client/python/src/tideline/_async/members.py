@@ -56,7 +56,7 @@ class Members(StoreCalls):
         `with_history` lets those who join read and search the earlier messages, which are not
         delivered. `message` is the first of those who join, and the last of those who leave.
 
-        Up to 1,000 users change atomically. More take several steps, with the message in the last.
+        Up to 1,000 users change atomically. More take several steps, and no message.
         After an error, repeat the call with the error's `key`. Your own may have 120 bytes.
         """
         key = key_or_new(key)
@@ -65,7 +65,11 @@ class Members(StoreCalls):
         )
         steps = _steps(_names(join), _names(leave), key)
         if message is not None:
-            steps[-1].message.CopyFrom(encode_message(message))
+            if len(steps) > 1:
+                count = sum(len(step.join) + len(step.remove) for step in steps)
+                limit = f"{_USERS_MAX} with a message; send it separately"
+                raise invalid("TOO_MANY", "users", count, limit)
+            steps[0].message.CopyFrom(encode_message(message))
         changed = 0
         try:
             for step in steps:

@@ -59,6 +59,7 @@ class MessengerSetup(StoreCalls):
         )
         store = found or await self._ensure(self._store, conversations, "conversation")
         while not store.options.HasField("delivery"):
+            _require_not_switched_off(store)
             _require_loaded(store)
             _require_loaded(memberships)
             store = await self._alter(store, delivery)
@@ -126,6 +127,17 @@ class MessengerSetup(StoreCalls):
 def _require_loaded(store: wire.Store) -> None:
     """Members who are loaded after the take-over would never get a message."""
     if store.options.loading:
-        error = ConflictError(f"store {store.name} is being loaded; finish that first")
-        error.reason, error.status = "CONDITION_FAILED", "FAILED_PRECONDITION"
-        raise error
+        raise _conflict(f"store {store.name} is being loaded; finish that first")
+
+
+def _require_not_switched_off(store: wire.Store) -> None:
+    """A program's start must not undo an operator's decision."""
+    if store.options.delivery_id:
+        advice = "switch it on with 'tideline store alter'"
+        raise _conflict(f"delivery of store {store.name} was switched off; {advice}")
+
+
+def _conflict(text: str) -> ConflictError:
+    error = ConflictError(text)
+    error.reason, error.status = "CONDITION_FAILED", "FAILED_PRECONDITION"
+    return error

@@ -14,6 +14,7 @@ import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.EraseRequest;
@@ -117,6 +118,14 @@ final class MessengerErasureTest {
               .sequenceId();
       chat.awaitDelivery(conversation);
       chat.unreact(conversation, id, user, "like");
+    }
+    chat.join("others", "ana");
+    for (String conversation : List.of("others", "empty")) {
+      TimelineKey timeline = TimelineKey.of(chat.store(), conversation);
+      client.append(
+          timeline, Message.builder().put("sender", user).put("text", "xprivatewords").build());
+      long id = client.append(timeline, Message.of("text", "liked")).sequenceId();
+      chat.react(conversation, id, user, "like");
     }
     chat.leave("walks", user);
     send("walks", "ana", "stays");

@@ -5,8 +5,10 @@ import static io.tideline.it.restore.ChatStores.INBOXES;
 import static io.tideline.it.restore.ChatStores.MEMBERSHIPS;
 import static io.tideline.it.restore.Places.connect;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.client.DeliveryReport;
+import io.tideline.client.DeliverySettings;
 import io.tideline.client.DeliverySpec;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.ErasureSpec;
@@ -17,6 +19,7 @@ import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.PartitionBacklog;
 import io.tideline.client.RestoreSpec;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.TidelineClient;
 import io.tideline.it.harness.InProcessCli;
 import io.tideline.server.node.Recovery;
@@ -123,6 +126,20 @@ final class RestoredMessengerTest {
     send("crowd", "large again");
     var _ = stores.sync("ana", position, texts);
     assertThat(texts).containsExactly("kept", "recalled", "new", "large again");
+  }
+
+  @Test
+  void aCopyThatHasDeliveredRefusesErasureWhileDeliveryIsOff() {
+    stores.purgeAll();
+    var _ = stores.restore(late, INBOXES);
+    var _ = stores.restore(late, MEMBERSHIPS);
+    var _ = stores.restore(late.withStore(CONVERSATIONS).withNewName("heir"), CONVERSATIONS);
+    DeliverySettings delivery = DeliverySettings.of(INBOXES, MEMBERSHIPS);
+    var _ = client.stores().alter("heir", StoreAlteration.builder().delivery(delivery).build());
+    var _ = client.stores().alter("heir", StoreAlteration.builder().noDelivery().build());
+
+    assertThatThrownBy(() -> client.stores().erase(ErasureSpec.of("heir").withTimeline("team")))
+        .hasMessageContaining("is switched off");
   }
 
   @Test

@@ -437,6 +437,7 @@ public final class GrpcServices {
                 rosterListing,
                 waits,
                 metas,
+                new TimelineListing(stores, forwarding, validator),
                 reads,
                 new TimelineEdits(stores, forwarding, validator, messages, operations),
                 new CursorRemovals(stores, forwarding, new VersionGate(catalog, stores))),

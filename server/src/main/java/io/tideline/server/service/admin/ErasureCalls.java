@@ -79,15 +79,6 @@ public final class ErasureCalls {
     return catalog.image().erasures().findRequest(store.storeId(), requestId).isPresent();
   }
 
-  /** Whether this identifier or prefix was ever erased in a store of this name. */
-  public boolean wasErased(StoreDescriptor store, byte[] key)
-      throws IOException, InterruptedException {
-    return catalog.erasures().stream()
-        .filter(erasure -> erasure.getStoresList().contains(store.name()))
-        .anyMatch(
-            erasure -> erasure.getHashesList().contains(ErasureHash.of(erasure.getSalt(), key)));
-  }
-
   /** Has the catalog record an erasure, which the cluster then completes. Returns its id. */
   public long record(StoreDescriptor store, EraseRequest request, CallContext context)
       throws Exception {

@@ -30,6 +30,7 @@ final class Contributions {
   private final EraseUserRequest request;
   private final TimelineId timeline;
   private final String reactionPrefix;
+  private boolean hasFoundAny;
 
   Contributions(ConversationSteps conversation, EraseUserRequest request) {
     this.conversation = conversation;
@@ -42,8 +43,8 @@ final class Contributions {
             : request.getReactionPrefix();
   }
 
-  /** Waits until that, and all before it, is delivered. Returns the first retained id. */
-  long remove() throws Exception {
+  /** Waits until that, and all before it, is delivered. */
+  void remove(boolean wasMember) throws Exception {
     StaleCopies copies = new StaleCopies(conversation);
     Coverage covered = Coverage.newBuilder().setNextSequenceId(1).build();
     do {
@@ -57,7 +58,10 @@ final class Contributions {
           page.getEntriesList().stream().filter(entry -> !reactions(entry).isEmpty()).toList());
       covered = page.getCoverage();
     } while (covered.getHasMore());
-    return covered.getFirstRetainedSequenceId();
+    if (wasMember || hasFoundAny) {
+      // A cap removes entries and leaves their copies, and nothing tells whose these are.
+      copies.withdrawThrough(covered.getFirstRetainedSequenceId() - 1);
+    }
   }
 
   private ScanResponse scan(long from, int limit) throws Exception {
@@ -103,6 +107,7 @@ final class Contributions {
               .setTimeline(timeline)
               .setSequenceId(entry.getSequenceId())
               .build();
+      hasFoundAny = true;
       steps.run(context -> steps.handlers().edits().recall(recall, context));
       return;
     }
@@ -131,6 +136,7 @@ final class Contributions {
               }
             });
     if (update.getOperationsCount() > 0) {
+      hasFoundAny = true;
       steps.run(context -> steps.handlers().edits().update(update.build(), context));
     }
   }

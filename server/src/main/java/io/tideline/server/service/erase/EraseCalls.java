@@ -5,8 +5,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.proto.internal.v1.ListRostersRequest;
-import io.tideline.proto.internal.v1.ListRostersResponse;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.EraseResponse;
 import io.tideline.proto.v1.EraseUserRequest;
@@ -40,7 +38,6 @@ public final class EraseCalls {
     StoreDescriptor store = erasures.requireStore(request.getStore(), context);
     if (!store.options().hasDelivery()) {
       requireNoCopies(store);
-      refuseIfCopiesWouldStay(store, request, context);
       return Reply.of(complete(store, request, context));
     }
     DeliveryStores all = requireManaged(store, context);
@@ -56,10 +53,15 @@ public final class EraseCalls {
     return Reply.of(withRelated(complete(store, named, context), all, context));
   }
 
-  /** A store that was restored under another name has its original's delivery id, but no copies. */
+  /**
+   * A store that was restored under another name has its original's delivery id, but no copies
+   * until it delivers itself.
+   */
   private static void requireNoCopies(StoreDescriptor store) {
     List<String> sources = store.facts().getRestore().getRestoredFromList();
-    if (store.options().getDeliveryId() != 0 && sources.stream().allMatch(store.name()::equals)) {
+    boolean mayHaveDelivered =
+        sources.isEmpty() || sources.contains(store.name()) || store.facts().hasLastDelivery();
+    if (store.options().getDeliveryId() != 0 && mayHaveDelivered) {
       throw Failure.of(
               ERROR_REASON_CONDITION_FAILED,
               "the delivery of store "
@@ -69,41 +71,6 @@ public final class EraseCalls {
           .withField("store")
           .withValue(store.name())
           .toException();
-    }
-  }
-
-  /** Without its delivery, a store does not know where its conversations were copied to. */
-  private void refuseIfCopiesWouldStay(
-      StoreDescriptor store, EraseRequest request, CallContext context) throws Exception {
-    // The inboxes belong to the original, which the reply names.
-    boolean isSideCopy =
-        store.facts().getRestore().getRestoredFromList().stream()
-            .anyMatch(origin -> !origin.equals(store.name()));
-    if (store.options().getDeliveryId() == 0
-        || isSideCopy
-        || erasures.isRecorded(store, request.getRequestId())) {
-      return;
-    }
-    for (byte[] key : ErasureCalls.keys(request, store)) {
-      ListRostersRequest.Builder listing =
-          ListRostersRequest.newBuilder()
-              .setStore(store.name())
-              .setPrefix(ByteString.copyFrom(key));
-      do {
-        ListRostersResponse page = handlers.rosterListing().list(listing.build(), context);
-        if (page.getConversationsCount() > 0) {
-          throw Failure.of(
-                  ERROR_REASON_CONDITION_FAILED,
-                  "delivery is switched off, so copies and memberships would stay; nothing was erased. First run `tideline store alter %s --inboxes STORE --memberships STORE`"
-                      .formatted(store.name()))
-              .withStore(store.name())
-              .withField("store")
-              .withValue(store.name())
-              .withLimit("a store with delivery")
-              .toException();
-        }
-        listing.setStart(page.getNextStart());
-      } while (!listing.getStart().isEmpty());
     }
   }
 

@@ -5,6 +5,7 @@ import io.tideline.server.service.admin.ErasureCalls;
 import io.tideline.server.service.backlog.DeliveryWaits;
 import io.tideline.server.service.member.RosterListing;
 import io.tideline.server.service.member.Rosters;
+import io.tideline.server.service.read.TimelineListing;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.records.CursorRemovals;
 import io.tideline.server.service.records.MetaListing;
@@ -20,6 +21,7 @@ public record Handlers(
     RosterListing rosterListing,
     DeliveryWaits waits,
     MetaListing metas,
+    TimelineListing timelines,
     TimelineReads reads,
     TimelineEdits edits,
     CursorRemovals cursors) {}

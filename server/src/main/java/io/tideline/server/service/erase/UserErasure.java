@@ -7,10 +7,12 @@ import io.tideline.proto.internal.v1.ListRostersRequest;
 import io.tideline.proto.internal.v1.MembersChange;
 import io.tideline.proto.v1.EraseUserRequest;
 import io.tideline.proto.v1.ListMetaRequest;
+import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.RemoveCursorsResponse;
+import io.tideline.proto.v1.TimelineHead;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Limits;
@@ -37,13 +39,7 @@ final class UserErasure {
     DeliveryStores all = steps.cleanup().stores();
     cleanByMemberships();
     cleanByRosters(); // A membership record may be unwritten or deleted.
-    if (steps.ask(
-        _ -> steps.handlers().erasures().wasErased(all.memberships(), user.toByteArray()))) {
-      // After an earlier erasure, nothing tells where the user has been.
-      steps.report("reading all conversations");
-      ConversationSteps.forEach(
-          steps, ListRostersRequest.newBuilder(), one -> new Contributions(one, request).remove());
-    }
+    cleanAllConversations();
     long cleanedCount;
     do {
       cleanedCount = conversationCount;
@@ -54,6 +50,28 @@ final class UserErasure {
 
   private void cleanByRosters() throws Exception {
     ConversationSteps.forEach(steps, ListRostersRequest.newBuilder().setUser(user), this::clean);
+  }
+
+  /** A user can write and react without being a member, also where nobody is one. */
+  private void cleanAllConversations() throws Exception {
+    steps.report("reading all conversations");
+    ListTimelinesRequest.Builder list = ListTimelinesRequest.newBuilder().setStore(steps.store());
+    do {
+      Listing.Page<TimelineHead> page =
+          steps.ask(
+              context ->
+                  steps
+                      .handlers()
+                      .timelines()
+                      .page(
+                          list.build(), steps.cleanup().present(context).conversations(), context));
+      for (TimelineHead head : page.items()) {
+        byte[] key = IdentifierCodec.encode(head.getTimeline().getFieldsList());
+        new Contributions(new ConversationSteps(steps, ByteString.copyFrom(key)), request)
+            .remove(false);
+      }
+      list.setPageToken(page.nextPageToken());
+    } while (!list.getPageToken().isEmpty());
   }
 
   private void clearStores(DeliveryStores all) throws Exception {
@@ -95,9 +113,7 @@ final class UserErasure {
       conversation.write(
           ConversationWrite.newBuilder().setChange(MembersChange.newBuilder().addRemove(user)));
     }
-    long firstRetained = new Contributions(conversation, request).remove();
-    // A cap removes entries and leaves their copies, and nothing tells whose these are.
-    new StaleCopies(conversation).withdrawThrough(firstRetained - 1);
+    new Contributions(conversation, request).remove(true);
     if (isKnown) {
       ConversationWrite.Builder forget = ConversationWrite.newBuilder();
       forget

@@ -178,21 +178,32 @@ class FailpointIT {
   private int guests;
 
   @Test
-  void splitsAndMergesAreCarriedOutOrUndone() throws Exception {
-    takeAll(STEPS.stream().takeWhile(step -> step.change() != Change.MOVE));
+  void splitsAreCarriedOutOrUndone() throws Exception {
+    takeAll(0, STEPS.stream().takeWhile(step -> step.change() == Change.SPLIT));
   }
 
-  /** Two splits come first, because two of the later steps merge neighbours. */
+  @Test
+  void mergesAreCarriedOutOrUndone() throws Exception {
+    List<Step> merges =
+        STEPS.stream()
+            .dropWhile(step -> step.change() == Change.SPLIT)
+            .takeWhile(step -> step.change() == Change.MERGE)
+            .toList();
+    takeAll(merges.size() * ROUNDS, merges.stream());
+  }
+
+  /** Two of these steps merge neighbours. */
   @Test
   void movesAndTheOtherStepsAreCarriedOutOrUndone() throws Exception {
-    takeAll(
-        Stream.concat(
-            at(Failpoint.SPLIT_PLANNED, Change.SPLIT, ASKED),
-            STEPS.stream().dropWhile(step -> step.change() != Change.MOVE)));
+    takeAll(2 * ROUNDS, STEPS.stream().dropWhile(step -> step.change() != Change.MOVE));
   }
 
-  /** {@code -Dtideline.failpoint=SPLIT_} chooses those whose names begin so. */
-  private void takeAll(Stream<Step> all) throws Exception {
+  /**
+   * {@code -Dtideline.failpoint=SPLIT_} chooses those whose names begin so.
+   *
+   * @param splits made before the first step, so that there is something to merge
+   */
+  private void takeAll(int splits, Stream<Step> all) throws Exception {
     String only = System.getProperty("tideline.failpoint", "");
     List<Step> steps = all.filter(step -> step.point().name().startsWith(only)).toList();
     assumeFalse(steps.isEmpty(), "no step of this test begins with " + only);
@@ -209,6 +220,9 @@ class FailpointIT {
                   .build());
       // No copy moves but those that are asked for.
       client.admin().setBalance(false);
+      for (int i = 0; i < splits; i++) {
+        splitWidest(client);
+      }
       Map<String, KeyedWriter.Ack> acks = new TreeMap<>();
       int number = 0;
       for (int round = 0; round < ROUNDS; round++) {
@@ -258,12 +272,24 @@ class FailpointIT {
         .build();
   }
 
+  private static List<PartitionInfo> partitions(TidelineClient client) {
+    return client.stores().describe(STORE).partitions().stream()
+        .sorted(Comparator.comparing(PartitionInfo::startKey))
+        .toList();
+  }
+
+  private void splitWidest(TidelineClient client) {
+    int start = widest();
+    int middle = (start + end(start)) / 2;
+    long id = partitions(client).get(starts.headSet(start).size()).partitionId();
+    var _ = client.admin().splitPartition(id, TIMELINES.get(middle).identifier());
+    starts.add(middle);
+    await("the split is over").atMost(PATIENCE).until(() -> isSettled(client));
+  }
+
   /** Has a partition changed, a node end on the way, and waits until all is well again. */
   private void take(Step step, TidelineClient client, ExecutorService threads) throws Exception {
-    List<PartitionInfo> partitions =
-        client.stores().describe(STORE).partitions().stream()
-            .sorted(Comparator.comparing(PartitionInfo::startKey))
-            .toList();
+    List<PartitionInfo> partitions = partitions(client);
     int start = step.change() == Change.MERGE ? leftOfDue(partitions, step) : widest();
     int middle = (start + end(start)) / 2;
     PartitionInfo partition = partitions.get(starts.headSet(start).size());

@@ -67,7 +67,7 @@ class FinalizeTest {
               () ->
                   assertThat(run(endpoint, "cluster status", ExitCode.OK))
                       .containsPattern("VERSION +0\\.2")
-                      .containsPattern("n2 +up +0\\.4"));
+                      .containsPattern("n2 +up +0\\.5"));
       await()
           .atMost(PATIENCE)
           .untilAsserted(
@@ -95,7 +95,7 @@ class FinalizeTest {
       assertThat(textField(client, "chat").folding()).isEqualTo(TextFolding.CASE);
       assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.5");
       assertThat(run(endpoint, "cluster status", ExitCode.OK))
-          .containsPattern("VERSION +0\\.4")
+          .containsPattern("VERSION +0\\.5")
           .doesNotContain("UPGRADE");
       for (int i = 0; i < 3; i++) {
         Path identity = identity(cluster.config(i));

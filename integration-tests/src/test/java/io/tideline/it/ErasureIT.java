@@ -15,6 +15,7 @@ import io.tideline.client.Message;
 import io.tideline.client.MetaListSpec;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.PartitionInfo;
+import io.tideline.client.PartitionStatus;
 import io.tideline.client.RetryPolicy;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.StoreSpec;
@@ -152,8 +153,28 @@ class ErasureIT {
         }
       }
       if (round < ROUNDS - 1) {
-        IntStream.range(0, cluster.size()).forEach(this::flush);
+        flushAll();
       }
+    }
+  }
+
+  /** A follower applies a write only after it is acknowledged, and cannot flush it before. */
+  private void flushAll() {
+    await("all replicas have applied the same")
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                IntStream.range(0, cluster.size()).mapToObj(this::appliedIndexes).distinct().count()
+                    == 1);
+    IntStream.range(0, cluster.size()).forEach(this::flush);
+  }
+
+  private Map<Long, Long> appliedIndexes(int node) {
+    try (TidelineClient own = client(node)) {
+      return own.admin().partitions(STORE).stream()
+          .collect(
+              Collectors.toMap(
+                  replica -> replica.partition().partitionId(), PartitionStatus::appliedIndex));
     }
   }
 
@@ -220,7 +241,7 @@ class ErasureIT {
     Map<Identifier, Long> positions =
         groups.stream().collect(Collectors.toMap(TimelineKey::identifier, _ -> 1L));
     client.cursors().setAll(STORE, reader, positions).forEach(result -> result.orThrow());
-    IntStream.range(0, cluster.size()).forEach(this::flush);
+    flushAll();
     client.cursors().commit(key(0, "inbox"), reader + "/phone", 1);
     client.cursors().set(key(1, "inbox"), reader, 0); // It is remembered, but makes no cursor.
     assertThat(filesWith("READEREND", 0)).anyMatch(file -> file.endsWith(".sst"));

@@ -30,7 +30,7 @@ final class BacklogCallsTest {
 
   @Test
   void anyNodeWaitsAndANewLeaderDeliversWhatWasLeft(@TempDir Path directory) throws Exception {
-    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+    try (TestCluster cluster = TestCluster.start(directory, 3).manual()) {
       ChatStores.create(cluster.node(0));
       cluster.awaitSettled();
       for (int i = 0; i < 3; i++) {

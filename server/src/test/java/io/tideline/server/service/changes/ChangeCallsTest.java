@@ -36,6 +36,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Share;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
@@ -189,7 +190,14 @@ final class ChangeCallsTest {
     }
   }
 
-  private List<Path> filesWith(String name) throws IOException {
+  private List<Path> filesWith(String name) {
+    return await()
+        .atMost(PATIENCE)
+        .ignoreExceptionsMatching(Transient.MISSING_FILE)
+        .until(() -> walkFor(name), _ -> true);
+  }
+
+  private List<Path> walkFor(String name) throws IOException {
     List<Path> found = new ArrayList<>();
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {

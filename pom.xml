@@ -99,6 +99,7 @@
     <netty.version>4.2.22.Final</netty.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <protobuf.version>4.37.1</protobuf.version>
     <re2j.version>1.8</re2j.version>
     <rocksdbjni.version>11.14.0</rocksdbjni.version>
@@ -586,6 +587,18 @@
           <exclusion>
             <groupId>org.reactivestreams</groupId>
             <artifactId>reactive-streams</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.postgresql</groupId>
+        <artifactId>postgresql</artifactId>
+        <version>${postgresql.version}</version>
+        <exclusions>
+          <!-- Only annotations. -->
+          <exclusion>
+            <groupId>org.checkerframework</groupId>
+            <artifactId>checker-qual</artifactId>
           </exclusion>
         </exclusions>
       </dependency>

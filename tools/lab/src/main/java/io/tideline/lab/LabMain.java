@@ -8,6 +8,7 @@ import io.tideline.lab.bench.conversations.ConversationsBenchCommand;
 import io.tideline.lab.bench.engine.EngineBenchCommand;
 import io.tideline.lab.bench.fanout.FanOutBenchCommand;
 import io.tideline.lab.bench.idle.IdleBenchCommand;
+import io.tideline.lab.bench.messenger.MessengerBenchCommand;
 import io.tideline.lab.bench.peers.PeersBenchCommand;
 import io.tideline.lab.bench.replication.BackupBenchCommand;
 import io.tideline.lab.bench.replication.CatchUpBenchCommand;
@@ -58,6 +59,7 @@ public final class LabMain {
         .addSubcommand(new ConversationsBenchCommand(context))
         .addSubcommand(new TablestoreBenchCommand(context))
         .addSubcommand(new PeersBenchCommand(context))
+        .addSubcommand(new MessengerBenchCommand(context))
         .addSubcommand(new SecurityBenchCommand(context))
         .addSubcommand(new SearchBenchCommand(context))
         .addSubcommand(new FailoverBenchCommand(context))

@@ -21,6 +21,7 @@ public final class BenchCommands {
         "  tideline bench sync --users 10000 --tails 50000",
         "  tideline bench tablestore",
         "  tideline bench peers",
+        "  tideline bench messenger --peers postgres",
         "  tideline bench security",
         "  tideline bench search --messages 500000",
         "  tideline bench failover --kills 10 --transfers 10",

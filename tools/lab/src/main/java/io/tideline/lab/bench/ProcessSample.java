@@ -34,6 +34,8 @@ public record ProcessSample(
   // Fields of /proc/PID/stat behind the name in parentheses, from 0.
   private static final int USER_TICKS = 11;
   private static final int SYSTEM_TICKS = 12;
+  private static final int ENDED_CHILDREN_USER_TICKS = 13;
+  private static final int ENDED_CHILDREN_SYSTEM_TICKS = 14;
 
   /** Each node of a cluster, in order. */
   public static List<ProcessSample> ofNodes(LocalCluster cluster) throws IOException {
@@ -68,6 +70,33 @@ public record ProcessSample(
         threads, residentBytes, cpuMillis(stat(directory)), threadCpuMillis(directory));
   }
 
+  /**
+   * Of a halted process and its children, with the CPU time of those that have ended. Memory that
+   * they share counts once.
+   */
+  public static ProcessSample withChildren(long pid) throws IOException {
+    String stat = stat(PROCESSES.resolve(Long.toString(pid)));
+    long ended = millis(stat, ENDED_CHILDREN_USER_TICKS, ENDED_CHILDREN_SYSTEM_TICKS);
+    ProcessSample sum = new ProcessSample(0, 0, ended, Map.of()).plus(proportional(pid));
+    for (ProcessHandle child : ProcessHandle.of(pid).orElseThrow().children().toList()) {
+      sum = sum.plus(proportional(child.pid()));
+    }
+    return sum;
+  }
+
+  private static ProcessSample proportional(long pid) throws IOException {
+    ProcessSample whole = of(PROCESSES, pid);
+    if (whole.residentBytes == 0) {
+      return whole; // It has ended, and has no maps to read.
+    }
+    long bytes =
+        Files.readAllLines(PROCESSES.resolve(pid + "/smaps_rollup")).stream()
+            .filter(line -> line.startsWith("Pss:"))
+            .mapToLong(line -> number(line, "Pss:") * KIBIBYTE)
+            .sum();
+    return new ProcessSample(whole.threads, bytes, whole.cpuMillis, whole.threadCpuMillis);
+  }
+
   private static long number(String line, String name) {
     return Long.parseLong(line.substring(name.length()).replace("kB", "").strip());
   }
@@ -96,10 +125,14 @@ public record ProcessSample(
     return Files.readString(directory.resolve("stat"));
   }
 
-  /** The name may hold anything, also spaces and parentheses: fields count from its end. */
   private static long cpuMillis(String stat) {
+    return millis(stat, USER_TICKS, SYSTEM_TICKS);
+  }
+
+  /** The name may hold anything, also spaces and parentheses: fields count from its end. */
+  private static long millis(String stat, int userField, int systemField) {
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-    return (Long.parseLong(fields[USER_TICKS]) + Long.parseLong(fields[SYSTEM_TICKS]))
+    return (Long.parseLong(fields[userField]) + Long.parseLong(fields[systemField]))
         * MILLIS_PER_TICK;
   }
 

@@ -4,31 +4,38 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
+import java.util.stream.Collectors;
 
 /**
- * Halts a server between its turns. It then uses no processor while another is measured, and what
- * it has put off, such as compaction, is left for its own next turn.
+ * Halts a server and its child processes between its turns. It then uses no processor while another
+ * is measured, and what it has put off, such as compaction, is left for its own next turn.
  *
  * <p>A shell sends the signals, which Java cannot. It kills the server when its input ends: also if
  * this process is killed, which a halted server would never notice.
  *
  * <p>Threading: confined. Lifetime: close it before the server is ended.
  */
-final class Reins implements AutoCloseable {
+public final class Reins implements AutoCloseable {
 
   private static final String SCRIPT =
       """
       trap '' INT HUP PIPE
-      while read -r signal; do kill -s "$signal" "$0" 2>/dev/null; echo $?; done
+      while read -r signal children; do
+        last=$children
+        kill -s "$signal" $children 2>/dev/null
+        kill -s "$signal" "$0" 2>/dev/null; echo $?
+      done
       kill -s KILL "$0"
+      kill -s CONT $last
       """;
 
   private final long pid;
   private final Process shell;
   private final Writer signals;
   private final BufferedReader answers;
+  private String children = "";
 
-  Reins(long pid) throws IOException {
+  public Reins(long pid) throws IOException {
     this.pid = pid;
     this.shell =
         new ProcessBuilder("/bin/sh", "-c", SCRIPT, Long.toString(pid))
@@ -38,12 +45,19 @@ final class Reins implements AutoCloseable {
     this.answers = shell.inputReader(StandardCharsets.US_ASCII);
   }
 
-  void halt() throws IOException {
+  public void halt() throws IOException {
     send("STOP");
+    // Only now can it start no more of them.
+    children =
+        ProcessHandle.of(pid).stream()
+            .flatMap(ProcessHandle::children)
+            .map(child -> " " + child.pid())
+            .collect(Collectors.joining());
+    send("STOP" + children);
   }
 
-  void resume() throws IOException {
-    send("CONT");
+  public void resume() throws IOException {
+    send("CONT" + children);
   }
 
   private void send(String signal) throws IOException {

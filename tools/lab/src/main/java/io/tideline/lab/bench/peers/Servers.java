@@ -1,9 +1,8 @@
 package io.tideline.lab.bench.peers;
 
 import io.tideline.lab.bench.BenchStore;
-import io.tideline.lab.bench.ToolsJar;
+import io.tideline.lab.bench.NodeLaunch;
 import io.tideline.lab.bench.WorkDirectory;
-import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
@@ -13,13 +12,11 @@ import io.tideline.tools.node.LocalCluster;
 import io.tideline.tools.node.NodePorts;
 import io.tideline.tools.node.NodeProcess;
 import java.io.Closeable;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -88,17 +85,10 @@ final class Servers implements Closeable {
 
   private Entrant startThisBuild(String name, WorkDirectory directory, Shape filled)
       throws IOException {
-    LocalCluster nodes = startNodes(directory, ownClassPath());
+    LocalCluster nodes = startNodes(directory, NodeLaunch.ownClassPath());
     Contender client =
         new TidelineContender(nodes.endpoints(), rows, shape.timelines(), setup.keys());
     return entrant(name, nodes, client, filled);
-  }
-
-  /** The tools jar names all that a node needs. The lab's further jars would add to its memory. */
-  private static String ownClassPath() {
-    String all = System.getProperty("java.class.path");
-    String first = all.split(File.pathSeparator, 2)[0];
-    return ToolsJar.isOne(Path.of(first)) ? first : all;
   }
 
   Entrant startBaseline(Path toolsJar) throws IOException {
@@ -114,25 +104,13 @@ final class Servers implements Closeable {
 
   /** With one store. */
   private LocalCluster startNodes(WorkDirectory directory, String classPath) throws IOException {
-    LocalCluster nodes = directory.cluster(setup.nodes(), setup.settings(), launch(classPath));
+    JavaLaunch launch = NodeLaunch.of(classPath, setup.baseline().isEmpty(), setup.jvmOptions());
+    LocalCluster nodes = directory.cluster(setup.nodes(), setup.settings(), launch);
     opened.push(nodes::close);
     nodes.startAll();
     var _ =
         BenchStore.create(nodes.endpoints(), setup.nodes(), setup.partitions(), shape.timelines());
     return nodes;
-  }
-
-  /** The launcher starts benchmarks and nodes alike, and leaves the size of the heap to the JVM. */
-  private JavaLaunch launch(String classPath) {
-    JavaLaunch like = JavaLaunch.likeThisProcess(Main.class.getName(), WorkDirectory.NODE_HEAP);
-    List<String> options = new ArrayList<>(like.jvmOptions());
-    options.removeIf(option -> option.startsWith("-Xmx"));
-    if (setup.baseline().isPresent()) {
-      // It fits this build only, and is part of a node's resident memory.
-      options.removeIf(option -> option.startsWith("-XX:AOTCache="));
-    }
-    options.addAll(setup.jvmOptions());
-    return new JavaLaunch(like.java(), options, classPath, like.mainClass());
   }
 
   private Entrant entrant(String name, LocalCluster nodes, Contender client, Shape filled)

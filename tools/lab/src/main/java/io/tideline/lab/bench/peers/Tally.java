@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * The measured turns of one system under one workload. Figures are of all turns together: a median
  * would leave out the turn in which a flush or a merge fell.
  */
-final class Tally {
+public final class Tally {
 
   /** What Linux leaves of "C1 CompilerThread0" and "C2 CompilerThread0" ends with this. */
   private static final String COMPILER = " CompilerThre";
@@ -37,7 +37,7 @@ final class Tally {
   /**
    * @param entriesAfter that the system holds after the turn
    */
-  void add(
+  public void add(
       Turn.Result turn,
       ProcessSample before,
       ProcessSample after,
@@ -67,7 +67,7 @@ final class Tally {
     return (serverCpuMillis - compilingMillis()) * 1e3 / operations;
   }
 
-  double perSecond() {
+  public double perSecond() {
     return operations * 1e9 / nanos;
   }
 
@@ -75,7 +75,7 @@ final class Tally {
     return ratesOfTurns.getLast();
   }
 
-  ObjectNode json() {
+  public ObjectNode json() {
     ObjectNode json =
         Json.object()
             .put("per_second", Math.round(perSecond()))
@@ -94,7 +94,7 @@ final class Tally {
   }
 
   /** Microseconds for an operation by name. Wrong if threads change names, as Cassandra's do. */
-  ObjectNode threadsJson() {
+  public ObjectNode threadsJson() {
     ObjectNode threads = Json.object();
     threadCpuMillis.forEach((thread, millis) -> threads.put(thread, microsEach(millis)));
     return threads;

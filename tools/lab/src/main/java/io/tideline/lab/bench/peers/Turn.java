@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: the thread that a client completes a call on makes the next one. The benchmark adds
  * no thread of its own, whose waking would be counted as the client's.
  */
-final class Turn {
+public final class Turn {
 
   /** Makes calls, one after the other. */
-  interface Caller {
+  public interface Caller {
     /** Null if it has no more to do. */
     @Nullable Call next();
   }
@@ -31,15 +32,15 @@ final class Turn {
   /**
    * @param done completes when the reply is checked
    */
-  record Call(int operations, CompletableFuture<?> done) {}
+  public record Call(int operations, CompletableFuture<?> done) {}
 
   /**
    * @param latencyMicros of calls, from building the request until the reply is checked
    */
-  record Result(long operations, long nanos, Histogram latencyMicros) {}
+  public record Result(long operations, long nanos, Histogram latencyMicros) {}
 
   /** A call is given up after this long. Cold servers on a busy machine need seconds. */
-  static final Duration CALL_MAX = Duration.ofSeconds(60);
+  public static final Duration CALL_MAX = Duration.ofSeconds(60);
 
   private static final long LATENCY_MICROS_MAX = TimeUnit.MICROSECONDS.convert(CALL_MAX);
 
@@ -64,8 +65,15 @@ final class Turn {
    */
   static Result run(List<Caller> callers, Duration length, LongSupplier nanoClock)
       throws InterruptedException, ExecutionException {
+    return run(callers, length, nanoClock, Runnable::run);
+  }
+
+  /** The same for callers that block, each of which needs one of these threads. */
+  public static Result run(
+      List<Caller> callers, Duration length, LongSupplier nanoClock, Executor threads)
+      throws InterruptedException, ExecutionException {
     Turn turn = new Turn(callers.size(), length, nanoClock);
-    callers.forEach(turn::keepCalling);
+    callers.forEach(caller -> threads.execute(() -> turn.keepCalling(caller)));
     turn.awaitEnd();
     return new Result(
         turn.operations.sum(), nanoClock.getAsLong() - turn.startNanos, turn.latencyMicros);

@@ -3,17 +3,15 @@ package io.tideline.lab.bench.search;
 import io.tideline.client.Message;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.search.IndexSchema;
+import io.tideline.lab.bench.ChatLogs;
 import io.tideline.server.search.text.Analyzers;
 import io.tideline.server.search.text.Chain;
 import io.tideline.server.search.text.Word;
 import io.tideline.tools.chat.ChatGenerator;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.ChatShape;
-import io.tideline.tools.chat.LogReader;
-import io.tideline.tools.chat.MalformedLineException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,28 +80,7 @@ final class Chat {
 
   /** With the texts of all chat logs in a directory. */
   static Chat read(Path directory) throws IOException {
-    List<ChatMessage> pool = new ArrayList<>();
-    try (Stream<Path> files = Files.list(directory)) {
-      for (Path file : files.filter(Chat::isLog).sorted().toList()) {
-        read(file, pool);
-      }
-    }
-    if (pool.isEmpty()) {
-      throw new IOException(directory + " has no chat in files named *.jsonl or *.jsonl.gz");
-    }
-    return new Chat(pool);
-  }
-
-  private static boolean isLog(Path file) {
-    return file.toString().endsWith(".jsonl") || file.toString().endsWith(".jsonl.gz");
-  }
-
-  private static void read(Path file, List<ChatMessage> pool) throws IOException {
-    try {
-      pool.addAll(LogReader.messages(file, Long.MAX_VALUE));
-    } catch (MalformedLineException malformed) {
-      throw new IOException(file + ": " + malformed.getMessage(), malformed);
-    }
+    return new Chat(ChatLogs.read(directory));
   }
 
   Line line(long number) {

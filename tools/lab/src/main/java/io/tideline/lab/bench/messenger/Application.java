@@ -1,0 +1,136 @@
+package io.tideline.lab.bench.messenger;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.Recorder;
+
+/**
+ * The messenger on one backend: it makes the operations of the workloads, and has each answer
+ * checked. An operation follows from its number, so all systems get the same ones.
+ *
+ * <p>Threading: {@link #operate} is for many threads; the rest runs between turns.
+ */
+final class Application {
+  private static final int GROUP_EVERY = 10;
+  private static final int LIST_EVERY = 10;
+  private static final int SEARCH_EVERY = 100;
+
+  /** Rare, since it waits for delivery. A prime, so that it meets all kinds of operations. */
+  private static final int TIMED_EVERY = 199;
+
+  /** The users whose inboxes are read to the end after a series of rounds. */
+  private static final int AUDITED_USERS = 32;
+
+  private final Backend backend;
+  private final Population people;
+  private final List<Question> questions;
+  private final LongSupplier nanoClock;
+  private final Ledger ledger;
+  private final Device[] devices;
+  private final Device[] devicesBehind;
+  private final Recorder toDeviceMicros = new Recorder(3);
+
+  Application(
+      Backend backend, Population people, List<Question> questions, LongSupplier nanoClock) {
+    this.backend = backend;
+    this.people = people;
+    this.questions = questions;
+    this.nanoClock = nanoClock;
+    this.ledger = new Ledger(people);
+    this.devices = new Device[people.users()];
+    this.devicesBehind = new Device[people.users()];
+  }
+
+  void load(Collection<Workload> workloads, Callers callers) throws InterruptedException {
+    backend.create(people, callers);
+    if (workloads.contains(Workload.PULL)) {
+      callers.forEach(
+          people.users(), user -> devicesBehind[user] = new Device(backend, ledger, user));
+    }
+    backend.load(people);
+    people.history().forEach(ledger::acknowledge);
+    backend.settle();
+  }
+
+  /** Puts the devices that these workloads need at the ends of their inboxes. */
+  void connectDevices(Collection<Workload> workloads, Callers callers) throws InterruptedException {
+    int count = workloads.stream().anyMatch(Workload::isMix) ? people.users() : AUDITED_USERS;
+    callers.forEach(count, user -> devices[user] = new Device(backend, ledger, user));
+  }
+
+  void operate(Workload workload, long number) {
+    RandomGenerator random = new SplittableRandom(number);
+    switch (workload) {
+      case SEND_2 -> send(people.pair(random), random);
+      case SEND_50 -> send(people.group(random), random);
+      case PULL -> devicesBehind[(int) (number % people.users())].pullHistory();
+      case LIST -> ledger.checkList(random.nextInt(people.users()), backend::list);
+      case SEARCH -> search(random);
+      case FIRST_MINUTE, MIXED, THREE_CALLS -> mix(number, random);
+    }
+  }
+
+  private Line send(int conversation, RandomGenerator random) {
+    int sender = people.member(conversation, random);
+    String text = people.text(random);
+    Line line = new Line(conversation, backend.send(conversation, sender, text), sender, text);
+    ledger.acknowledge(line);
+    return line;
+  }
+
+  private void search(RandomGenerator random) {
+    Question question = questions.get(random.nextInt(questions.size()));
+    List<Line> hits = backend.search(question.user(), question.word());
+    hits.forEach(hit -> ledger.witness(question.user(), hit));
+    question.check(hits);
+  }
+
+  /** The remainders differ, so that the dear parts fall into different operations. */
+  private void mix(long number, RandomGenerator random) {
+    long start = nanoClock.getAsLong();
+    Line line =
+        send(number % GROUP_EVERY == 1 ? people.group(random) : people.pair(random), random);
+    int reader;
+    do {
+      reader = people.member(line.conversation(), random);
+    } while (reader == line.sender());
+    if (number % TIMED_EVERY == 0) {
+      backend.awaitDelivery(line.conversation(), line.id());
+      devices[reader].receive(line);
+      toDeviceMicros.recordValue(TimeUnit.NANOSECONDS.toMicros(nanoClock.getAsLong() - start));
+    } else {
+      devices[reader].pull();
+    }
+    ledger.markedRead(reader, line, backend.markRead(line.conversation(), reader, line.id()));
+    if (number % LIST_EVERY == 2) {
+      ledger.checkList(reader, backend::list);
+    }
+    if (number % SEARCH_EVERY == 3) {
+      search(random);
+    }
+  }
+
+  void settle() throws InterruptedException {
+    backend.settle();
+  }
+
+  /** The times from a send until a device had the message, since the last call of this. */
+  Histogram takeToDeviceMicros() {
+    return toDeviceMicros.getIntervalHistogram();
+  }
+
+  /** An acknowledgement alone does not show that anything was delivered. */
+  void audit(Callers callers) throws InterruptedException {
+    ledger.checkDense();
+    callers.forEach(AUDITED_USERS, user -> devices[user].checkComplete());
+  }
+
+  long messages() {
+    return ledger.messages();
+  }
+}

@@ -1,0 +1,54 @@
+package io.tideline.lab.bench.messenger;
+
+import java.time.Instant;
+import java.util.List;
+
+/** A messenger's storage, as its application calls it. Calls block, and come from many threads. */
+interface Backend {
+
+  /** The most messages of a pull or a search. */
+  int PAGE = 20;
+
+  /** Where the count of a conversation's unread messages stops. */
+  int UNREAD_MAX = 1_000;
+
+  /** A place in a user's inbox. Immutable. */
+  interface Position {
+    Pulled pull();
+  }
+
+  record Pulled(List<Line> lines, Position next) {}
+
+  /** A row of a user's list of conversations. */
+  record Listed(Line last, Instant time, long readThrough, int unread) {}
+
+  /** Creates the conversations with their members. */
+  void create(Population people, Callers callers) throws InterruptedException;
+
+  /** Loads the history in bulk. */
+  void load(Population people);
+
+  /** Returns the message's id once it is durable. */
+  long send(int conversation, int sender, String text);
+
+  /** Waits until a sent message is in all its inboxes. */
+  default void awaitDelivery(int conversation, long id) {}
+
+  /** Whether an inbox has the messages of a conversation in the order of their ids. */
+  default boolean keepsOrder() {
+    return true;
+  }
+
+  Position endOfInbox(int user);
+
+  /** Returns the id through which the user has now read. */
+  long markRead(int conversation, int user, long id);
+
+  /** Newest first. */
+  List<Listed> list(int user);
+
+  List<Line> search(int user, String word);
+
+  /** Waits until all that was sent is delivered and indexed. */
+  void settle() throws InterruptedException;
+}

@@ -1,0 +1,65 @@
+package io.tideline.lab.bench.messenger;
+
+import io.tideline.lab.bench.peers.Turn;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+
+/** Platform threads that make numbered, blocking calls. */
+final class Callers implements AutoCloseable {
+  static final int COUNT = 32;
+  static final Duration UNTIL_DONE = ChronoUnit.FOREVER.getDuration();
+
+  private static final Turn.Call DONE = new Turn.Call(1, CompletableFuture.completedFuture(true));
+
+  private final ExecutorService threads =
+      Executors.newFixedThreadPool(
+          COUNT, Thread.ofPlatform().name("caller-", 0).daemon().factory());
+  private final LongSupplier nanoClock;
+
+  Callers(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+  }
+
+  /** Calls with 0, 1, 2 and so on, until the count or the time is reached. */
+  Turn.Result run(long count, Duration length, LongConsumer call) throws InterruptedException {
+    AtomicLong next = new AtomicLong();
+    Turn.Caller caller =
+        () -> {
+          long number = next.getAndIncrement();
+          if (number >= count) {
+            return null;
+          }
+          call.accept(number);
+          return DONE;
+        };
+    try {
+      return Turn.run(Collections.nCopies(COUNT, caller), length, nanoClock, threads);
+    } catch (ExecutionException failed) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          "a call failed: " + failed.getCause(),
+          "Run again with --directory, which keeps the servers' logs.",
+          failed);
+    }
+  }
+
+  void forEach(int count, IntConsumer call) throws InterruptedException {
+    var _ = run(count, UNTIL_DONE, number -> call.accept((int) number));
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+  }
+}

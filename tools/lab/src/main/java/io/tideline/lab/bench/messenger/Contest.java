@@ -1,0 +1,157 @@
+package io.tideline.lab.bench.messenger;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives the systems their turns. In a round, the one that was slower works for a set time, and the
+ * other then makes the same operations. So both always hold the same messages.
+ *
+ * <p>The mixes have rounds of their own: bare sends would leave their devices far behind.
+ */
+final class Contest {
+
+  /**
+   * @param turn of a single kind of call; a mix gets twice as long
+   * @param firstMinute counted from the start of the node's process
+   */
+  record Plan(
+      Population people,
+      List<Question> questions,
+      Set<Workload> workloads,
+      int rounds,
+      Duration turn,
+      Duration firstMinute) {}
+
+  private final Plan plan;
+  private final Callers callers;
+  private final Report report;
+  private final LongSupplier nanoClock;
+  private final Consumer<String> progress;
+  private final List<Side> sides = new ArrayList<>();
+
+  Contest(
+      Plan plan,
+      Callers callers,
+      Report report,
+      LongSupplier nanoClock,
+      Consumer<String> progress) {
+    this.plan = plan;
+    this.callers = callers;
+    this.report = report;
+    this.nanoClock = nanoClock;
+    this.progress = progress;
+  }
+
+  void run(TidelineServer node, @Nullable Server peer) throws IOException, InterruptedException {
+    List<Server> servers = peer == null ? List.of(node) : List.of(node, peer);
+    for (Server server : servers) {
+      progress.accept("starting " + server.name() + " ...");
+      server.start();
+      server.reins().halt();
+    }
+    load(servers, asked(workload -> workload != Workload.THREE_CALLS));
+    if (plan.workloads.contains(Workload.FIRST_MINUTE)) {
+      measureFirstMinute(node);
+    }
+    measure(asked(workload -> !workload.isMix()));
+    measure(asked(Workload.MIXED::equals));
+    load(servers, asked(Workload.THREE_CALLS::equals));
+    measure(asked(Workload.THREE_CALLS::equals));
+    node.stop();
+  }
+
+  private List<Workload> asked(Predicate<Workload> kind) {
+    return plan.workloads.stream().filter(kind).sorted().toList();
+  }
+
+  private void load(List<Server> servers, List<Workload> workloads)
+      throws IOException, InterruptedException {
+    if (workloads.isEmpty()) {
+      return;
+    }
+    boolean byThreeCalls = workloads.contains(Workload.THREE_CALLS);
+    sides.clear();
+    for (Server server : servers) {
+      progress.accept("loading " + server.name() + " ...");
+      server.reins().resume();
+      Application application =
+          new Application(server.backend(byThreeCalls), plan.people, plan.questions, nanoClock);
+      application.load(workloads, callers);
+      if (!byThreeCalls) {
+        report.loaded(server.name(), application.messages(), server.flush());
+      }
+      server.reins().halt();
+      sides.add(new Side(server, application, callers, nanoClock));
+    }
+  }
+
+  /** Loading has warmed the node up, so it is restarted. */
+  private void measureFirstMinute(TidelineServer node) throws IOException, InterruptedException {
+    connectDevices(List.of(Workload.FIRST_MINUTE));
+    progress.accept("restarting " + node.name() + " ...");
+    node.stop();
+    long start = nanoClock.getAsLong();
+    node.start();
+    node.reins().halt();
+    int rounds = 0;
+    do {
+      round(Workload.FIRST_MINUTE, ++rounds);
+    } while (nanoClock.getAsLong() - start < plan.firstMinute.toNanos());
+    finish(List.of(Workload.FIRST_MINUTE), rounds);
+  }
+
+  private void measure(List<Workload> workloads) throws IOException, InterruptedException {
+    if (workloads.isEmpty()) {
+      return;
+    }
+    connectDevices(workloads);
+    for (int round = 1; round <= plan.rounds; round++) {
+      for (Workload workload : workloads) {
+        round(workload, round);
+      }
+    }
+    finish(workloads, Math.ceilDiv(plan.rounds, 2));
+  }
+
+  private void connectDevices(List<Workload> workloads) throws IOException, InterruptedException {
+    for (Side side : sides) {
+      side.connectDevices(workloads);
+    }
+  }
+
+  private void round(Workload workload, int number) throws IOException, InterruptedException {
+    List<Side> slowestFirst = new ArrayList<>(sides);
+    slowestFirst.sort(Comparator.comparingLong(side -> -side.nanosOfLastTurn(workload)));
+    Duration length = plan.turn.multipliedBy(workload.isMix() ? 2 : 1);
+    long count = slowestFirst.removeFirst().takeTurn(workload, Long.MAX_VALUE, length);
+    for (Side side : slowestFirst) {
+      side.takeTurn(workload, count, Callers.UNTIL_DONE);
+    }
+    progress.accept(workload + ", round " + number + ": " + Report.summary(figures(workload, 1)));
+  }
+
+  private void finish(List<Workload> workloads, int countedRounds)
+      throws IOException, InterruptedException {
+    for (Side side : sides) {
+      side.audit();
+    }
+    workloads.forEach(workload -> report.add(workload, figures(workload, countedRounds)));
+  }
+
+  private Map<String, Figures> figures(Workload workload, int lastRounds) {
+    Map<String, Figures> bySystem = new LinkedHashMap<>();
+    sides.forEach(side -> bySystem.put(side.name(), side.ofLastTurns(workload, lastRounds)));
+    return bySystem;
+  }
+}

@@ -1,0 +1,67 @@
+package io.tideline.lab.bench.messenger;
+
+import static io.tideline.lab.LabCommand.rounded;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.lab.bench.ProcessSample;
+import io.tideline.lab.bench.peers.Tally;
+import io.tideline.lab.bench.peers.Turn;
+import java.util.List;
+import org.HdrHistogram.Histogram;
+
+/** The turns of one system under one workload, added up. */
+final class Figures {
+
+  /**
+   * One turn.
+   *
+   * @param calls with the time until all was delivered and indexed
+   * @param messages that the system holds afterwards
+   */
+  record Measured(
+      Turn.Result calls,
+      ProcessSample before,
+      ProcessSample after,
+      long clientNanos,
+      long messages,
+      Histogram toDeviceMicros) {}
+
+  private final Tally tally = new Tally();
+  private final Histogram toDeviceMicros = new Histogram(3);
+
+  Figures(List<Measured> turns) {
+    for (Measured turn : turns) {
+      tally.add(turn.calls, turn.before, turn.after, turn.clientNanos, turn.messages);
+      toDeviceMicros.add(turn.toDeviceMicros);
+    }
+  }
+
+  double perSecond() {
+    return tally.perSecond();
+  }
+
+  ObjectNode json() {
+    ObjectNode json = tally.json();
+    double cpu = json.path("server_cpu_us").asDouble();
+    json.put(
+        "compiling_percent",
+        cpu == 0 ? 0 : Math.round(100 * json.path("compiling_cpu_us").asDouble() / cpu));
+    if (toDeviceMicros.getTotalCount() > 0) {
+      json.put("to_device_p50_ms", rounded(toDeviceMicros.getValueAtPercentile(50) / 1e3))
+          .put("to_device_p99_ms", rounded(toDeviceMicros.getValueAtPercentile(99) / 1e3))
+          .put("to_device_samples", toDeviceMicros.getTotalCount());
+    }
+    return json.set("thread_cpu_us", tally.threadsJson());
+  }
+
+  String summary() {
+    ObjectNode json = json();
+    return "%d/s, CPU %d us (JIT %d%%) + client %d us, p99 %d ms"
+        .formatted(
+            json.path("per_second").asLong(),
+            json.path("server_cpu_us").asLong(),
+            json.path("compiling_percent").asLong(),
+            json.path("client_cpu_us").asLong(),
+            json.path("p99_ms").asLong());
+  }
+}

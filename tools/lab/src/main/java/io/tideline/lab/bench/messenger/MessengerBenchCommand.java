@@ -1,0 +1,260 @@
+package io.tideline.lab.bench.messenger;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.ChatLogs;
+import io.tideline.lab.bench.WorkDirectory;
+import io.tideline.tools.chat.ChatGenerator;
+import io.tideline.tools.chat.ChatMessage;
+import io.tideline.tools.chat.ChatShape;
+import io.tideline.tools.cli.Column;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.Output;
+import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.cli.ToolException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code tideline bench messenger}. */
+@Command(
+    name = "messenger",
+    description = "Measure a whole messenger on Tideline and on PostgreSQL.",
+    footer = {
+      "",
+      "Starts one server of each on this machine and loads them alike. They take turns at the same",
+      "operations from 32 blocking callers, while the other is halted. A turn ends when all is",
+      "delivered and indexed. Every answer is checked. A ratio is Tideline's rate divided by",
+      "PostgreSQL's. Takes five minutes. Linux only.",
+      "",
+      "Examples:",
+      "  tideline bench messenger --peers postgres",
+      "  tideline bench messenger --scale 10 --output json",
+      "  tideline bench messenger --peers none --workloads mixed --jvm-option=-XX:+UseParallelGC",
+    })
+public final class MessengerBenchCommand extends LabCommand {
+  private static final int USERS = 1_000;
+
+  /** The users of one group. */
+  private static final double SCALE_MIN = 0.05;
+
+  /** The history is in the client's heap. */
+  private static final int SCALE_MAX = 100;
+
+  /** With about as much Chinese as the public logs have. */
+  private static final ChatShape GENERATED = new ChatShape(2_000, 2_000, 0.05, 100);
+
+  private static final int GENERATED_TEXTS_PER_USER = 100;
+
+  private static final List<Column> RESULTS =
+      List.of(
+          Column.text("WORKLOAD", "workload"),
+          Column.text("SYSTEM", "system"),
+          Column.number("PER SECOND", "per_second"),
+          decimal("RATIO", "ratio"),
+          decimal("P99 MS", "p99_ms"),
+          decimal("SERVER CPU US", "server_cpu_us"),
+          Column.number("JIT %", "compiling_percent"),
+          decimal("CLIENT CPU US", "client_cpu_us"),
+          decimal("TO DEVICE P50 MS", "to_device_p50_ms"),
+          Column.number("RSS MIB", "rss_mib"));
+
+  private static final List<Column> LOADED =
+      List.of(
+          Column.text("SYSTEM", "system"),
+          Column.number("MESSAGES LOADED", "messages"),
+          Column.number("DISK BYTES EACH", "disk_bytes_per_message"));
+
+  @Option(
+      names = "--peers",
+      paramLabel = "postgres|none",
+      defaultValue = PostgresServer.NAME,
+      description = "The system beside Tideline (default: ${DEFAULT-VALUE}).")
+  private String peer;
+
+  @Option(
+      names = "--workloads",
+      paramLabel = "NAME",
+      split = ",",
+      description = "Some of ${COMPLETION-CANDIDATES} (default: all).")
+  private Set<Workload> workloads = EnumSet.allOf(Workload.class);
+
+  @Option(
+      names = "--rounds",
+      paramLabel = "N",
+      defaultValue = "6",
+      description = "Turns for each workload; the later half counts (default: ${DEFAULT-VALUE}).")
+  private int rounds;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "SECONDS",
+      defaultValue = "2",
+      description = "The slower system's turn; twice that in a mix (default: ${DEFAULT-VALUE}).")
+  private double seconds;
+
+  @Option(
+      names = "--first-minute",
+      paramLabel = "SECONDS",
+      defaultValue = "60",
+      description = "Length of that workload, from the node's start (default: ${DEFAULT-VALUE}).")
+  private int firstMinuteSeconds;
+
+  @Option(
+      names = "--scale",
+      paramLabel = "FACTOR",
+      defaultValue = "1",
+      description = "Times 1,000 users and 60,000 messages of history (default: ${DEFAULT-VALUE}).")
+  private double scale;
+
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      description = "Chat logs for the texts (default: TIDELINE_CHAT_LOGS, else generated chat).")
+  private @Nullable Path data;
+
+  @Option(
+      names = "--connections",
+      paramLabel = "N",
+      defaultValue = "16",
+      description = "Size of the pool of connections to PostgreSQL (default: ${DEFAULT-VALUE}).")
+  private int connections;
+
+  @Option(
+      names = "--set",
+      paramLabel = "KEY=VALUE",
+      description = "A key of the configuration of Tideline's node; repeat.")
+  private List<String> settings = new ArrayList<>();
+
+  @Option(
+      names = "--jvm-option",
+      paramLabel = "OPTION",
+      description = "Further option for the JVM of Tideline's node, as of a profiler; repeat.")
+  private List<String> jvmOptions = new ArrayList<>();
+
+  @Option(
+      names = "--directory",
+      paramLabel = "DIR",
+      description =
+          "A new or empty directory for data and logs (default: a temporary one, removed).")
+  private @Nullable Path directory;
+
+  public MessengerBenchCommand(ToolContext context) {
+    super(context);
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    checkOptions();
+    Output output = output();
+    try (WorkDirectory where = new WorkDirectory(context, directory)) {
+      ObjectNode json = measure(where.path()).json();
+      if (output.isJson()) {
+        output.done("", json);
+      } else {
+        output.list(RESULTS, Json.objects(json, "results"), "");
+        output.gap();
+        output.list(LOADED, Json.objects(json, "loaded"), "");
+      }
+    }
+    return ExitCode.OK;
+  }
+
+  private void checkOptions() {
+    require(
+        peer.equals("none") || peer.equals(PostgresServer.NAME),
+        "--peers " + peer + " is neither none nor postgres");
+    require(!workloads.isEmpty(), "--workloads names none of " + List.of(Workload.values()));
+    require(rounds >= 1, "--rounds " + rounds + " is below 1");
+    require(seconds > 0, "--seconds " + seconds + " is not above 0");
+    require(firstMinuteSeconds >= 0, "--first-minute " + firstMinuteSeconds + " is negative");
+    require(
+        scale >= SCALE_MIN && scale <= SCALE_MAX,
+        "--scale " + scale + " is outside " + SCALE_MIN + ".." + SCALE_MAX);
+    requireInRange("--connections", connections, 1, Callers.COUNT);
+  }
+
+  private Report measure(Path where) throws IOException, InterruptedException {
+    PostgresPrograms programs = peer.equals(PostgresServer.NAME) ? findPostgres() : null;
+    Contest.Plan plan = plan();
+    Report report =
+        new Report(asked().put("postgres_version", programs == null ? null : programs.version()));
+    try (Callers callers = new Callers(context.nanoClock());
+        TidelineServer node = new TidelineServer(where, settings, jvmOptions, context.nanoClock());
+        Server postgres =
+            programs == null ? null : new PostgresServer(programs, where, connections)) {
+      new Contest(plan, callers, report, context.nanoClock(), this::tell).run(node, postgres);
+    }
+    return report;
+  }
+
+  private PostgresPrograms findPostgres() {
+    return PostgresPrograms.find(context.environment().getOrDefault("PATH", ""))
+        .orElseThrow(
+            () ->
+                new ToolException(
+                    ExitCode.CONFIG,
+                    "there is no postgres on the PATH or in /usr/lib/postgresql",
+                    "Use --peers none, or " + PostgresPrograms.INSTALL + "."));
+  }
+
+  private Contest.Plan plan() throws IOException {
+    Population people = new Population(users(), texts());
+    List<Question> questions = Question.draw(people);
+    require(
+        !questions.isEmpty(), "the chat logs have no word of 4 to 20 letters a-z to search for");
+    return new Contest.Plan(
+        people,
+        questions,
+        workloads,
+        rounds,
+        Duration.ofNanos(Math.round(seconds * 1e9)),
+        Duration.ofSeconds(firstMinuteSeconds));
+  }
+
+  private int users() {
+    return (int) Math.round(scale * USERS / Population.GROUP_SIZE) * Population.GROUP_SIZE;
+  }
+
+  private Optional<Path> logs() {
+    return Optional.ofNullable(data)
+        .or(
+            () ->
+                Optional.ofNullable(context.environment().get("TIDELINE_CHAT_LOGS"))
+                    .filter(name -> !name.isEmpty())
+                    .map(Path::of));
+  }
+
+  private List<String> texts() throws IOException {
+    Optional<Path> logs = logs();
+    Stream<ChatMessage> chat =
+        logs.isPresent()
+            ? ChatLogs.read(logs.get()).stream()
+            : Stream.generate(new ChatGenerator(1, GENERATED)::next)
+                .limit((long) GENERATED_TEXTS_PER_USER * users());
+    // PostgreSQL's text cannot hold NUL.
+    return chat.map(message -> message.text().replace('\0', ' ')).toList();
+  }
+
+  private ObjectNode asked() {
+    return Json.object()
+        .put("processors", Runtime.getRuntime().availableProcessors())
+        .put("users", users())
+        .put("texts", logs().isPresent() ? "logs" : "generated")
+        .put("callers", Callers.COUNT)
+        .put("connections", connections)
+        .put("seconds", seconds)
+        .put("rounds", rounds)
+        .put("first_minute_seconds", firstMinuteSeconds);
+  }
+}

@@ -1,0 +1,110 @@
+package io.tideline.lab.bench.messenger;
+
+import static io.tideline.lab.bench.messenger.Conversations.name;
+import static io.tideline.lab.bench.messenger.Conversations.userName;
+
+import io.tideline.client.DeviceEvent;
+import io.tideline.client.DevicePage;
+import io.tideline.client.DevicePosition;
+import io.tideline.client.Message;
+import io.tideline.client.Messenger;
+import io.tideline.client.PartitionBacklog;
+import io.tideline.client.TidelineClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** Tideline through {@link Messenger}: the cluster delivers. */
+final class OneCallBackend implements Backend {
+  private static final Duration POLL = Duration.ofMillis(10);
+  private static final Duration LAG_MAX = Duration.ofMinutes(5);
+
+  private final Messenger messenger;
+  private final Conversations conversations;
+
+  OneCallBackend(TidelineClient client) {
+    this.messenger = client.messenger("chat");
+    this.conversations = new Conversations(client, messenger.store());
+  }
+
+  @Override
+  public void create(Population people, Callers callers) throws InterruptedException {
+    messenger.createStores();
+    callers.forEach(
+        people.conversations(),
+        conversation ->
+            messenger.join(
+                name(conversation),
+                Arrays.stream(people.members(conversation))
+                    .mapToObj(Conversations::userName)
+                    .toList()));
+  }
+
+  @Override
+  public void load(Population people) {
+    conversations.load(people.history());
+  }
+
+  @Override
+  public long send(int conversation, int sender, String text) {
+    return messenger
+        .send(name(conversation), userName(sender), Message.of(Conversations.TEXT, text))
+        .sequenceId();
+  }
+
+  @Override
+  public void awaitDelivery(int conversation, long id) {
+    messenger.awaitDelivery(name(conversation), id);
+  }
+
+  @Override
+  public Position endOfInbox(int user) {
+    DevicePage page = messenger.sync(userName(user), DevicePosition.NOW);
+    while (page.hasMore()) {
+      page = messenger.sync(userName(user), page.position());
+    }
+    return at(userName(user), page.position());
+  }
+
+  private Position at(String user, DevicePosition position) {
+    return () -> {
+      DevicePage page = messenger.sync(user, position, PAGE);
+      List<Line> lines = new ArrayList<>(page.events().size());
+      for (DeviceEvent event : page.events()) {
+        lines.add(
+            Conversations.line(
+                event.conversation(), event.sequenceId(), event.entry().orElseThrow().message()));
+      }
+      return new Pulled(lines, at(user, page.position()));
+    };
+  }
+
+  @Override
+  public long markRead(int conversation, int user, long id) {
+    return messenger.markRead(name(conversation), userName(user), id).sequenceId();
+  }
+
+  @Override
+  public List<Listed> list(int user) {
+    return Conversations.listed(messenger.conversations(userName(user)));
+  }
+
+  @Override
+  public List<Line> search(int user, String word) {
+    return Conversations.lines(messenger.search(userName(user), word));
+  }
+
+  @Override
+  public void settle() throws InterruptedException {
+    conversations.awaitIndex();
+    for (long polls = LAG_MAX.dividedBy(POLL); polls > 0; polls--) {
+      if (messenger.backlog().stream().allMatch(PartitionBacklog::isDelivered)) {
+        return;
+      }
+      Thread.sleep(POLL);
+    }
+    throw new IllegalStateException(
+        "delivery has not ended within " + LAG_MAX.toSeconds() + " s: " + messenger.backlog());
+  }
+}

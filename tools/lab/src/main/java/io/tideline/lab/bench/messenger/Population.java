@@ -1,0 +1,120 @@
+package io.tideline.lab.bench.messenger;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+
+/**
+ * Users, their conversations and the history, the same in every run. Each user is in ten pairs and
+ * five groups. Pairs have the lower numbers.
+ *
+ * <p>Threading: immutable; callers leave the arrays as they are.
+ */
+final class Population {
+  static final int GROUP_SIZE = 50;
+
+  private static final int PAIRS_EACH = 10;
+  private static final int GROUPS_EACH = 5;
+  private static final int PAIR_HISTORY = 10;
+  private static final int GROUP_HISTORY = 100;
+
+  /** The messages that the history leaves in each inbox. */
+  static final int INBOX_HISTORY = PAIRS_EACH * PAIR_HISTORY + GROUPS_EACH * GROUP_HISTORY;
+
+  private final List<String> texts;
+  private final List<int[]> members = new ArrayList<>();
+  private final int[][] conversationsOf;
+  private final List<Line> history = new ArrayList<>();
+
+  /**
+   * @param users a multiple of {@link #GROUP_SIZE}
+   */
+  Population(int users, List<String> texts) {
+    this.texts = texts;
+    this.conversationsOf = new int[users][PAIRS_EACH + GROUPS_EACH];
+    RandomGenerator random = new SplittableRandom(1);
+    divide(PAIRS_EACH, 2, 0, random);
+    divide(GROUPS_EACH, GROUP_SIZE, PAIRS_EACH, random);
+    for (int step = 0; step < GROUP_HISTORY; step++) {
+      for (int conversation = 0; conversation < conversations(); conversation++) {
+        int period = conversation < pairs() ? GROUP_HISTORY / PAIR_HISTORY : 1;
+        if (step % period == conversation % period) {
+          history.add(
+              new Line(
+                  conversation, step / period + 1L, member(conversation, random), text(random)));
+        }
+      }
+    }
+  }
+
+  /** Divides all users into conversations of one size, so many times. */
+  private void divide(int times, int size, int firstSlot, RandomGenerator random) {
+    List<Integer> users = new ArrayList<>(IntStream.range(0, users()).boxed().toList());
+    for (int slot = firstSlot; slot < firstSlot + times; slot++) {
+      Collections.shuffle(users, random);
+      for (int from = 0; from < users.size(); from += size) {
+        int[] some = users.subList(from, from + size).stream().mapToInt(user -> user).toArray();
+        for (int user : some) {
+          conversationsOf[user][slot] = members.size();
+        }
+        members.add(some);
+      }
+    }
+  }
+
+  int users() {
+    return conversationsOf.length;
+  }
+
+  int conversations() {
+    return members.size();
+  }
+
+  private int pairs() {
+    return users() * PAIRS_EACH / 2;
+  }
+
+  int[] members(int conversation) {
+    return members.get(conversation);
+  }
+
+  /** In ascending order. */
+  int[] conversationsOf(int user) {
+    return conversationsOf[user];
+  }
+
+  /** The index of a conversation among a user's. */
+  int slot(int user, int conversation) {
+    int slot = Arrays.binarySearch(conversationsOf[user], conversation);
+    if (slot < 0) {
+      throw new WrongAnswerException("user %d is not in conversation %d", user, conversation);
+    }
+    return slot;
+  }
+
+  /** What is loaded before anything is measured, oldest first. */
+  List<Line> history() {
+    return history;
+  }
+
+  int pair(RandomGenerator random) {
+    return random.nextInt(pairs());
+  }
+
+  int group(RandomGenerator random) {
+    return random.nextInt(pairs(), conversations());
+  }
+
+  int member(int conversation, RandomGenerator random) {
+    int[] all = members(conversation);
+    return all[random.nextInt(all.length)];
+  }
+
+  String text(RandomGenerator random) {
+    return texts.get(random.nextInt(texts.size()));
+  }
+}

@@ -1,0 +1,104 @@
+package io.tideline.lab.bench.messenger;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.OffsetDateTime;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Gatherers;
+
+/** The messenger of {@code messenger.sql}. A send delivers in its own transaction. */
+final class PostgresBackend implements Backend {
+  private static final int LOAD_BATCH = 10_000;
+
+  private record InboxRow(Line line, long position) {}
+
+  private final Database database;
+  private final AtomicLong keys = new AtomicLong();
+
+  PostgresBackend(Database database) {
+    this.database = database;
+  }
+
+  @Override
+  public void create(Population people, Callers callers) throws InterruptedException {
+    database.execute("schema");
+    callers.forEach(
+        people.users(), user -> database.execute("load-user", user, people.conversationsOf(user)));
+  }
+
+  @Override
+  public void load(Population people) {
+    people.history().stream().gather(Gatherers.windowFixed(LOAD_BATCH)).forEach(this::load);
+    database.execute("after-messages");
+    database.execute("vacuum");
+  }
+
+  private void load(List<Line> lines) {
+    database.execute(
+        "load-messages",
+        lines.stream().mapToInt(Line::conversation).toArray(),
+        lines.stream().mapToLong(Line::id).toArray(),
+        lines.stream().mapToInt(Line::sender).toArray(),
+        lines.stream().map(_ -> nextKey().toString()).toArray(String[]::new),
+        lines.stream().map(Line::text).toArray(String[]::new));
+  }
+
+  /** Keys ascend, which is cheapest for their index. */
+  private UUID nextKey() {
+    return new UUID(0, keys.incrementAndGet());
+  }
+
+  @Override
+  public long send(int conversation, int sender, String text) {
+    return database.number("send", conversation, sender, text, nextKey());
+  }
+
+  @Override
+  public Position endOfInbox(int user) {
+    return at(user, database.number("position", user));
+  }
+
+  private Position at(int user, long position) {
+    return () -> {
+      List<InboxRow> rows =
+          database.query("pull", row -> new InboxRow(line(row), row.getLong(6)), user, position);
+      return new Pulled(
+          rows.stream().map(InboxRow::line).toList(),
+          at(user, rows.isEmpty() ? position : rows.getLast().position()));
+    };
+  }
+
+  @Override
+  public long markRead(int conversation, int user, long id) {
+    return database.number("mark-read", id, conversation, user);
+  }
+
+  @Override
+  public List<Listed> list(int user) {
+    return database.query(
+        "list",
+        row ->
+            new Listed(
+                line(row),
+                row.getObject(5, OffsetDateTime.class).toInstant(),
+                row.getLong(6),
+                row.getInt(7)),
+        user);
+  }
+
+  @Override
+  public List<Line> search(int user, String word) {
+    return database.query("search", PostgresBackend::line, user, word);
+  }
+
+  private static Line line(ResultSet row) throws SQLException {
+    return new Line(row.getInt(1), row.getLong(2), row.getInt(3), row.getString(4));
+  }
+
+  @Override
+  public void settle() {
+    database.execute("settle");
+  }
+}

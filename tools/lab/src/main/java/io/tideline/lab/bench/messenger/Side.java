@@ -1,0 +1,89 @@
+package io.tideline.lab.bench.messenger;
+
+import io.tideline.lab.bench.ProcessSample;
+import io.tideline.lab.bench.ProcessUse;
+import io.tideline.lab.bench.peers.Turn;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/** One system with its messenger and its turns so far. Its server is halted between these calls. */
+final class Side {
+  private final Server server;
+  private final Application application;
+  private final Callers callers;
+  private final LongSupplier nanoClock;
+  private final Map<Workload, List<Figures.Measured>> turns = new EnumMap<>(Workload.class);
+  private long operations;
+
+  Side(Server server, Application application, Callers callers, LongSupplier nanoClock) {
+    this.server = server;
+    this.application = application;
+    this.callers = callers;
+    this.nanoClock = nanoClock;
+  }
+
+  String name() {
+    return server.name();
+  }
+
+  void connectDevices(List<Workload> workloads) throws IOException, InterruptedException {
+    server.reins().resume();
+    application.connectDevices(workloads, callers);
+    server.reins().halt();
+  }
+
+  /** Makes the next operations until the count or the time is reached, and returns how many. */
+  long takeTurn(Workload workload, long count, Duration length)
+      throws IOException, InterruptedException {
+    long first = operations;
+    ProcessSample before = server.sample();
+    server.reins().resume();
+    long clientBefore = ProcessUse.ownCpuNanos();
+    long start = nanoClock.getAsLong();
+    Turn.Result calls =
+        callers.run(count, length, number -> application.operate(workload, first + number));
+    if (workload.writes()) {
+      application.settle();
+    }
+    Turn.Result settled =
+        new Turn.Result(calls.operations(), nanoClock.getAsLong() - start, calls.latencyMicros());
+    long clientNanos = ProcessUse.ownCpuNanos() - clientBefore;
+    server.reins().halt();
+    turns(workload)
+        .add(
+            new Figures.Measured(
+                settled,
+                before,
+                server.sample(),
+                clientNanos,
+                application.messages(),
+                application.takeToDeviceMicros()));
+    operations += calls.operations();
+    return calls.operations();
+  }
+
+  void audit() throws IOException, InterruptedException {
+    server.reins().resume();
+    application.audit(callers);
+    server.reins().halt();
+  }
+
+  /** 0 before the first. */
+  long nanosOfLastTurn(Workload workload) {
+    return turns(workload).isEmpty() ? 0 : turns(workload).getLast().calls().nanos();
+  }
+
+  Figures ofLastTurns(Workload workload, int count) {
+    List<Figures.Measured> all = turns(workload);
+    return new Figures(all.subList(all.size() - count, all.size()));
+  }
+
+  private List<Figures.Measured> turns(Workload workload) {
+    return turns.computeIfAbsent(workload, _ -> new ArrayList<>());
+  }
+}

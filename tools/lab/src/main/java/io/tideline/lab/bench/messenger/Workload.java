@@ -1,0 +1,39 @@
+package io.tideline.lab.bench.messenger;
+
+import java.util.Locale;
+
+/** What is measured. */
+enum Workload {
+  /** The mix, on a node that has just started. */
+  FIRST_MINUTE,
+  SEND_2,
+  SEND_50,
+  /** A device that is behind gets a full page. */
+  PULL,
+  /** A user's conversations, with last messages and unread counts. */
+  LIST,
+  /** The newest messages with a word, in a user's conversations. */
+  SEARCH,
+  /** A send, then a recipient's pull and read mark; now and then a list or a search. */
+  MIXED,
+  /** The mix, by an application that fans out by itself. */
+  THREE_CALLS;
+
+  boolean isMix() {
+    return this == FIRST_MINUTE || this == MIXED || this == THREE_CALLS;
+  }
+
+  boolean writes() {
+    return isMix() || this == SEND_2 || this == SEND_50;
+  }
+
+  /** In the names of figures. */
+  String field() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  @Override
+  public String toString() {
+    return field().replace('_', '-');
+  }
+}

@@ -1,0 +1,10 @@
+package io.tideline.lab.bench.messenger;
+
+/** A system has answered something that cannot be right. */
+final class WrongAnswerException extends IllegalStateException {
+  private static final long serialVersionUID = 1L;
+
+  WrongAnswerException(String format, Object... values) {
+    super(format.formatted(values));
+  }
+}

@@ -1,0 +1,143 @@
+-- A messenger on PostgreSQL. Each "name:" line begins a part that PostgresBackend runs by that name.
+
+-- name: schema
+-- There are no foreign keys: send() makes the one check that is needed.
+-- The low fill factors leave room for updates that touch no index.
+CREATE TABLE users (
+  id            integer PRIMARY KEY,
+  last_position bigint NOT NULL DEFAULT 0
+) WITH (fillfactor = 50);
+
+CREATE TABLE conversations (
+  id      integer PRIMARY KEY,
+  last_id bigint NOT NULL DEFAULT 0
+) WITH (fillfactor = 50);
+
+CREATE TABLE members (
+  conversation integer,
+  member       integer,
+  joined_after bigint NOT NULL DEFAULT 0,
+  read_through bigint NOT NULL DEFAULT 0,
+  PRIMARY KEY (conversation, member)
+) WITH (fillfactor = 70);
+CREATE INDEX ON members (member);
+
+CREATE TABLE messages (
+  conversation integer,
+  sender       integer NOT NULL,
+  id           bigint,
+  sent_at      timestamptz NOT NULL DEFAULT clock_timestamp(),
+  message_key  uuid NOT NULL UNIQUE,
+  recalled     boolean NOT NULL DEFAULT false,
+  body         text NOT NULL,
+  words        tsvector GENERATED ALWAYS AS (to_tsvector('simple', body)) STORED,
+  -- Unread messages are counted from this index alone.
+  PRIMARY KEY (conversation, id) INCLUDE (sender, recalled)
+);
+
+-- Positions come from the user's row. With a sequence, a device could pass a row that commits late.
+CREATE TABLE inbox (
+  member       integer,
+  conversation integer NOT NULL,
+  position     bigint,
+  id           bigint NOT NULL,
+  PRIMARY KEY (member, position)
+);
+
+CREATE FUNCTION send(target integer, author integer, content text, key uuid) RETURNS bigint
+LANGUAGE plpgsql AS $$
+DECLARE
+  new_id     bigint;
+  recipients integer[];
+BEGIN
+  -- A repetition that races with its first attempt fails on the unique key, and can be repeated.
+  SELECT id INTO new_id FROM messages WHERE message_key = key;
+  IF FOUND THEN
+    RETURN new_id;
+  END IF;
+
+  UPDATE conversations SET last_id = last_id + 1 WHERE id = target RETURNING last_id INTO new_id;
+  recipients := ARRAY(SELECT member FROM members WHERE conversation = target);
+  IF author <> ALL (recipients) THEN
+    RAISE 'user % is no member of conversation %', author, target;
+  END IF;
+  INSERT INTO messages (conversation, id, sender, message_key, body)
+  VALUES (target, new_id, author, key, content);
+
+  -- Locking in one order rules out deadlocks.
+  PERFORM FROM users WHERE id = ANY (recipients) ORDER BY id FOR NO KEY UPDATE;
+  WITH advanced AS (
+    UPDATE users SET last_position = last_position + 1 WHERE id = ANY (recipients)
+    RETURNING id, last_position
+  )
+  INSERT INTO inbox (member, position, conversation, id)
+  SELECT id, last_position, target, new_id FROM advanced;
+  RETURN new_id;
+END $$;
+
+-- name: load-user
+WITH added AS (INSERT INTO users (id) VALUES (?) RETURNING id)
+INSERT INTO members (member, conversation) SELECT id, unnest(?) FROM added
+
+-- name: load-messages
+INSERT INTO messages (conversation, id, sender, message_key, body)
+SELECT * FROM unnest(?, ?, ?, ?::uuid[], ?)
+
+-- name: after-messages
+INSERT INTO conversations SELECT conversation, max(id) FROM messages GROUP BY 1 ORDER BY 1;
+INSERT INTO inbox (member, position, conversation, id)
+SELECT member, row_number() OVER (PARTITION BY member ORDER BY message_key), conversation, id
+FROM messages JOIN members USING (conversation);
+UPDATE users SET last_position = (SELECT max(position) FROM inbox WHERE member = users.id);
+-- Every search reads the whole pending list, so that is kept short.
+CREATE INDEX messages_words ON messages USING gin (words) WITH (gin_pending_list_limit = 256);
+
+-- name: vacuum
+VACUUM ANALYZE users, conversations, members, messages, inbox
+
+-- name: send
+SELECT send(?, ?, ?, ?)
+
+-- name: position
+SELECT last_position FROM users WHERE id = ?
+
+-- name: pull
+SELECT conversation, id, sender, body, sent_at, position
+FROM (SELECT * FROM inbox WHERE member = ? AND position > ? ORDER BY position LIMIT 20) page
+JOIN messages USING (conversation, id)
+ORDER BY position
+
+-- name: mark-read
+UPDATE members SET read_through = greatest(read_through, ?) WHERE conversation = ? AND member = ?
+RETURNING read_through
+
+-- name: list
+SELECT m.conversation, newest.id, newest.sender, newest.body, newest.sent_at, m.read_through,
+  (SELECT count(*) FROM (
+    SELECT FROM messages
+    WHERE conversation = m.conversation AND id > greatest(m.read_through, m.joined_after)
+      AND sender <> m.member AND NOT recalled
+    LIMIT 1000) unread)
+FROM members m
+LEFT JOIN LATERAL (
+  SELECT id, sender, body, sent_at FROM messages
+  WHERE conversation = m.conversation AND id > m.joined_after AND NOT recalled
+  ORDER BY id DESC LIMIT 1) newest ON true
+WHERE m.member = ?
+ORDER BY newest.sent_at DESC NULLS LAST
+
+-- name: search
+SELECT conversation, id, sender, body, sent_at
+FROM members JOIN messages USING (conversation)
+WHERE member = ? AND id > joined_after AND NOT recalled AND words @@ websearch_to_tsquery('simple', ?)
+ORDER BY sent_at DESC LIMIT 20
+
+-- name: settle
+SELECT gin_clean_pending_list('messages_words')
+
+-- name: checkpoint
+CHECKPOINT
+
+-- name: size
+SELECT sum(pg_total_relation_size(oid))::bigint FROM pg_class
+WHERE relkind = 'r' AND relnamespace = current_schema()::regnamespace

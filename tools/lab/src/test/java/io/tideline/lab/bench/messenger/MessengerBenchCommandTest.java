@@ -1,0 +1,55 @@
+package io.tideline.lab.bench.messenger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.TestSurroundings;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+
+@Tag("long")
+class MessengerBenchCommandTest {
+
+  private static final String TINY =
+      "--scale 0.05 --seconds 0.02 --rounds 1 --first-minute 0 --connections 2"
+          + " --jvm-option=-XX:TieredStopAtLevel=1 --output json";
+
+  @Test
+  void bothSystemsDoTheSameWorkAndAnswerRightly() {
+    String path = System.getenv("PATH");
+    assumeTrue(PostgresPrograms.find(path).isPresent(), "no postgres; " + PostgresPrograms.INSTALL);
+    TestSurroundings surroundings = new TestSurroundings(false, Map.of("PATH", path));
+    List<ProcessHandle> before = ProcessHandle.current().children().toList();
+
+    int exitCode =
+        new CommandLine(new MessengerBenchCommand(surroundings.contextWithRunningClock()))
+            .setCaseInsensitiveEnumValuesAllowed(true)
+            .setErr(surroundings.context().err())
+            .execute(TINY.split(" "));
+
+    assertThat(exitCode).as(surroundings.err()).isEqualTo(ExitCode.OK);
+    assertThat(ProcessHandle.current().children().toList()).isSubsetOf(before);
+    ObjectNode report = Json.parseObject(surroundings.out());
+    for (Workload workload : Workload.values()) {
+      JsonNode ours = report.path("results").path(2 * workload.ordinal());
+      JsonNode theirs = report.path("results").path(2 * workload.ordinal() + 1);
+      for (String figure : List.of("operations", "entries_at_end")) {
+        assertThat(ours.path(figure).asLong())
+            .as("%s of %s", figure, workload)
+            .isPositive()
+            .isEqualTo(theirs.path(figure).asLong());
+      }
+      assertThat(report.path(workload.field() + "_ratio_postgres").isNumber()).isTrue();
+    }
+    assertThat(Json.objects(report, "loaded"))
+        .hasSize(2)
+        .allMatch(system -> system.path("disk_bytes_per_message").asLong() > 0);
+  }
+}

@@ -3,6 +3,7 @@ package io.tideline.lsm;
 import io.tideline.lsm.memtable.Memtable;
 import io.tideline.lsm.version.Run;
 import io.tideline.lsm.version.Version;
+import io.tideline.lsm.view.EditMarks;
 import io.tideline.lsm.view.EngineView;
 import java.io.Closeable;
 import java.io.IOException;
@@ -107,6 +108,7 @@ public final class Engine implements Closeable {
     shared =
         new EngineView.Shared(
             resources.headCache(),
+            new EditMarks(hashSeed),
             jobs.engineNumber(),
             hashSeed,
             jobs.filterCounters(),
@@ -122,6 +124,7 @@ public final class Engine implements Closeable {
             jobs,
             this::viewOfApplied,
             this::checkOpen,
+            shared.edits(),
             hashSeed);
   }
 

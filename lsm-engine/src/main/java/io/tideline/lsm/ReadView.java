@@ -44,6 +44,11 @@ public interface ReadView extends AutoCloseable {
    */
   RowCursor scan(byte[] timeline, long low, long high, Direction direction) throws IOException;
 
+  /** Empty if it is not known, as when the timeline was edited after this view. Reads no file. */
+  default Optional<EditMark> editMark(byte[] timeline) {
+    return Optional.empty();
+  }
+
   /** The value of a record, empty if absent, deleted or expired. */
   Optional<byte[]> record(int table, byte[] key) throws IOException;
 

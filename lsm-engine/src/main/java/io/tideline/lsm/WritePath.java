@@ -3,6 +3,7 @@ package io.tideline.lsm;
 import io.tideline.lsm.memory.MemoryPool;
 import io.tideline.lsm.memtable.Memtable;
 import io.tideline.lsm.seeded.SeededBug;
+import io.tideline.lsm.view.EditMarks;
 import io.tideline.lsm.view.EngineView;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -45,6 +46,7 @@ final class WritePath {
   private final CompactionQueue compactions;
   private final Supplier<EngineView> view;
   private final Runnable checkOpen;
+  private final EditMarks edits;
   private final long hashSeed;
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -72,6 +74,7 @@ final class WritePath {
       EngineJobs jobs,
       Supplier<EngineView> view,
       Runnable checkOpen,
+      EditMarks edits,
       long hashSeed) {
     this.memtableBytes = memtableBytes;
     this.resources = resources;
@@ -83,6 +86,7 @@ final class WritePath {
     this.compactions = maintenance.compactions();
     this.view = view;
     this.checkOpen = checkOpen;
+    this.edits = edits;
     this.hashSeed = hashSeed;
     frozenState = versions.durableState();
     rotatedLogIndex = frozenState.position().index();
@@ -109,6 +113,7 @@ final class WritePath {
                 + " was applied");
       }
       EngineState after = next(before, batch);
+      edits.note(batch);
       if (batch.erasures() > 0) {
         erase(batch, after);
         return;

@@ -1,5 +1,6 @@
 package io.tideline.lsm.memtable;
 
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.memory.SlabArena;
 
 /**
@@ -13,11 +14,14 @@ final class SortedNodes {
   /** Up to this share of new nodes, looking up the place of each costs less than sorting all. */
   private static final int FEW_SHARE = 8;
 
+  /** New nodes that an attempt to read from memory may sort: some hundred microseconds. */
+  private static final int AT_ONCE_NODES_MAX = 256;
+
   private final SlabArena arena;
   private final NodeTable nodes;
 
-  /** Guarded by this. The nodes that were added first, in key order. */
-  private int[] sorted = new int[0];
+  /** Written under the lock of this. The nodes that were added first, in key order. */
+  private volatile int[] sorted = new int[0];
 
   SortedNodes(SlabArena arena, NodeTable nodes) {
     this.arena = arena;
@@ -25,7 +29,16 @@ final class SortedNodes {
   }
 
   /** Nodes in key order; those that came after a reader's limit show it no element. */
-  synchronized int[] all() {
+  int[] all() {
+    int[] known = sorted;
+    int unsorted = nodes.nodeCount() - known.length;
+    if (unsorted > AT_ONCE_NODES_MAX) {
+      MemoryOnly.beforeWaiting();
+    }
+    return unsorted > 0 ? sort() : known;
+  }
+
+  private synchronized int[] sort() {
     if (nodes.nodeCount() > sorted.length) {
       // A few new nodes are sorted alone: whoever looks for the cursors of a timeline walks here
       // too.

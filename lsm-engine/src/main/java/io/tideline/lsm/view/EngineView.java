@@ -2,6 +2,7 @@ package io.tideline.lsm.view;
 
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.Direction;
+import io.tideline.lsm.EditMark;
 import io.tideline.lsm.EngineState;
 import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.RangeHash;
@@ -64,6 +65,7 @@ public final class EngineView implements ReadView {
    */
   public record Shared(
       HeadCache heads,
+      EditMarks edits,
       long engineNumber,
       long hashSeed,
       FilterCounters counters,
@@ -233,6 +235,11 @@ public final class EngineView implements ReadView {
       trim = Math.max(trim, immutable.head(hash, timeline, NO_LIMIT).trimmedThrough());
     }
     return trim;
+  }
+
+  @Override
+  public Optional<EditMark> editMark(byte[] timeline) {
+    return shared.edits.of(timeline, state.position().index());
   }
 
   @Override

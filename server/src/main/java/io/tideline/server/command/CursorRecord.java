@@ -60,7 +60,7 @@ public record CursorRecord(long epoch, long sequenceId, long updateTimeMillis) {
   }
 
   /** Version byte, then the three numbers in order, 8 big-endian bytes each. */
-  byte[] encode() {
+  public byte[] encode() {
     return ByteBuffer.allocate(BYTES)
         .put((byte) VERSION)
         .putLong(epoch)

@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import io.tideline.lsm.Direction;
+import io.tideline.lsm.EditMark;
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineState;
 import io.tideline.lsm.LogPosition;
@@ -233,6 +234,11 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
     public RowCursor scan(byte[] timeline, long low, long high, Direction direction)
         throws IOException {
       return view.scan(timeline, low, high, direction);
+    }
+
+    @Override
+    public Optional<EditMark> editMark(byte[] timeline) {
+      return view.editMark(timeline);
     }
 
     @Override

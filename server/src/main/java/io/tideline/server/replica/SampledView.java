@@ -1,6 +1,7 @@
 package io.tideline.server.replica;
 
 import io.tideline.lsm.Direction;
+import io.tideline.lsm.EditMark;
 import io.tideline.lsm.EngineState;
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.ReadView;
@@ -83,6 +84,11 @@ final class SampledView implements ReadView {
       throws IOException {
     lookedAt(timeline);
     return new SampledRows(view.scan(timeline, low, high, direction));
+  }
+
+  @Override
+  public Optional<EditMark> editMark(byte[] timeline) {
+    return view.editMark(timeline);
   }
 
   @Override

@@ -5,16 +5,27 @@ import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.read.FilterEvaluator;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
-/** A valid filter for encoded messages. It parses only the fields that it names. */
-record FieldFilter(Filter filter, FieldSelection fields) {
+/**
+ * A valid filter for encoded messages. It parses only the fields that it names.
+ *
+ * @param equality null unless the filter has that form, which mostly needs no parsing at all
+ */
+record FieldFilter(Filter filter, FieldSelection fields, @Nullable WireEquality equality) {
 
   static FieldFilter of(Filter filter) {
-    return new FieldFilter(filter, FieldSelection.of(filter));
+    return new FieldFilter(filter, FieldSelection.of(filter), WireEquality.of(filter));
   }
 
   boolean matches(WireFields message, FieldParser parser, Pace pace)
       throws IOException, InterruptedException {
+    if (equality != null) {
+      WireFields value = fields.firstValue(message);
+      if (equality.decides(value)) {
+        return equality.matches(value);
+      }
+    }
     return FilterEvaluator.matches(filter, parser.parse(message, fields, pace), pace);
   }
 }

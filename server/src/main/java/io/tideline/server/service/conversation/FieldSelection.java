@@ -103,6 +103,22 @@ final class FieldSelection {
     return selected;
   }
 
+  /**
+   * The encoded value of the first selected field; empty if there is none. Leaves the message as it
+   * is.
+   */
+  WireFields firstValue(WireFields message) {
+    int from = message.position();
+    WireFields fields = new WireFields(message.bytes(), from, from + message.remaining());
+    while (fields.next()) {
+      WireFields entry = fields.inner();
+      if (names == null || find(names, entry) != null) {
+        return entry.find(VALUE_FIELD_NUMBER).inner();
+      }
+    }
+    return fields;
+  }
+
   /** The values of the selected fields. Not for a selection of all. */
   Map<String, Value> parse(WireFields message) throws IOException {
     List<Name> wanted = Objects.requireNonNull(names);

@@ -32,6 +32,7 @@ import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Listing;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.validate.DeliverySchemas;
 import io.tideline.server.service.validate.Identifiers;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -99,7 +100,7 @@ final class MembershipSelection implements Selection {
   /** How many leading fields of a record's identifier name the user. */
   private static int userFields(List<IdentifierField> records, List<IdentifierField> store) {
     int count = records.size() - store.size();
-    if (count < 1 || !types(records.subList(count, records.size())).equals(types(store))) {
+    if (count < 1 || !DeliverySchemas.endsWith(records, store)) {
       throw Check.refuse(
           count < 1 ? ERROR_REASON_IDENTIFIER_ARITY : ERROR_REASON_IDENTIFIER_TYPE,
           STORE,
@@ -142,11 +143,13 @@ final class MembershipSelection implements Selection {
         candidates, malformed, page.items().size(), page.nextPageToken(), page.sessionToken());
   }
 
-  /** A copy, so that the page does not keep the whole record. */
+  /** A part is copied, so that the page does not keep the whole record. */
   private @Nullable ByteString project(byte[] fields) {
-    return projection == null
-        ? null
-        : UnsafeByteOperations.unsafeWrap(projection.select(new WireFields(fields)).toByteArray());
+    if (projection == null) {
+      return null;
+    }
+    return UnsafeByteOperations.unsafeWrap(
+        projection.isAll() ? fields : projection.select(new WireFields(fields)).toByteArray());
   }
 
   private Listing.Page<Membership> list(ByteString token, ReadOptions read, CallContext context)

@@ -37,9 +37,13 @@ public final class MembershipWalks {
   private final Summaries summaries;
 
   public MembershipWalks(Stores stores, Forwarding forwarding) {
+    this(stores, forwarding, new Summaries(stores, forwarding));
+  }
+
+  public MembershipWalks(Stores stores, Forwarding forwarding, Summaries summaries) {
     this.stores = stores;
     this.forwarding = forwarding;
-    this.summaries = new Summaries(stores, forwarding);
+    this.summaries = summaries;
   }
 
   /** Tells the encoded identifier of each conversation, and what the user may see of it. */

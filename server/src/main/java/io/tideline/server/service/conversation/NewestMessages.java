@@ -1,5 +1,6 @@
 package io.tideline.server.service.conversation;
 
+import com.google.protobuf.ByteString;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
@@ -10,12 +11,14 @@ import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.StoredEntry;
+import io.tideline.server.service.read.TimelineFacts;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One backward scan of a timeline, which finds its last message and counts the unread ones. It ends
- * as soon as both are known, so the timeline's length does not matter.
+ * as soon as both are known, so the timeline's length does not matter. Below the last message it
+ * reads no row that a {@link SenderColumn} covers.
  *
  * <p>Threading: confined to one thread. Lifetime: one scan.
  */
@@ -30,7 +33,10 @@ final class NewestMessages {
   /** To step to a row takes as long as so many bytes. */
   private static final int ROW_BYTES = 64;
 
-  private static final byte[] NO_VALUE = {};
+  // What the unread filter says of a sender.
+  private static final byte UNDECIDED = 0;
+  private static final byte COUNTS = 1;
+  private static final byte DOES_NOT_COUNT = 2;
 
   /** A row as it is stored. */
   record Row(long sequenceId, long timeMillis, byte[] value) {}
@@ -66,73 +72,158 @@ final class NewestMessages {
   }
 
   void scan(ReadView view, byte[] timeline, Sight sight) throws IOException, InterruptedException {
-    for (int index = sight.ranges().size() - 1; index >= 0; index--) {
-      Sight.Range range = sight.ranges().get(index);
-      if (isKnownFrom(range.through())) {
-        return;
-      }
-      try (RowCursor rows =
-          MessageRows.scan(view, timeline, range.start(), range.end(), Direction.BACKWARD)
-              .pacedBy(pace::passRow)) {
-        while (rows.next()) {
-          if (!take(rows, sight)) {
-            return;
-          }
+    scanRanges(view, timeline, sight, sight.ranges().size());
+  }
+
+  /** The same for a sight with an open end. Its last range uses the column, and extends it. */
+  void scan(TimelineFacts facts, Sight sight, SenderColumn.Builder column)
+      throws IOException, InterruptedException {
+    Sight.Range range = sight.ranges().getLast();
+    long after = Math.max(range.after(), facts.firstRetained() - 1);
+    long next = range.through();
+    while (next > after && !endsAt(next)) {
+      next =
+          canCount(column, next)
+              ? count(column.known(), after, next)
+              : read(facts.view(), facts.timeline(), sight, new Sight.Range(after, next), column);
+    }
+    scanRanges(facts.view(), facts.timeline(), sight, sight.ranges().size() - 1);
+  }
+
+  /** Scans the first so many ranges of a sight. */
+  private void scanRanges(ReadView view, byte[] timeline, Sight sight, int ranges)
+      throws IOException, InterruptedException {
+    for (int index = ranges - 1;
+        index >= 0 && !endsAt(sight.ranges().get(index).through());
+        index--) {
+      var _ = read(view, timeline, sight, sight.ranges().get(index), null);
+    }
+  }
+
+  /** Whether the rows from an id down can change nothing, or may not be looked at. */
+  private boolean endsAt(long sequenceId) {
+    return isCutShort || (last != null && (sequenceId <= cursor || isOverLimit));
+  }
+
+  private boolean canCount(SenderColumn.@Nullable Builder column, long id) {
+    return last != null && column != null && column.known().covers(id);
+  }
+
+  /** Reads rows for as long as they are needed. Returns the id to go on with. */
+  private long read(
+      ReadView view,
+      byte[] timeline,
+      Sight sight,
+      Sight.Range range,
+      SenderColumn.@Nullable Builder column)
+      throws IOException, InterruptedException {
+    try (RowCursor rows =
+        MessageRows.scan(view, timeline, range.start(), range.end(), Direction.BACKWARD)
+            .pacedBy(pace::passRow)) {
+      while (rows.next()) {
+        long id = rows.sequenceId();
+        if (endsAt(id) || !admit(id)) {
+          return id;
+        }
+        take(rows, sight, column);
+        if (endsAt(id - 1) || canCount(column, id - 1)) {
+          return id - 1;
         }
       }
     }
+    return range.after();
   }
 
-  /** Whether the rows from an id down can change nothing. */
-  private boolean isKnownFrom(long sequenceId) {
-    return last != null && (sequenceId <= cursor || isOverLimit);
-  }
-
-  /** Looks at a row, and tells whether the one before it is needed. */
-  private boolean take(RowCursor row, Sight sight) throws IOException, InterruptedException {
-    long id = row.sequenceId();
-    if (isKnownFrom(id)) {
-      return false;
+  /**
+   * Does with the ids {@code (after, from]} of a column what {@link #read} does with their rows.
+   */
+  private long count(SenderColumn column, long after, long from)
+      throws IOException, InterruptedException {
+    byte[] verdicts = new byte[column.codes()];
+    long end = Math.max(Math.max(after, cursor), column.after());
+    long id = from;
+    for (; id > end && !isOverLimit && !isCutShort; id--) {
+      int code = column.code(id);
+      if (code == SenderColumn.NO_MESSAGE || !admit(id) || code == SenderColumn.RECALLED) {
+        continue;
+      }
+      if (verdicts[code] == UNDECIDED) {
+        verdicts[code] = verdictOn(column.sender(code));
+      }
+      bytesLeft -= column.filteredBytes(id);
+      if (verdicts[code] == COUNTS) {
+        countUnread();
+      }
     }
+    pace.work(from - id);
+    return id;
+  }
+
+  private byte verdictOn(byte[] sender) throws IOException, InterruptedException {
+    FieldFilter filter = query.unreadFilter();
+    return filter == null || filter.matches(new WireFields(sender), parser, pace)
+        ? COUNTS
+        : DOES_NOT_COUNT;
+  }
+
+  /** Whether one more row may be looked at. If not, the scan is cut short there. */
+  private boolean admit(long id) {
     if (rowsLeft-- == 0 || bytesLeft <= 0) {
       isCutShort = true;
       nextSequenceId = id;
-      return false;
     }
-    pace.work(ROW_BYTES);
-    oldestMillis = row.timestampMillis();
-    if (!StoredEntry.isRecalled(row) && row.timestampMillis() <= untilMillis) {
-      takeMessage(row, id, sight);
-    }
-    return !isKnownFrom(id - 1);
+    return !isCutShort;
   }
 
-  private void takeMessage(RowCursor row, long id, Sight sight)
+  private void take(RowCursor row, Sight sight, SenderColumn.@Nullable Builder column)
       throws IOException, InterruptedException {
-    boolean isNeeded =
-        last == null || query.messageFilter() != null || query.unreadFilter() != null;
-    byte[] value = isNeeded ? told(copyValue(row), sight) : NO_VALUE;
+    long id = row.sequenceId();
+    pace.work(ROW_BYTES + (long) row.valueSize());
+    parser.makeRoomFor(row.valueSize());
+    byte[] value = row.value();
+    boolean isRecalled = StoredEntry.isRecalled(value, id);
+    if (column != null && column.lacks(id)) {
+      remember(value, isRecalled, column);
+    }
+    oldestMillis = row.timestampMillis();
+    if (!isRecalled && oldestMillis <= untilMillis) {
+      takeMessage(id, oldestMillis, told(value, sight));
+    }
+  }
+
+  private void remember(byte[] value, boolean isRecalled, SenderColumn.Builder column) {
+    FieldFilter filter = query.unreadFilter();
+    if (isRecalled) {
+      column.addRecalled();
+    } else if (filter == null) {
+      column.add(ByteString.EMPTY, 0);
+    } else {
+      column.add(filter.fields().select(messageOf(value)), value.length);
+    }
+  }
+
+  private void takeMessage(long id, long timeMillis, byte[] value)
+      throws IOException, InterruptedException {
     if (!matches(query.messageFilter(), value)) {
       return;
     }
     if (last == null) {
-      last = new Row(id, row.timestampMillis(), value);
+      last = new Row(id, timeMillis, value);
     }
     if (id > cursor && matches(query.unreadFilter(), value)) {
-      isOverLimit = unread == query.unreadLimit();
-      unread += isOverLimit ? 0 : 1;
+      countUnread();
     }
   }
 
-  private byte[] copyValue(RowCursor row) throws InterruptedException {
-    pace.work(row.valueSize());
-    parser.makeRoomFor(row.valueSize());
-    return row.value();
+  private void countUnread() {
+    isOverLimit = unread == query.unreadLimit();
+    unread += isOverLimit ? 0 : 1;
   }
 
   /** {@link Sight#told} of a row's value, whose message is not parsed. */
   private static byte[] told(byte[] value, Sight sight) throws IOException {
-    if (!sight.mayWithhold()) {
+    if (!sight.mayWithhold()
+        || new WireFields(value).find(Entry.EDIT_SEQUENCE_ID_FIELD_NUMBER).field().isEmpty()) {
       return value;
     }
     Entry.Builder others = Entry.newBuilder();
@@ -151,8 +242,11 @@ final class NewestMessages {
       return true;
     }
     bytesLeft -= value.length;
-    WireFields message = new WireFields(value).find(Entry.MESSAGE_FIELD_NUMBER).inner();
-    return filter.matches(message, parser, pace);
+    return filter.matches(messageOf(value), parser, pace);
+  }
+
+  private static WireFields messageOf(byte[] value) {
+    return new WireFields(value).find(Entry.MESSAGE_FIELD_NUMBER).inner();
   }
 
   /** Null if none was found. */

@@ -85,7 +85,12 @@ final class Page {
 
   /** Takes out the rows that lack their content, to be read and added again. */
   Optional<Summaries.Batch> takeIncomplete() {
-    List<Row> incomplete = rows.stream().filter(Row::lacksContent).toList();
+    List<Row> incomplete = new ArrayList<>();
+    for (Row row : rows) {
+      if (row.lacksContent()) {
+        incomplete.add(row);
+      }
+    }
     if (incomplete.isEmpty()) {
       return Optional.empty();
     }
@@ -171,7 +176,12 @@ final class Page {
 
   /** A failure that will have passed in a moment, as during a split. */
   Optional<Failure> momentaryFailure() {
-    return failed.stream().map(Failed::failure).filter(CallContext::isMomentary).findFirst();
+    for (Failed one : failed) {
+      if (CallContext.isMomentary(one.failure())) {
+        return Optional.of(one.failure());
+      }
+    }
+    return Optional.empty();
   }
 
   long heapBytes() {
@@ -189,12 +199,12 @@ final class Page {
    */
   Reply toReply(ByteString sessionToken, OptionalLong begunMillis, CallContext context)
       throws IOException {
-    List<Position> positions = rows.stream().map(Row::position).toList();
     ListConversationsResponse.Builder end =
-        ListConversationsResponse.newBuilder()
-            .setNextPageToken(
-                next == null ? ByteString.EMPTY : token.next(positions, next, begunMillis).encode())
-            .setSessionToken(sessionToken);
+        ListConversationsResponse.newBuilder().setSessionToken(sessionToken);
+    if (next != null) {
+      List<Position> positions = rows.stream().map(Row::position).toList();
+      end.setNextPageToken(token.next(positions, next, begunMillis).encode());
+    }
     for (Failed one : failed) {
       end.addConversationsBuilder()
           .setTimeline(one.candidate().timeline())

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
+import io.tideline.lsm.EditMark;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.proto.internal.v1.TimelineSummary;
@@ -37,12 +38,14 @@ final class PartitionSummaries {
 
   private final Query query;
   private final ReadView view;
+  private final SenderColumns columns;
   private final SmallReservations memory;
   private final FieldParser parser;
 
-  PartitionSummaries(Query query, ReadView view, CallContext context) {
+  PartitionSummaries(Query query, ReadView view, SenderColumns columns, CallContext context) {
     this.query = query;
     this.view = view;
+    this.columns = columns;
     this.memory = new SmallReservations(context);
     this.parser = new FieldParser(context);
   }
@@ -74,10 +77,7 @@ final class PartitionSummaries {
       throws IOException, InterruptedException {
     TimelineFacts facts = TimelineFacts.read(view, candidate.key(), query.store());
     CursorRecord cursor = cursor(facts);
-    NewestMessages messages = new NewestMessages(query, readThrough(cursor), parser, pace);
-    if (!facts.isEmpty()) {
-      messages.scan(view, candidate.key(), candidate.sight());
-    }
+    NewestMessages messages = scan(facts, candidate.sight(), readThrough(cursor), pace);
     Conversation counts =
         Conversation.newBuilder()
             .setUnreadCount(messages.unread())
@@ -108,6 +108,37 @@ final class PartitionSummaries {
       summary.setContent(UnsafeByteOperations.unsafeWrap(content));
     }
     return summary.build();
+  }
+
+  private NewestMessages scan(TimelineFacts facts, Sight sight, long cursor, Pace pace)
+      throws IOException, InterruptedException {
+    NewestMessages messages = new NewestMessages(query, cursor, parser, pace);
+    if (facts.isEmpty()) {
+      return messages;
+    }
+    SenderColumns.Key key = columnOf(facts, sight, cursor);
+    EditMark mark = key == null ? null : view.editMark(facts.timeline()).orElse(null);
+    if (key == null || mark == null) {
+      messages.scan(view, facts.timeline(), sight);
+    } else {
+      SenderColumn.Builder column = columns.open(key, mark);
+      messages.scan(facts, sight, column);
+      columns.keep(key, column);
+    }
+    return messages;
+  }
+
+  /** Null if a column cannot give the count, or too little is unread. */
+  private SenderColumns.@Nullable Key columnOf(TimelineFacts facts, Sight sight, long cursor) {
+    String field = query.senderField();
+    if (field == null
+        || sight.mayWithhold()
+        || facts.lastSequenceId() - Math.max(cursor, facts.firstRetained() - 1)
+            < SenderColumn.IDS_MIN) {
+      return null;
+    }
+    return new SenderColumns.Key(
+        query.store().storeId(), UnsafeByteOperations.unsafeWrap(facts.timeline()), field);
   }
 
   /** Scans again if the last message is too new for the order of this page. */

@@ -2,6 +2,7 @@ package io.tideline.server.service.conversation;
 
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.ListConversationsRequest;
+import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.service.error.Limits;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -34,5 +35,18 @@ record Query(
         request.hasUnreadLimit() ? request.getUnreadLimit() : Limits.UNREAD_DEFAULT,
         FieldSelection.of(request.getProjection()),
         request.hasMeta() ? FieldSelection.of(request.getMeta()) : null);
+  }
+
+  /** The field of a {@link SenderColumn} that can answer its counts; null if none can. */
+  @Nullable String senderField() {
+    if (messageFilter != null
+        || store.options().getSequenceMode() != SequenceMode.SEQUENCE_MODE_DENSE) {
+      return null;
+    }
+    if (unreadFilter == null) {
+      return "";
+    }
+    WireEquality equality = unreadFilter.equality();
+    return equality == null ? null : equality.fieldName();
   }
 }

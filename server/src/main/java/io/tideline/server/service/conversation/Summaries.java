@@ -1,6 +1,7 @@
 package io.tideline.server.service.conversation;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
@@ -14,6 +15,7 @@ import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.FieldPath;
@@ -30,7 +32,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntUnaryOperator;
 
-/** Summarizes a batch of timelines, wherever their replicas are. Holds no state. */
+/** Summarizes a batch of timelines, wherever their replicas are. A node needs only one. */
 public final class Summaries {
 
   /** Heap of a summary, but for its content. */
@@ -53,6 +55,7 @@ public final class Summaries {
 
   private final Stores stores;
   private final Forwarding forwarding;
+  private final SenderColumns columns = new SenderColumns();
 
   public Summaries(Stores stores, Forwarding forwarding) {
     this.stores = stores;
@@ -61,8 +64,14 @@ public final class Summaries {
 
   Result read(Query query, Batch batch, ReadOptions read, CallContext context) throws Exception {
     List<Candidate> candidates = batch.candidates();
+    if (Pace.TIMELINE_BYTES * candidates.size() > CallContext.AT_ONCE_BYTES_MAX) {
+      MemoryOnly.beforeWaiting(); // An attempt would give up half way.
+    }
     context.reserve((long) SUMMARY_BYTES * candidates.size());
-    List<byte[]> keys = candidates.stream().map(Candidate::key).toList();
+    List<byte[]> keys = new ArrayList<>(candidates.size());
+    for (Candidate candidate : candidates) {
+      keys.add(candidate.key());
+    }
     Map<ReadView, PartitionSummaries> partitions = new ConcurrentHashMap<>();
     try (ManyTimelines many =
         ManyTimelines.open(stores, forwarding, query.store(), keys, read, context)) {
@@ -82,7 +91,7 @@ public final class Summaries {
               (view, place, pace) -> {
                 PartitionSummaries here =
                     partitions.computeIfAbsent(
-                        view, opened -> new PartitionSummaries(query, opened, context));
+                        view, opened -> new PartitionSummaries(query, opened, columns, context));
                 Candidate candidate = candidates.get(place);
                 return batch.orderSinceMillis().isPresent()
                     ? here.order(candidate, batch.orderSinceMillis().getAsLong(), pace)

@@ -66,10 +66,15 @@ public final class StoredEntry {
 
   /** Whether the present row was recalled. Its fields are not decoded. */
   public static boolean isRecalled(RowCursor row) throws CorruptionException {
+    return isRecalled(row.value(), row.sequenceId());
+  }
+
+  /** The same of a row's value. */
+  public static boolean isRecalled(byte[] value, long sequenceId) throws CorruptionException {
     try {
-      return Revision.isRecalled(row.value());
+      return Revision.isRecalled(value);
     } catch (FormatException e) {
-      throw damaged(row.sequenceId(), e);
+      throw damaged(sequenceId, e);
     }
   }
 

@@ -7,6 +7,8 @@ import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.validate.DeliverySchemas;
 import io.tideline.server.service.validate.Identifiers;
+import java.util.ArrayList;
+import java.util.List;
 
 /** A conversation store with the two stores that its delivery names. They fit each other. */
 public record DeliveryStores(
@@ -22,6 +24,10 @@ public record DeliveryStores(
   }
 
   public InboxRows rows() {
-    return new InboxRows(conversations.schema().stream().map(IdentifierField::getName).toList());
+    List<String> names = new ArrayList<>();
+    for (IdentifierField field : conversations.schema()) {
+      names.add(field.getName());
+    }
+    return new InboxRows(names);
   }
 }

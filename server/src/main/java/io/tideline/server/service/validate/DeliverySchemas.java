@@ -31,15 +31,28 @@ public final class DeliverySchemas {
     if (inboxes.options().getSequenceMode() == SequenceMode.SEQUENCE_MODE_MANUAL) {
       throw unfit(INBOX_STORE, inboxes, "DENSE or MONOTONIC ids");
     }
-    List<IdentifierType> wanted = types(inboxes.schema());
-    wanted.addAll(types(conversation));
-    if (!types(memberships.schema()).equals(wanted)) {
+    List<IdentifierField> found = memberships.schema();
+    if (found.size() != 1 + conversation.size()
+        || found.getFirst().getType() != inboxes.schema().getFirst().getType()
+        || !endsWith(found, conversation)) {
+      List<IdentifierType> wanted = types(inboxes.schema());
+      wanted.addAll(types(conversation));
       throw unfit(
           MEMBERSHIP_STORE,
           memberships,
           "the identifier fields %s: the user, then those of the conversation"
               .formatted(wanted.stream().map(Texts::of).toList()));
     }
+  }
+
+  /** Whether the last fields of a schema have the types of a shorter one. */
+  public static boolean endsWith(List<IdentifierField> schema, List<IdentifierField> end) {
+    for (int i = 0; i < end.size(); i++) {
+      if (schema.get(schema.size() - end.size() + i).getType() != end.get(i).getType()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static List<IdentifierType> types(List<IdentifierField> schema) {

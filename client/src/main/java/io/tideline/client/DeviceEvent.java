@@ -1,7 +1,10 @@
 package io.tideline.client;
 
+import io.tideline.proto.v1.DeviceEventKind;
+import io.tideline.proto.v1.TimelineId;
 import java.time.Instant;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** One piece of news for a device. */
 public final class DeviceEvent {
@@ -30,8 +33,27 @@ public final class DeviceEvent {
   private final Optional<Instant> expireTime;
 
   DeviceEvent(io.tideline.proto.v1.DeviceEvent wire) {
+    this(
+        wire.getKind(),
+        wire.getConversation(),
+        wire.getSequenceId(),
+        wire.hasEntry() ? WireEntries.fromWire(wire.getEntry()) : null,
+        wire.getEntry().getWithheld(),
+        wire.getExpireTimeMs());
+  }
+
+  /**
+   * @param kind null for a number that the contract did not have yet
+   */
+  DeviceEvent(
+      @Nullable DeviceEventKind kind,
+      TimelineId conversation,
+      long sequenceId,
+      @Nullable Entry entry,
+      boolean isWithheld,
+      long expireMillis) {
     this.kind =
-        switch (wire.getKind()) {
+        switch (kind == null ? DeviceEventKind.UNRECOGNIZED : kind) {
           case DEVICE_EVENT_KIND_MESSAGE -> Kind.MESSAGE;
           case DEVICE_EVENT_KIND_CHANGED -> Kind.CHANGED;
           case DEVICE_EVENT_KIND_DELETED -> Kind.DELETED;
@@ -39,18 +61,12 @@ public final class DeviceEvent {
           case DEVICE_EVENT_KIND_DIRECT -> Kind.DIRECT;
           case DEVICE_EVENT_KIND_UNSPECIFIED, UNRECOGNIZED -> Kind.UNKNOWN;
         };
-    this.conversation =
-        wire.getConversation().getFieldsCount() == 0
-            ? ""
-            : WireNames.fromWire(wire.getConversation());
-    this.sequenceId = wire.getSequenceId();
-    this.entry =
-        wire.hasEntry() ? Optional.of(WireEntries.fromWire(wire.getEntry())) : Optional.empty();
-    this.isWithheld = wire.getEntry().getWithheld();
+    this.conversation = conversation.getFieldsCount() == 0 ? "" : WireNames.fromWire(conversation);
+    this.sequenceId = sequenceId;
+    this.entry = Optional.ofNullable(entry);
+    this.isWithheld = isWithheld;
     this.expireTime =
-        Optional.of(wire.getExpireTimeMs())
-            .filter(millis -> millis != 0)
-            .map(Instant::ofEpochMilli);
+        expireMillis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(expireMillis));
   }
 
   public Kind kind() {

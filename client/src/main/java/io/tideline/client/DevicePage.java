@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.SyncInboxResponse;
 import java.util.List;
 
@@ -11,9 +12,16 @@ public final class DevicePage {
   private final boolean hasMore;
 
   DevicePage(SyncInboxResponse wire) {
-    this.events = wire.getEventsList().stream().map(DeviceEvent::new).toList();
-    this.position = DevicePosition.of(wire.getPosition());
-    this.hasMore = wire.getHasMore();
+    this(
+        wire.getEventsList().stream().map(DeviceEvent::new).toList(),
+        wire.getPosition(),
+        wire.getHasMore());
+  }
+
+  DevicePage(List<DeviceEvent> events, ByteString position, boolean hasMore) {
+    this.events = List.copyOf(events);
+    this.position = DevicePosition.of(position);
+    this.hasMore = hasMore;
   }
 
   /** In order within each conversation. */

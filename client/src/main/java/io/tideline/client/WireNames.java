@@ -18,10 +18,10 @@ final class WireNames {
   }
 
   static String fromWire(TimelineId name) {
-    Identifier identifier = WireValues.fromWire(name);
-    if (identifier.values().size() == 1 && identifier.values().get(0) instanceof Value.Text text) {
-      return text.value();
+    if (name.getFieldsCount() == 1 && name.getFields(0).hasStringValue()) {
+      return name.getFields(0).getStringValue();
     }
+    Identifier identifier = WireValues.fromWire(name);
     throw Failure.local(
             ErrorCode.IDENTIFIER_TYPE,
             Status.Code.INVALID_ARGUMENT,

@@ -7,8 +7,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
+import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.ScanResponse;
+import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.SyncResponse;
+import io.tideline.proto.v1.TimelineId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -54,6 +58,73 @@ final class EntryPagesTest {
               .toList();
       assertSame(EntryPages.sync(bytes), new EntryPages.Reply(parts, parsed.getSessionToken()));
     }
+  }
+
+  @Test
+  void devicePagesAreReadAlike() throws InvalidProtocolBufferException {
+    for (int i = 0; i < REPLIES / 10; i++) {
+      ByteString bytes = drawn(SyncInboxResponse.newBuilder()).toByteString();
+      DevicePage expected = new DevicePage(SyncInboxResponse.parseFrom(bytes));
+      assertThat(partsOf(WireDevicePages.read(bytes)))
+          .as("seed %d", seed)
+          .isEqualTo(partsOf(expected));
+    }
+  }
+
+  private static List<Object> partsOf(DevicePage page) {
+    return List.of(
+        page.position().bytes,
+        page.hasMore(),
+        page.events().stream()
+            .map(
+                event ->
+                    List.of(
+                        event.kind(),
+                        event.conversation(),
+                        event.sequenceId(),
+                        event.entry(),
+                        event.isWithheld(),
+                        event.expireTime()))
+            .toList());
+  }
+
+  @Test
+  void conversationsAreReadAlike() throws InvalidProtocolBufferException {
+    for (int i = 0; i < REPLIES / 10; i++) {
+      var drawn =
+          ListConversationsResponse.newBuilder()
+              .mergeFrom(drawn(ListConversationsResponse.newBuilder()));
+      drawn.getConversationsBuilderList().forEach(one -> one.setTimeline(name()).clearError());
+      ByteString bytes = drawn.build().toByteString();
+      ListConversationsResponse parsed = ListConversationsResponse.parseFrom(bytes);
+      List<ByteString> seen = new ArrayList<>();
+
+      ConversationPage page = WireConversations.read("rooms", bytes, seen::add);
+
+      assertThat(page.conversations())
+          .as("seed %d", seed)
+          .isEqualTo(
+              parsed.getConversationsList().stream().map(EntryPagesTest::conversation).toList());
+      assertThat(page.nextPageToken()).isEqualTo(parsed.getNextPageToken().toByteArray());
+      assertThat(seen).containsExactly(parsed.getSessionToken());
+    }
+  }
+
+  private static Conversation conversation(io.tideline.proto.v1.Conversation wire) {
+    return new Conversation(
+        new TimelineKey("rooms", WireValues.fromWire(wire.getTimeline())),
+        wire.hasLastMessage() ? WireEntries.fromWire(wire.getLastMessage()) : null,
+        wire.getUnreadCount(),
+        wire.getUnreadCapped(),
+        wire.getCursorSequenceId(),
+        WireValues.fromWire(wire.getMeta()),
+        WireValues.fromWire(wire.getMembership()),
+        WireEntries.fromWire(wire.getCoverage()),
+        null);
+  }
+
+  private TimelineId name() {
+    return WireValues.toWire(Identifier.of(TEXTS.get(random.nextInt(TEXTS.size()))));
   }
 
   @Test
@@ -109,7 +180,10 @@ final class EntryPagesTest {
       case STRING -> TEXTS.get(random.nextInt(TEXTS.size()));
       case BYTE_STRING -> ByteString.copyFromUtf8(TEXTS.get(random.nextInt(TEXTS.size())));
       case ENUM -> field.getEnumType().findValueByNumberCreatingIfUnknown(random.nextInt(6));
-      case MESSAGE -> drawn(of.newBuilderForField(field));
+      case MESSAGE ->
+          field.getMessageType().equals(TimelineId.getDescriptor())
+              ? name()
+              : drawn(of.newBuilderForField(field));
     };
   }
 }

@@ -1,0 +1,120 @@
+package io.tideline.client;
+
+import static io.tideline.client.EntryReader.DELIMITED;
+import static io.tideline.client.EntryReader.VARINT;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import io.tideline.proto.v1.ItemError;
+import io.tideline.proto.v1.ListConversationsResponse;
+import io.tideline.proto.v1.TimelineId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Reads a page of a conversation list, as {@link EntryPages} does one of Scan. */
+final class WireConversations {
+
+  private static final int CONVERSATIONS =
+      ListConversationsResponse.CONVERSATIONS_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int NEXT_PAGE_TOKEN =
+      ListConversationsResponse.NEXT_PAGE_TOKEN_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int SESSION_TOKEN =
+      ListConversationsResponse.SESSION_TOKEN_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int TIMELINE =
+      io.tideline.proto.v1.Conversation.TIMELINE_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int LAST_MESSAGE =
+      io.tideline.proto.v1.Conversation.LAST_MESSAGE_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int UNREAD_COUNT =
+      io.tideline.proto.v1.Conversation.UNREAD_COUNT_FIELD_NUMBER << 3 | VARINT;
+  private static final int UNREAD_CAPPED =
+      io.tideline.proto.v1.Conversation.UNREAD_CAPPED_FIELD_NUMBER << 3 | VARINT;
+  private static final int CURSOR_SEQUENCE_ID =
+      io.tideline.proto.v1.Conversation.CURSOR_SEQUENCE_ID_FIELD_NUMBER << 3 | VARINT;
+  private static final int META =
+      io.tideline.proto.v1.Conversation.META_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int MEMBERSHIP =
+      io.tideline.proto.v1.Conversation.MEMBERSHIP_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int COVERAGE =
+      io.tideline.proto.v1.Conversation.COVERAGE_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int ERROR =
+      io.tideline.proto.v1.Conversation.ERROR_FIELD_NUMBER << 3 | DELIMITED;
+
+  private final String store;
+  private final EntryReader reader;
+  private final CodedInputStream in;
+  private final ReadFields.Collector metaFields = new ReadFields.Collector();
+  private final ReadFields.Collector membershipFields = new ReadFields.Collector();
+
+  private WireConversations(String store, ByteString reply) {
+    this.store = store;
+    this.reader = new EntryReader(reply);
+    this.in = reader.in();
+  }
+
+  /**
+   * @param session gets the reply's session token
+   */
+  static ConversationPage read(String store, ByteString reply, Consumer<ByteString> session) {
+    try {
+      return new WireConversations(store, reply).page(session);
+    } catch (IOException e) {
+      throw EntryReader.unreadable(e);
+    }
+  }
+
+  private ConversationPage page(Consumer<ByteString> session) throws IOException {
+    List<Conversation> conversations = new ArrayList<>();
+    ByteString nextPageToken = ByteString.EMPTY;
+    ByteString sessionToken = ByteString.EMPTY;
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      switch (tag) {
+        case CONVERSATIONS -> conversations.add(conversation());
+        case NEXT_PAGE_TOKEN -> nextPageToken = in.readBytes();
+        case SESSION_TOKEN -> sessionToken = in.readBytes();
+        default -> reader.skip(tag);
+      }
+    }
+    session.accept(sessionToken);
+    return new ConversationPage(List.copyOf(conversations), nextPageToken);
+  }
+
+  private Conversation conversation() throws IOException {
+    int outer = reader.enter();
+    TimelineId timeline = TimelineId.getDefaultInstance();
+    Entry last = null;
+    int unread = 0;
+    boolean isCapped = false;
+    long cursor = 0;
+    Message meta = Message.empty();
+    Message membership = Message.empty();
+    var coverage = io.tideline.proto.v1.Coverage.getDefaultInstance();
+    ItemError error = null;
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      switch (tag) {
+        case TIMELINE -> timeline = reader.parse(TimelineId.parser());
+        case LAST_MESSAGE -> last = reader.entry();
+        case UNREAD_COUNT -> unread = in.readInt32();
+        case UNREAD_CAPPED -> isCapped = in.readBool();
+        case CURSOR_SEQUENCE_ID -> cursor = in.readSInt64();
+        case META -> meta = reader.message(metaFields);
+        case MEMBERSHIP -> membership = reader.message(membershipFields);
+        case COVERAGE -> coverage = reader.parse(coverage.getParserForType());
+        case ERROR -> error = reader.parse(ItemError.parser());
+        default -> reader.skip(tag);
+      }
+    }
+    in.popLimit(outer);
+    return new Conversation(
+        new TimelineKey(store, WireValues.fromWire(timeline)),
+        last,
+        unread,
+        isCapped,
+        cursor,
+        meta,
+        membership,
+        WireEntries.fromWire(coverage),
+        error == null ? null : MultiRead.failure(error, store));
+  }
+}

@@ -89,8 +89,9 @@ INSERT INTO inbox (member, position, conversation, id)
 SELECT member, row_number() OVER (PARTITION BY member ORDER BY message_key), conversation, id
 FROM messages JOIN members USING (conversation);
 UPDATE users SET last_position = (SELECT max(position) FROM inbox WHERE member = users.id);
+CREATE EXTENSION IF NOT EXISTS btree_gin;
 -- Every search reads the whole pending list, so that is kept short.
-CREATE INDEX messages_words ON messages USING gin (words) WITH (gin_pending_list_limit = 256);
+CREATE INDEX messages_words ON messages USING gin (conversation, words) WITH (gin_pending_list_limit = 64);
 
 -- name: vacuum
 VACUUM ANALYZE users, conversations, members, messages, inbox
@@ -127,9 +128,12 @@ WHERE m.member = ?
 ORDER BY newest.sent_at DESC NULLS LAST
 
 -- name: search
+-- The subtraction keeps the planner from reading whole conversations by the primary key, and the
+-- subquery lets it reuse its plan. Together they halve the cost.
 SELECT conversation, id, sender, body, sent_at
 FROM members JOIN messages USING (conversation)
-WHERE member = ? AND id > joined_after AND NOT recalled AND words @@ websearch_to_tsquery('simple', ?)
+WHERE member = ? AND id - joined_after > 0 AND NOT recalled
+  AND words @@ (SELECT websearch_to_tsquery('simple', ?))
 ORDER BY sent_at DESC LIMIT 20
 
 -- name: settle

@@ -17,6 +17,7 @@ import io.tideline.server.tls.CertifiedKey;
 import io.tideline.tools.certs.Issuing;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.node.NodePorts;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -255,7 +256,8 @@ class CertsCommandsTest {
   void s6AClientGoesOnWithTheFilesOfANewCa() throws Exception {
     certs(ExitCode.OK, "create node-1=localhost");
     String own = "tls.directory=" + certs.resolve("nodes/node-1");
-    TidelineServer server = TidelineServer.start(config(0).with(own));
+    TidelineServer server =
+        TidelineServer.start(config(NodePorts.free(1).getFirst().grpc()).with(own));
     int port = Integer.parseInt(server.info().address().grpcAddress().replaceFirst(".*:", ""));
     // The certificate is compared with the host of its own node, not with that of the first.
     try (TidelineClient client = client("127.0.0.9:1", "localhost:" + port).build()) {

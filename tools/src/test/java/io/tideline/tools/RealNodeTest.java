@@ -22,6 +22,7 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.TestSurroundings;
+import io.tideline.tools.node.NodePorts;
 import io.tideline.tools.transfer.Participants;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -69,7 +70,8 @@ class RealNodeTest {
   @BeforeEach
   void start() throws Exception {
     data = directory.resolve("data");
-    startNode(0);
+    // Some tests come back on this port, so the system must not give it to others.
+    startNode(NodePorts.free(1).getFirst().grpc());
   }
 
   private void startNode(int port, String... settings) throws Exception {
@@ -732,7 +734,7 @@ class RealNodeTest {
     server.stop();
     data = directory.resolve("friday");
     clock = InstantSource.offset(InstantSource.system(), Duration.ofDays(-3));
-    startNode(0);
+    startNode(NodePorts.free(1).getFirst().grpc());
     int port = port(endpoint);
     Path log = chatLog(4_000);
     Thread importer = Thread.ofPlatform().start(() -> run("import", log.toString()));

@@ -128,8 +128,14 @@ class DumpAndLoadTest {
         .store();
   }
 
+  @Test
+  void aDenseStoreAnswersTheSame() {
+    everyReadAnswersTheSameAndNumberingGoesOn(SequenceMode.DENSE);
+  }
+
+  @Tag("long")
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "DENSE")
   void everyReadAnswersTheSameAndNumberingGoesOn(SequenceMode mode) {
     System.out.println("seed " + SEED);
     String store = JsonFields.word(mode);

@@ -1,7 +1,8 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
-import io.tideline.proto.v1.ListConversationsResponse;
+import io.grpc.MethodDescriptor;
+import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.util.concurrent.CompletableFuture;
 
@@ -9,9 +10,15 @@ import java.util.concurrent.CompletableFuture;
 record ConversationPages(Caller caller, CallSettings settings, ConversationListSpec spec)
     implements PageIterator.Source<Conversation> {
 
+  private static final MethodDescriptor<ListConversationsRequest, ByteString> LIST =
+      EntryPages.unparsed(TimelineServiceGrpc.getListConversationsMethod());
+
   @Override
   public PageIterator.ListingPage<Conversation> page(ByteString pageToken) {
-    ConversationPage page = Caller.await(pageToken.isEmpty() ? first() : fetch(pageToken), false);
+    return listing(Caller.await(pageToken.isEmpty() ? first() : fetch(pageToken), false));
+  }
+
+  static PageIterator.ListingPage<Conversation> listing(ConversationPage page) {
     return new PageIterator.ListingPage<>(
         page.conversations(), ByteString.copyFrom(page.nextPageToken()));
   }
@@ -24,7 +31,7 @@ record ConversationPages(Caller caller, CallSettings settings, ConversationListS
   private CompletableFuture<ConversationPage> fetch(ByteString pageToken) {
     return Futures.map(
         caller.call(
-            TimelineServiceGrpc.getListConversationsMethod(),
+            LIST,
             spec.request().toBuilder()
                 .setPageToken(pageToken)
                 .setRead(settings.readOptions())
@@ -32,27 +39,6 @@ record ConversationPages(Caller caller, CallSettings settings, ConversationListS
             WriteKind.READ,
             spec.request().getStore(),
             settings),
-        response -> read(spec.request().getStore(), settings, response));
-  }
-
-  static ConversationPage read(
-      String store, CallSettings settings, ListConversationsResponse response) {
-    settings.saw(response.getSessionToken());
-    return new ConversationPage(
-        response.getConversationsList().stream().map(wire -> fromWire(store, wire)).toList(),
-        response.getNextPageToken());
-  }
-
-  private static Conversation fromWire(String store, io.tideline.proto.v1.Conversation wire) {
-    return new Conversation(
-        new TimelineKey(store, WireValues.fromWire(wire.getTimeline())),
-        wire.hasLastMessage() ? WireEntries.fromWire(wire.getLastMessage()) : null,
-        wire.getUnreadCount(),
-        wire.getUnreadCapped(),
-        wire.getCursorSequenceId(),
-        WireValues.fromWire(wire.getMeta()),
-        WireValues.fromWire(wire.getMembership()),
-        WireEntries.fromWire(wire.getCoverage()),
-        wire.hasError() ? MultiRead.failure(wire.getError(), store) : null);
+        reply -> WireConversations.read(spec.request().getStore(), reply, settings::saw));
   }
 }

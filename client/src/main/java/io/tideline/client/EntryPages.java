@@ -77,6 +77,11 @@ final class EntryPages {
     this.in = reader.in();
   }
 
+  /** The same method, with replies that stay encoded. */
+  static <Q> MethodDescriptor<Q, ByteString> unparsed(MethodDescriptor<Q, ?> method) {
+    return method.toBuilder(method.getRequestMarshaller(), BYTES).build();
+  }
+
   static Reply scan(ByteString reply) {
     try {
       return new EntryPages(reply).scan();

@@ -1,10 +1,10 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
+import io.grpc.MethodDescriptor;
 import io.tideline.proto.v1.EraseUserRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.InboxServiceGrpc;
-import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.ListUserConversationsRequest;
 import io.tideline.proto.v1.ReadHistoryRequest;
 import io.tideline.proto.v1.SyncInboxRequest;
@@ -17,14 +17,15 @@ import org.jspecify.annotations.Nullable;
 /** A messenger's calls about one user. */
 record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
 
+  private static final MethodDescriptor<SyncInboxRequest, ByteString> SYNC =
+      EntryPages.unparsed(InboxServiceGrpc.getSyncInboxMethod());
+  private static final MethodDescriptor<ListUserConversationsRequest, ByteString> LIST =
+      EntryPages.unparsed(UserServiceGrpc.getListUserConversationsMethod());
+
   CompletableFuture<DevicePage> sync(DevicePosition position, int limit) {
     return core.caller()
         .read(
-            InboxServiceGrpc.getSyncInboxMethod(),
-            request(position, limit),
-            calls.store(),
-            calls.settings(),
-            DevicePage::new);
+            SYNC, request(position, limit), calls.store(), calls.settings(), WireDevicePages::read);
   }
 
   DeviceTail tail(DevicePosition position, int limit) {
@@ -70,11 +71,9 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
     if (filter != null) {
       request.setMembershipFilter(WireValues.toWire(filter));
     }
-    ListConversationsResponse response =
-        calls.read(UserServiceGrpc.getListUserConversationsMethod(), request.build());
-    return new PageIterator.ListingPage<>(
-        ConversationPages.read(calls.store(), calls.settings(), response).conversations(),
-        response.getNextPageToken());
+    ByteString reply = calls.read(LIST, request.build());
+    return ConversationPages.listing(
+        WireConversations.read(calls.store(), reply, calls.settings()::saw));
   }
 
   UnreadTotal unread(@Nullable Filter filter) {

@@ -5,10 +5,10 @@ import io.tideline.lsm.WriteBatch;
 import io.tideline.proto.v1.IndexKind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLongArray;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The changes of one index on their way from the thread that applies the log to the indexer.
@@ -24,11 +24,14 @@ final class IndexFeed {
    */
   private static final int CHANGES_MAX = 20_000;
 
-  /**
-   * Timelines share so many places that say when they were changed. Between two refreshes some
-   * dozens are changed, so most places tell the truth; the others cause a needless refresh.
-   */
-  private static final int PLACES = 512;
+  /** Waking an indexer costs more than a document, so a busy feed does it only so often a tick. */
+  static final int PROMPT_WAKE_UPS = 20;
+
+  /** After that, so many changes collect first: a search waits some milliseconds for them. */
+  static final int WAKE_UP_CHANGES = 256;
+
+  /** Of the node's room for feeds, so much may collect. Far less than slows writers down. */
+  private static final double WAKE_UP_BACKLOG = 0.03;
 
   /** The changes of one log entry. */
   record Batch(long position, List<Change> changes, long bytes) {}
@@ -43,14 +46,17 @@ final class IndexFeed {
   private final IndexKind kind;
   private final NodeIndexes node;
   private final long from;
-  private final AtomicLongArray changedAt = new AtomicLongArray(PLACES);
   private final AtomicInteger changes = new AtomicInteger();
   private volatile long lastChangedAt;
 
   // Guarded by this.
   private final ArrayDeque<Batch> queue = new ArrayDeque<>();
   private long position;
+  private int batchesSinceTick;
   private boolean closed;
+
+  /** Null while it is not known, or there is no reader. */
+  private @Nullable RecentChanges recent;
 
   /**
    * @param from it will be offered every batch after this position
@@ -76,13 +82,6 @@ final class IndexFeed {
       if (change != null) {
         found.add(change);
         bytes += change.heapBytes();
-        changedAt.set(place(change.timeline()), at);
-      }
-    }
-    if (batch.erasures() > 0) {
-      // Nobody knows which timelines begin with a prefix.
-      for (int place = 0; place < PLACES; place++) {
-        changedAt.set(place, at);
       }
     }
     if (!found.isEmpty()) {
@@ -92,7 +91,7 @@ final class IndexFeed {
     return new Batch(at, found, bytes);
   }
 
-  /** Never waits. Returns whether there is something to index. */
+  /** Never waits. Returns whether to wake an indexer now; else the next {@link #tick} does. */
   synchronized boolean offer(Batch batch) {
     position = batch.position();
     if (closed || batch.changes().isEmpty()) {
@@ -101,7 +100,16 @@ final class IndexFeed {
     queue.add(batch);
     changes.addAndGet(batch.changes().size());
     node.queued(batch.bytes());
-    return true;
+    track(batch);
+    return batchesSinceTick++ < PROMPT_WAKE_UPS
+        || changes.get() >= WAKE_UP_CHANGES
+        || node.backlog() >= WAKE_UP_BACKLOG;
+  }
+
+  /** Called every second. Returns whether there is something to index. */
+  synchronized boolean tick() {
+    batchesSinceTick = 0;
+    return !queue.isEmpty();
   }
 
   /** Takes the batches up to a position. They count as backlog until they are {@link #done}. */
@@ -121,6 +129,7 @@ final class IndexFeed {
   /** Drops what waits, and all that is offered from now on. */
   synchronized void close() {
     closed = true;
+    stopTracking();
     take(Long.MAX_VALUE).batches().forEach(this::done);
   }
 
@@ -134,25 +143,41 @@ final class IndexFeed {
     return Math.max((double) changes.get() / CHANGES_MAX, node.backlog());
   }
 
-  /**
-   * Whether the documents of some timelines are surely still what they were at a position.
-   *
-   * @param timelines none for all
-   */
-  boolean isUnchangedSince(long since, List<byte[]> timelines) {
-    if (since < from || lastChangedAt <= since) {
-      return since >= from;
-    }
-    for (byte[] timeline : timelines) {
-      if (changedAt.get(place(timeline)) > since) {
-        return false;
-      }
-    }
-    return !timelines.isEmpty();
+  /** Keeps track of the changes after a refresh, which has all that was taken. */
+  synchronized void trackSince(long refreshed) {
+    recent = new RecentChanges(refreshed);
+    queue.forEach(this::track);
   }
 
-  private static int place(byte[] timeline) {
-    int hash = Arrays.hashCode(timeline);
-    return (hash ^ (hash >>> 9) ^ (hash >>> 18)) & (PLACES - 1);
+  private void track(Batch batch) {
+    if (recent != null && !recent.add(batch)) {
+      stopTracking();
+    }
+  }
+
+  synchronized void stopTracking() {
+    recent = null;
+  }
+
+  /** Heap that {@link #stopTracking} would free. */
+  synchronized long trackingBytes() {
+    return recent == null ? 0 : recent.heapBytes();
+  }
+
+  /**
+   * The messages that a search must add to a reader, for its documents to be those of some rows.
+   * Empty if it needs a refresh.
+   *
+   * @param reader its position, and {@code rows} theirs
+   * @param timelines that are searched; none for all
+   */
+  synchronized Optional<List<RecentChanges.Append>> missing(
+      long reader, long rows, List<byte[]> timelines) {
+    if (Math.max(from, lastChangedAt) <= Math.min(reader, rows)) {
+      return Optional.of(List.of());
+    }
+    return recent == null || recent.since() != reader || rows < reader || timelines.isEmpty()
+        ? Optional.empty()
+        : recent.claim(timelines);
   }
 }

@@ -2,7 +2,9 @@ package io.tideline.server.search.index;
 
 import io.tideline.lsm.ReadView;
 import java.io.IOException;
+import java.util.List;
 import org.apache.lucene.index.DirectoryReader;
+import org.apache.lucene.index.IndexReader;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,15 +20,23 @@ public final class IndexView implements AutoCloseable {
 
   private final OpenIndex index;
   private final OpenIndex.Refreshed refreshed;
+  private final List<RecentChanges.Append> missing;
   private final ReadView rows;
   private final Runnable releaseRows;
 
   /**
    * @param refreshed with a reference to its reader that this one gives back
+   * @param missing from that reader, of the timelines that are searched
    */
-  IndexView(OpenIndex index, OpenIndex.Refreshed refreshed, ReadView rows, Runnable releaseRows) {
+  IndexView(
+      OpenIndex index,
+      OpenIndex.Refreshed refreshed,
+      List<RecentChanges.Append> missing,
+      ReadView rows,
+      Runnable releaseRows) {
     this.index = index;
     this.refreshed = refreshed;
+    this.missing = missing;
     this.rows = rows;
     this.releaseRows = releaseRows;
   }
@@ -34,6 +44,11 @@ public final class IndexView implements AutoCloseable {
   /** Also has documents of rows that have expired: see {@link #expireBeforeMillis}. */
   public DirectoryReader reader() {
     return refreshed.reader();
+  }
+
+  /** Indexes the messages that are too new for {@link #reader}. A search needs both. */
+  public List<IndexReader> newerSegments() throws IOException {
+    return RowSegments.of(missing, rows, index.schema());
   }
 
   public ReadView rows() {

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>A search</b> needs documents and rows of the same moment. Its turn first takes a view of
  * the engine, say at position 17; indexes the feed up to 17 and no further; and refreshes. All
  * searches that waited share that. Each came before the view was taken, so it sees what was
- * acknowledged before it. If nothing has changed since the last refresh, a search needs no turn.
+ * acknowledged before it. A search needs no turn if its timelines have got at most a few new
+ * messages since the last refresh ({@link RecentChanges}).
  *
  * <p><b>A crash</b> leaves the engine at its durable position, say 10, and the log is applied from
  * 11. If the last commit is at 14, the entries up to 14 are passed over. If it is at 9, entry 10 is
@@ -166,13 +167,13 @@ final class PartitionIndex {
     searchedAtMillis = node.nowMillis();
     OpenIndex index = serving;
     OpenIndex.Refreshed last = index == null ? null : index.refreshed();
-    if (index != null
-        && last != null
-        && has(index, fields)
-        && feed.isUnchangedSince(
-            Math.min(last.position(), rows.state().position().index()), timelines)
-        && last.reader().tryIncRef()) {
-      return CompletableFuture.completedFuture(new IndexView(index, last, rows, rows::close));
+    if (index != null && last != null && has(index, fields)) {
+      Optional<List<RecentChanges.Append>> missing =
+          feed.missing(last.position(), rows.state().position().index(), timelines);
+      if (missing.isPresent() && last.reader().tryIncRef()) {
+        return CompletableFuture.completedFuture(
+            new IndexView(index, last, missing.get(), rows, rows::close));
+      }
     }
     rows.close();
     StoredIndex stored = home.stored();
@@ -242,7 +243,10 @@ final class PartitionIndex {
 
   /** Called every second. A closed index that is well costs no turn. */
   void tick() {
-    if (serving != null || status.state() != IndexState.INDEX_STATE_READY || chores.areDue()) {
+    if (feed.tick()
+        || serving != null
+        || status.state() != IndexState.INDEX_STATE_READY
+        || chores.areDue()) {
       schedule();
     }
   }
@@ -501,12 +505,13 @@ final class PartitionIndex {
     OpenIndex index = waiters.isEmpty() || home.stored() == null ? null : opened();
     if (index != null && waiters.stream().anyMatch(waiter -> has(index, waiter.fields()))) {
       OpenIndex.Refreshed refreshed = index.refresh();
+      feed.trackSince(refreshed.position());
       for (Iterator<Waiter> all = waiters.iterator(); all.hasNext(); ) {
         Waiter waiter = all.next();
         if (has(index, waiter.fields())) {
           all.remove();
           refreshed.reader().incRef();
-          IndexView view = new IndexView(index, refreshed, rows.share(), rows::close);
+          IndexView view = new IndexView(index, refreshed, List.of(), rows.share(), rows::close);
           if (!waiter.view().complete(view)) {
             view.close();
           }
@@ -539,6 +544,7 @@ final class PartitionIndex {
       return;
     }
     index.releaseReader();
+    feed.stopTracking();
     if (changedAtMillis <= idleSince && index.isIdle()) {
       if (index.hasUncommitted()) {
         home.commit(index);
@@ -555,6 +561,7 @@ final class PartitionIndex {
       index.writeOut();
     }
     rebuilds.writeOut();
+    feed.stopTracking();
     bufferedNow(0);
     isWriteOutAsked = false;
   }
@@ -562,6 +569,7 @@ final class PartitionIndex {
   private void closeServing() {
     OpenIndex index = serving;
     serving = null;
+    feed.stopTracking();
     if (index != null) {
       index.close();
     }
@@ -605,7 +613,7 @@ final class PartitionIndex {
             ? index.oldestMillis()
             : stored != null ? stored.commit().oldestMillis() : Long.MAX_VALUE);
     bufferedNow(
-        (index == null ? 0 : index.bufferBytes())
+        (index == null ? 0 : index.bufferBytes() + feed.trackingBytes())
             + (build == null ? 0 : build.index().bufferBytes()));
   }
 

@@ -78,6 +78,11 @@ public final class CompiledSearch {
     return fields.used();
   }
 
+  /** Whether its hits have scores, which depend on the documents of all timelines. */
+  public boolean isScored() {
+    return order.sort().needsScores();
+  }
+
   /** For what partitions answer to a search for hits. */
   public HitPage newPage() {
     return new HitPage(order, plan.getHits().getPage().getLimit(), SearchLimits.PAGE_BYTES_MAX);
@@ -112,6 +117,7 @@ public final class CompiledSearch {
       TimedSearcher searcher =
           new TimedSearcher(
               index.reader(),
+              index.newerSegments(),
               new Expiry(index.expireBeforeMillis()),
               walksTerms,
               clauses.count(),
@@ -167,7 +173,11 @@ public final class CompiledSearch {
     if (timelines.size() == 1) {
       return new TermQuery(new Term(Fields.TIMELINE, new BytesRef(timelines.getFirst())));
     }
+    List<BytesRef> terms = timelines.stream().map(BytesRef::new).toList();
+    if (terms.size() <= TimelinesQuery.TIMELINES_MAX) {
+      return new TimelinesQuery(terms);
+    }
     // Not by doc values: Lucene takes these terms for most of the index, and would choose them.
-    return new TermInSetQuery(Fields.TIMELINE, timelines.stream().map(BytesRef::new).toList());
+    return new TermInSetQuery(Fields.TIMELINE, terms);
   }
 }

@@ -1,12 +1,16 @@
 package io.tideline.server.search.query;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.ExitableDirectoryReader;
+import org.apache.lucene.index.IndexReader;
 import org.apache.lucene.index.LeafReaderContext;
+import org.apache.lucene.index.MultiReader;
 import org.apache.lucene.search.BooleanClause;
 import org.apache.lucene.search.BulkScorer;
 import org.apache.lucene.search.CollectionTerminatedException;
@@ -52,6 +56,7 @@ final class TimedSearcher {
   private final int stepDocuments;
 
   /**
+   * @param newer small segments to search beside those of the reader
    * @param expiry whose documents it neither finds nor counts
    * @param walksTerms whether the query may walk through many terms before it finds a document. The
    *     searcher's own steps do not stop that, and the reader that does costs every look-up
@@ -59,6 +64,7 @@ final class TimedSearcher {
    */
   TimedSearcher(
       DirectoryReader reader,
+      List<IndexReader> newer,
       Expiry expiry,
       boolean walksTerms,
       int clauses,
@@ -69,10 +75,20 @@ final class TimedSearcher {
     this.stepDocuments = Math.clamp(STEP_WORK / clauses, STEP_DOCUMENTS_MIN, STEP_DOCUMENTS_MAX);
     this.searcher =
         new SteppingSearcher(
-            walksTerms ? ExitableDirectoryReader.wrap(reader, isOver::getAsBoolean) : reader);
+            join(
+                walksTerms ? ExitableDirectoryReader.wrap(reader, isOver::getAsBoolean) : reader,
+                newer));
     searcher.setTimeout(isOver::getAsBoolean); // For TimedPhrase.
     // Segments change with each refresh, and the cache would be memory that nobody counts.
     searcher.setQueryCache(null);
+  }
+
+  /** The reader comes first: by the first segment, Lucene decides whether all are sorted. */
+  private static IndexReader join(IndexReader reader, List<IndexReader> newer) throws IOException {
+    return newer.isEmpty()
+        ? reader
+        : new MultiReader(
+            Stream.concat(Stream.of(reader), newer.stream()).toArray(IndexReader[]::new));
   }
 
   /** Whether a query has a part that is expanded to terms or points. */
@@ -124,7 +140,7 @@ final class TimedSearcher {
   }
 
   private final class SteppingSearcher extends IndexSearcher {
-    SteppingSearcher(DirectoryReader reader) {
+    SteppingSearcher(IndexReader reader) {
       super(reader);
     }
 

@@ -171,7 +171,11 @@ public final class PartitionSearches {
     PartitionIndexes indexes = indexes(store, id).orElseThrow(() -> gone(id));
     ReadView rows = new Reads(ReadOptions.getDefaultInstance(), context).view(readable);
     CompletableFuture<IndexView> view =
-        indexes.view(search.plan().getKind(), search.fields(), rows, timelines);
+        indexes.view(
+            search.plan().getKind(),
+            search.fields(),
+            rows,
+            search.isScored() ? List.of() : timelines);
     CompletableFuture<Boolean> left = new CompletableFuture<>();
     CompletableFuture<byte[]> result =
         view.thenCompose(

@@ -526,17 +526,51 @@ final class PartitionIndexTest {
   }
 
   @Test
-  void aSearchOfOneTimelineRefreshesOnlyIfThatHasChanged() throws Exception {
+  void aSearchOfOneTimelineRefreshesOnlyIfThatHasChangedMuch() throws Exception {
     IndexedEngine partition = partition(1);
     partition.append(1, 1, 1, "a");
     partition.verify();
     long refreshes = node.counted(Event.REFRESH);
-    partition.append(2, 1, 1, "a");
+    partition.append(2, RecentChanges.SEARCH_COST_MAX, 1, "a");
+    partition.append(3, RecentChanges.SEARCH_COST_MAX + 1, 1, "a");
 
     assertThat(partition.verify(MESSAGES, List.of(timeline(1)))).isEqualTo(1);
+    assertThat(partition.verify(MESSAGES, List.of(timeline(2)))).isEqualTo(partition.lastId(2));
     assertThat(node.counted(Event.REFRESH)).isEqualTo(refreshes);
-    assertThat(partition.verify(MESSAGES, List.of(timeline(2)))).isEqualTo(1);
+    assertThat(partition.verify(MESSAGES, List.of(timeline(3)))).isEqualTo(partition.lastId(3));
     assertThat(node.counted(Event.REFRESH)).isEqualTo(refreshes + 1);
+  }
+
+  @Test
+  void searchesReadNewMessagesFromTheRowsUntilARefreshIsCheaper() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.verify();
+    long refreshes = node.counted(Event.REFRESH);
+    AutoCloseable stall = stallIndexers();
+    partition.append(1, 16, 1, "a");
+    for (int i = 0; i < RecentChanges.REFRESH_COST / 16; i++) {
+      assertThat(partition.verify(MESSAGES, List.of(timeline(1)))).isEqualTo(16);
+    }
+    stall.close();
+
+    assertThat(partition.verify(MESSAGES, List.of(timeline(1)))).isEqualTo(16);
+    assertThat(node.counted(Event.REFRESH)).isEqualTo(refreshes + 1);
+  }
+
+  @Test
+  void newMessagesThatHaveExpiredOrCameAfterTheRowsAreNotFound() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.verify();
+    partition.append(1, 1, 10_000, "expired");
+    partition.append(1, 2, 20_000, "shown");
+    partition.write(batch -> batch.time(70_001).expireBefore(10_001));
+    ReadView rows = partition.engine.view();
+    partition.append(1, 4, 70_001, "later");
+
+    List<byte[]> scope = List.of(timeline(1));
+    try (IndexView view = partition.indexes.view(MESSAGES, Set.of(WORD), rows, scope).get()) {
+      assertThat(IndexedEngine.verify(view, MESSAGES, scope)).isEqualTo(2);
+    }
   }
 
   @Test

@@ -43,7 +43,7 @@ final class TimedSearcherTest {
         writer.addDocument(List.of());
       }
       try (DirectoryReader reader = DirectoryReader.open(writer)) {
-        new TimedSearcher(reader, Expiry.NONE, false, clauses, this::look)
+        new TimedSearcher(reader, List.of(), Expiry.NONE, false, clauses, this::look)
             .search(MatchAllDocsQuery.INSTANCE, new Counter());
       }
     }
@@ -72,7 +72,7 @@ final class TimedSearcherTest {
       writer.deleteDocuments(NumericDocValuesField.newSlowExactQuery(Fields.TIME, 25));
       try (DirectoryReader reader = DirectoryReader.open(writer)) {
         TimedSearcher searcher =
-            new TimedSearcher(reader, new Expiry(before), false, 1, () -> false);
+            new TimedSearcher(reader, List.of(), new Expiry(before), false, 1, () -> false);
 
         assertThat(searcher.count(MatchAllDocsQuery.INSTANCE)).isEqualTo(left);
         assertThat(searcher.count(new TermQuery(new Term("word", "w0")))).isEqualTo(left / 2);

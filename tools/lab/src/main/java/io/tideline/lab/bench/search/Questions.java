@@ -4,6 +4,7 @@ import io.tideline.client.Identifier;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchScope;
 import io.tideline.client.search.SearchSpec;
+import io.tideline.client.search.SortKey;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -52,6 +53,14 @@ final class Questions {
   /** The same for any word. */
   SearchSpec in(int conversation) {
     return search(word(), scope(Where.ONE_CONVERSATION, conversation));
+  }
+
+  /** The same by score, for which the index must have all messages. */
+  SearchSpec bestIn(int conversation) {
+    return SearchSpec.builder(STORE, Query.match(Chat.TEXT, word()))
+        .scope(scope(Where.ONE_CONVERSATION, conversation))
+        .sort(SortKey.bestFirst())
+        .build();
   }
 
   private static SearchSpec search(String word, SearchScope scope) {

@@ -107,8 +107,9 @@ final class Searches {
   }
 
   /**
-   * An append and a search in the same conversation need a refresh; with a search in another one
-   * they hardly ever do. The difference is what a refresh costs, with the merges it causes.
+   * An append and a search by score in the same conversation need a refresh; with a plain search in
+   * another one they hardly ever do. The difference is what a refresh costs, with the merges it
+   * causes.
    */
   void measureRefreshes() throws IOException, InterruptedException {
     long pairs = 0;
@@ -148,6 +149,9 @@ final class Searches {
     var _ =
         node.client()
             .search()
-            .messages(questions.in(inSame ? written : questions.ordinaryConversation()));
+            .messages(
+                inSame
+                    ? questions.bestIn(written)
+                    : questions.in(questions.ordinaryConversation()));
   }
 }

@@ -1,0 +1,129 @@
+package io.tideline.server.search.index;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.lucene.util.BytesRef;
+
+/**
+ * What has happened to each timeline since a refresh, so that a search of some timelines can do
+ * without the next one. If they have only got a few more messages, it reads those from the rows.
+ *
+ * <p>A refresh serves all later searches, whereas each search pays for the messages that it reads.
+ * So once searches have together spent what a refresh costs, the next one refreshes. Costs are in
+ * short messages.
+ *
+ * <p>Threading: guarded by its {@link IndexFeed}.
+ */
+final class RecentChanges {
+
+  /** Of one search. Each message takes some 70 KiB of heap while it runs. */
+  static final int SEARCH_COST_MAX = 32;
+
+  /** About what writing a small segment and merging it away take. */
+  static final int REFRESH_COST = 256;
+
+  /** A message costs one more for each so many bytes. */
+  private static final int COST_BYTES = 512;
+
+  /** Some thousands of changes, beside which one refresh does not matter. */
+  private static final long HEAP_BYTES_MAX = 1 << 20;
+
+  private static final int TIMELINE_BYTES = 160;
+  private static final int APPEND_BYTES = 32;
+
+  /** A message that the reader lacks. */
+  record Append(byte[] timeline, long sequenceId) {}
+
+  private static final class Timeline {
+    private final byte[] key;
+
+    /** Complete unless the cost is above {@link #SEARCH_COST_MAX}. */
+    private final List<Append> appends = new ArrayList<>(1);
+
+    private long cost;
+
+    Timeline(byte[] key) {
+      this.key = key;
+    }
+  }
+
+  private final long since;
+  private final Map<BytesRef, Timeline> changed = new HashMap<>();
+  private long heapBytes;
+  private long spent;
+
+  /**
+   * @param since the position of the refresh
+   */
+  RecentChanges(long since) {
+    this.since = since;
+  }
+
+  long since() {
+    return since;
+  }
+
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  /** Returns false if it has lost track, and must not be asked any more. */
+  boolean add(IndexFeed.Batch batch) {
+    if (batch.position() <= since) {
+      return true; // After a start the log comes again.
+    }
+    for (Change change : batch.changes()) {
+      // Nobody knows which timelines begin with an erased prefix.
+      if (change.action() == Change.Action.ERASE || heapBytes > HEAP_BYTES_MAX) {
+        return false;
+      }
+      add(change);
+    }
+    return true;
+  }
+
+  private void add(Change change) {
+    Timeline timeline =
+        changed.computeIfAbsent(new BytesRef(change.timeline()), key -> new Timeline(key.bytes));
+    if (timeline.cost == 0) {
+      heapBytes += TIMELINE_BYTES + timeline.key.length;
+    }
+    timeline.cost +=
+        change.action() == Change.Action.ADD
+            ? 1 + (change.value().length / COST_BYTES)
+            : SEARCH_COST_MAX + 1;
+    if (timeline.cost <= SEARCH_COST_MAX) {
+      timeline.appends.add(new Append(timeline.key, change.sequenceId()));
+      heapBytes += APPEND_BYTES;
+    }
+  }
+
+  /**
+   * All that has happened to some timelines, for a search that will read it; empty if that search
+   * is to refresh instead.
+   *
+   * @param timelines may repeat
+   */
+  Optional<List<Append>> claim(List<byte[]> timelines) {
+    Set<Timeline> seen = new HashSet<>();
+    List<Append> appends = new ArrayList<>();
+    long cost = 0;
+    for (byte[] key : timelines) {
+      Timeline timeline = changed.get(new BytesRef(key));
+      if (timeline != null && seen.add(timeline)) {
+        cost += timeline.cost;
+        if (cost > SEARCH_COST_MAX || spent + cost > REFRESH_COST) {
+          return Optional.empty();
+        }
+        appends.addAll(timeline.appends);
+      }
+    }
+    spent += cost;
+    return Optional.of(appends);
+  }
+}

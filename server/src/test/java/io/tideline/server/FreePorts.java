@@ -1,8 +1,14 @@
 package io.tideline.server;
 
+import static org.awaitility.Awaitility.await;
+
 import io.tideline.server.node.PortBlock;
+import java.io.IOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -16,6 +22,29 @@ public final class FreePorts {
 
   public static int take() {
     return BLOCK.take();
+  }
+
+  /**
+   * Waits until nothing listens on a port. A gRPC server reports its termination before its
+   * selector has let go of the socket.
+   */
+  public static void awaitReleased(int port) {
+    await("port " + port + " is released")
+        .dontCatchUncaughtExceptions()
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .until(() -> canBind(port));
+  }
+
+  /** The probe does not listen, so those who call the port are refused meanwhile too. */
+  private static boolean canBind(int port) throws IOException {
+    try (Socket probe = new Socket()) {
+      probe.setReuseAddress(true);
+      probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+      return true;
+    } catch (BindException inUse) {
+      return false;
+    }
   }
 
   public static InetSocketAddress takeAddress() {

@@ -1,5 +1,7 @@
 package io.tideline.client.testing;
 
+import static org.awaitility.Awaitility.await;
+
 import io.grpc.ForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -25,8 +27,11 @@ import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.UserServiceGrpc;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -111,6 +116,26 @@ public final class FakeServer implements AutoCloseable {
 
   /** Cuts all connections and stops listening, answering nobody. */
   public void kill() {
+    stop();
+    // A gRPC server reports its termination before its selector has let go of the socket.
+    await("port " + port + " is released")
+        .dontCatchUncaughtExceptions()
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .until(this::canBind);
+  }
+
+  private boolean canBind() throws IOException {
+    try (Socket probe = new Socket()) {
+      probe.setReuseAddress(true);
+      probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+      return true;
+    } catch (BindException inUse) {
+      return false;
+    }
+  }
+
+  private void stop() {
     Server running = server;
     server = null;
     if (running != null) {
@@ -157,7 +182,7 @@ public final class FakeServer implements AutoCloseable {
 
   @Override
   public void close() {
-    kill();
+    stop();
     executor.shutdownNow();
   }
 

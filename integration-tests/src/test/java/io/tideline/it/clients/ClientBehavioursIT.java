@@ -29,8 +29,6 @@ class ClientBehavioursIT {
   private static final String CLIENTS = "java,typescript,python,asyncio";
 
   private static final Map<String, Driver> DRIVERS = new HashMap<>();
-  private static final List<Integer> PROXY_PORTS = List.of(FreePorts.take(), FreePorts.take());
-  private static final int DEAD_PORT = FreePorts.take();
 
   @TempDir static Path directory;
   private static OpenNode open;
@@ -62,12 +60,14 @@ class ClientBehavioursIT {
   @MethodSource("table")
   void behaves(String client, Behaviour behaviour) throws Exception {
     Driver driver = DRIVERS.computeIfAbsent(client, ClientBehavioursIT::driver);
+    // New ones for each case: a gRPC server may hold its port for a moment after it has terminated.
+    List<Integer> ports = List.of(FreePorts.take(), FreePorts.take());
     Placeholders placeholders = new Placeholders("-" + ++runs);
-    placeholders.define("<first>", address(PROXY_PORTS.get(0)));
-    placeholders.define("<second>", address(PROXY_PORTS.get(1)));
-    placeholders.define("<dead>", address(DEAD_PORT));
+    placeholders.define("<first>", address(ports.get(0)));
+    placeholders.define("<second>", address(ports.get(1)));
+    placeholders.define("<dead>", address(FreePorts.take()));
     secured.placeholders().forEach(placeholders::define);
-    try (FaultProxy proxy = new FaultProxy(open.channel(), PROXY_PORTS)) {
+    try (FaultProxy proxy = new FaultProxy(open.channel(), ports)) {
       new Steps(driver, open, secured, proxy, placeholders).run(behaviour.steps());
     }
   }

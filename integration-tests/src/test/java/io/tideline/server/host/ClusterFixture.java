@@ -372,9 +372,11 @@ final class ClusterFixture implements AutoCloseable {
     @Nullable Node node = nodes[i];
     if (node != null) {
       nodes[i] = null;
+      int port = node.server().getPort();
       node.server().shutdownNow();
       node.host().close();
       node.resources().close();
+      FreePorts.awaitReleased(port);
     }
   }
 

@@ -18,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Makes the settings of the {@link ReplicaHost} from the configuration and the data directory. */
 final class HostSetup {
@@ -25,16 +26,21 @@ final class HostSetup {
   private HostSetup() {}
 
   /**
+   * @param block from which the Raft port is chosen; null if the configuration names one
    * @throws StartException if the Raft port is in use
    */
   static HostSettings settings(
-      LiveConfig live, DataDirectory directory, MemoryPlan memory, PeerTransport transport)
+      LiveConfig live,
+      DataDirectory directory,
+      MemoryPlan memory,
+      PeerTransport transport,
+      @Nullable PortBlock block)
       throws InterruptedException, ConfigException, StartException, IOException {
     NodeConfig config = live.current();
     String raftHost = ClusterSetup.raftHost(config, config.members());
     InetSocketAddress raftAddress = Ports.address(raftHost, config.count(ConfigKey.RAFT_PORT));
-    if (raftAddress.getPort() == 0) {
-      raftAddress = Ports.address(raftHost, Ports.pickFree(raftAddress.getAddress()));
+    if (block != null) {
+      raftAddress = Ports.address(raftHost, Ports.pickFree(block, raftAddress.getAddress()));
     }
     Ports.requireFree(raftAddress, ConfigKey.RAFT_PORT);
     Members members =

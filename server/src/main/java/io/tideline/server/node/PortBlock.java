@@ -1,5 +1,6 @@
 package io.tideline.server.node;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -14,9 +15,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * after a kill. A node listens some seconds after its ports were found free. So a process claims a
  * block of ports by listening on its first one, and other processes choose other blocks.
  *
- * <p>Threading: safe for many threads. Lifetime: the claim lasts while the block is reachable.
+ * <p>Threading: safe for many threads. Lifetime: the claim lasts until the block is closed or
+ * unreachable.
  */
-public final class PortBlock {
+public final class PortBlock implements Closeable {
 
   /** Ports in a block; many more than the nodes of one process use at a time. */
   private static final int PORTS = 500;
@@ -61,6 +63,11 @@ public final class PortBlock {
       }
     }
     throw allInUse(first, first + PORTS);
+  }
+
+  @Override
+  public void close() throws IOException {
+    claim.close();
   }
 
   /** Whether nothing listens on a loopback port now. */

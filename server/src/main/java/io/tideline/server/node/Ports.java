@@ -3,17 +3,18 @@ package io.tideline.server.node;
 import io.tideline.lsm.fs.SystemError;
 import io.tideline.server.config.ConfigKey;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.SocketException;
 import java.net.UnknownHostException;
-import java.util.concurrent.ThreadLocalRandom;
 
 /** Looks at ports before long work is done, and says which key to change. */
 final class Ports {
 
+  /** Where a block begins for all who claim one. */
   private static final int PICKED_FROM = 12_000;
 
   /** Linux gives outgoing connections the ports from here on, others begin still higher. */
@@ -62,16 +63,21 @@ final class Ports {
     }
   }
 
-  /**
-   * A port that is free now and that no system gives to an outgoing connection: it stays so until
-   * the node listens.
-   */
-  static int pickFree(InetAddress host) throws StartException {
+  /** Ports that no other process chooses, and that no system gives to an outgoing connection. */
+  static PortBlock claimBlock() throws StartException {
+    try {
+      return PortBlock.claim(PICKED_FROM, PICKED_TO);
+    } catch (UncheckedIOException e) {
+      throw new StartException("no port can be chosen (" + e.getMessage() + "); set raft.port", e);
+    }
+  }
+
+  /** A port of the block that is free on the host now. */
+  static int pickFree(PortBlock block, InetAddress host) throws StartException {
     for (int tries = 1; ; tries++) {
-      int port = ThreadLocalRandom.current().nextInt(PICKED_FROM, PICKED_TO);
-      try (ServerSocket probe = new ServerSocket(port, 1, host)) {
+      try (ServerSocket probe = new ServerSocket(block.take(), 1, host)) {
         return probe.getLocalPort();
-      } catch (IOException e) {
+      } catch (IOException | UncheckedIOException e) {
         if (tries == PICKS_MAX) {
           throw new StartException("no free port on " + host.getHostAddress() + ": " + e, e);
         }

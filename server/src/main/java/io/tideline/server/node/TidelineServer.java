@@ -501,10 +501,13 @@ public final class TidelineServer implements AutoCloseable {
       MemoryPlan memory,
       PeerTransport transport)
       throws InterruptedException, ConfigException, StartException, IOException {
-    HostSettings settings = HostSetup.settings(live, directory, memory, transport);
-    ClusterClock stamps = new ClusterClock(clock, expiryTimer, settings.members()::isAlone);
-    return opened(
-        "replicas", recovery.openHost(directory, settings, resources, stamps, this::onFatal));
+    // The claim keeps others from the chosen port until the host listens on it.
+    try (PortBlock block = config.count(ConfigKey.RAFT_PORT) == 0 ? Ports.claimBlock() : null) {
+      HostSettings settings = HostSetup.settings(live, directory, memory, transport, block);
+      ClusterClock stamps = new ClusterClock(clock, expiryTimer, settings.members()::isAlone);
+      return opened(
+          "replicas", recovery.openHost(directory, settings, resources, stamps, this::onFatal));
+    }
   }
 
   /** Before the replicas close, and only if the node served and is sound: see {@link StopFlush}. */

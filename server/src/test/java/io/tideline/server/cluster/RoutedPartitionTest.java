@@ -291,6 +291,7 @@ final class RoutedPartitionTest {
     void stop() {
       if (server != null) {
         server.shutdownNow();
+        FreePorts.awaitReleased(port);
       }
     }
 

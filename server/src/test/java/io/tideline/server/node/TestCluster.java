@@ -1,6 +1,8 @@
 package io.tideline.server.node;
 
+import com.google.common.net.HostAndPort;
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.SetBalanceRequest;
@@ -10,7 +12,9 @@ import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.tls.TestCertificates;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,12 +54,14 @@ public final class TestCluster implements AutoCloseable {
   private final Map<Integer, AtomicLong> clocksAhead = new ConcurrentHashMap<>();
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final IntFunction<Machine> machines;
+  private final boolean isOnThisMachine;
 
   private TestCluster(
       Path directory, int size, @Nullable IntFunction<Machine> machines, String... settings)
       throws Exception {
     this.directory = directory;
-    this.machines = machines == null ? this::thisMachine : machines;
+    this.isOnThisMachine = machines == null;
+    this.machines = isOnThisMachine ? this::thisMachine : machines;
     List<Integer> ports = new ArrayList<>();
     List<String> members = new ArrayList<>();
     for (int i = 0; i < size; i++) {
@@ -113,6 +119,10 @@ public final class TestCluster implements AutoCloseable {
   }
 
   private static TestCluster started(TestCluster cluster) throws Exception {
+    boolean finalizesItself =
+        cluster.isOnThisMachine
+            && Files.notExists(cluster.directory.resolve("n1"))
+            && Boolean.parseBoolean(cluster.config(0).text(ConfigKey.CLUSTER_AUTO_FINALIZE));
     cluster.start(IntStream.range(0, cluster.configs.size()).toArray());
     for (TestNode node : cluster.nodes()) { // Else new stores would not be placed on all of them.
       Awaitility.await()
@@ -125,7 +135,22 @@ public final class TestCluster implements AutoCloseable {
                       .stream()
                       .allMatch(NodeDescriptor::getAlive));
     }
+    if (finalizesItself) {
+      cluster.awaitNewestVersion();
+    }
     return cluster;
+  }
+
+  /** A new cluster activates the newest version only once its founders have reached each other. */
+  public void awaitNewestVersion() {
+    for (TestNode node : nodes()) {
+      Awaitility.await("the newest version is active")
+          .pollDelay(Duration.ZERO)
+          .until(
+              () ->
+                  node.admin().listNodes(ListNodesRequest.getDefaultInstance()).getClusterVersion(),
+              ClusterVersion.NEWEST.toString()::equals);
+    }
   }
 
   /**
@@ -216,7 +241,9 @@ public final class TestCluster implements AutoCloseable {
     for (int i : which) {
       TestNode node = nodes.remove(i);
       if (node != null) {
+        String address = node.server().info().address().grpcAddress();
         node.close();
+        FreePorts.awaitReleased(HostAndPort.fromString(address).getPort());
       }
     }
   }

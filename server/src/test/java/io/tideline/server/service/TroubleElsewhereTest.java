@@ -30,6 +30,7 @@ import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TransferLeaderRequest;
+import io.tideline.server.FreePorts;
 import io.tideline.server.Transient;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
@@ -155,6 +156,7 @@ class TroubleElsewhereTest {
           });
     } finally {
       silent.shutdownNow().awaitTermination();
+      FreePorts.awaitReleased(port);
       assertThat(cluster.beginStart(hanging).get(LONG.toSeconds(), TimeUnit.SECONDS)).isNotNull();
     }
   }

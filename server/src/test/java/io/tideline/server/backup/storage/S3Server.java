@@ -3,9 +3,8 @@ package io.tideline.server.backup.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.server.FreePorts;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +31,7 @@ public final class S3Server implements AutoCloseable {
   public S3Server(Path directory) throws IOException {
     assertThat(JAR).as("S3Proxy, which `mvn -Pslow test` copies").exists();
     this.directory = directory;
-    this.port = freePort();
+    this.port = FreePorts.take();
     Files.createDirectories(directory.resolve("buckets").resolve(BUCKET));
     Path properties =
         Files.writeString(
@@ -67,12 +66,6 @@ public final class S3Server implements AutoCloseable {
     } catch (RuntimeException | AssertionError e) {
       close();
       throw e;
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
     }
   }
 

@@ -23,13 +23,13 @@ import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineId;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -108,7 +108,7 @@ class FullDiskIT {
 
   /** The table that is trimmed is larger than the reserve, and holds other timelines too. */
   @Test
-  void removalsAreTakenAtTheReserveAndFreeTheirSpace() throws IOException {
+  void removalsAreTakenAtTheReserveAndFreeTheirSpace() {
     try (TidelineClient client =
         TidelineClient.builder().addresses(node.endpoint()).deadline(PATIENCE).build()) {
       TimelineKey small = TimelineKey.of(STORE, "small");
@@ -116,15 +116,17 @@ class FullDiskIT {
       client.append(small, Message.of("text", "deleted"));
       awaitAppendsAccepted(200);
       client.admin().compact(STORE); // Now the log has nothing to give back.
-      long free = Files.getFileStore(disk.directory()).getUsableSpace();
-      disk.occupy("more", free - disk.reserveBytes() + (1 << 20));
       await()
           .atMost(PATIENCE)
           .untilAsserted(
-              () ->
-                  assertThatThrownBy(
-                          () -> node.wire().append(STORE, Wire.id("small"), Wire.text("x")))
-                      .hasMessageContaining("trim or delete"));
+              () -> {
+                // Each time, because the node deletes replaced files in the background.
+                long free = Files.getFileStore(disk.directory()).getUsableSpace();
+                disk.occupy("more-" + UUID.randomUUID(), free - disk.reserveBytes() + (1 << 20));
+                assertThatThrownBy(
+                        () -> node.wire().append(STORE, Wire.id("small"), Wire.text("x")))
+                    .hasMessageContaining("trim or delete");
+              });
 
       TidelineClient once = client.withRetryPolicy(RetryPolicy.never());
       once.recall(small, 1, true);

@@ -58,13 +58,13 @@ final class MessengerErasureTest {
   @BeforeAll
   void start(@TempDir Path temporary) throws Exception {
     directory = temporary;
-    cluster = TestCluster.start(directory, 3, null, "engine.compression=none");
+    cluster = TestCluster.start(directory, 3, null, "engine.compression=none").manual();
     client = TidelineClient.builder().addresses(cluster.grpcAddress(0)).deadline(PATIENCE).build();
-    client.admin().setBalance(false);
     create("chat_inboxes", "user");
     create("chat_memberships", "user", "conversation");
     create("chat_conversations", "conversation");
     chat = client.messenger("chat").createStores();
+    cluster.awaitSettled();
   }
 
   private void create(String store, String... fields) {

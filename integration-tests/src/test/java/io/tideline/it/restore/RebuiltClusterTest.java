@@ -68,6 +68,8 @@ final class RebuiltClusterTest {
       MoreFiles.deleteRecursively(directory.resolve("nodes"), RecursiveDeleteOption.ALLOW_INSECURE);
 
       cluster.start(0, 1, 2);
+      cluster.awaitNewestVersion();
+      cluster.awaitSettled();
       try (TidelineClient client = connect(cluster)) {
         await()
             .atMost(PATIENCE)

@@ -60,7 +60,7 @@ final class RestoredBacklogTest {
 
   private void replay(ChatLog.Source source, int lines, int restoredReplicas) throws Exception {
     List<ChatLog.Message> log = ChatLog.slice(source, lines, directory).messages();
-    try (TestCluster cluster = TestCluster.start(directory.resolve("cluster"), 3);
+    try (TestCluster cluster = TestCluster.start(directory.resolve("cluster"), 3).manual();
         TidelineClient client = connect(cluster)) {
       ChatStores stores = new ChatStores(client);
       Messenger chat = stores.chat().createStores(MessengerSettings.defaults().withoutIndex());

@@ -1,5 +1,6 @@
 package io.tideline.server.access;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INDEX_REBUILDING;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
 import static io.tideline.server.node.TestNode.timeline;
@@ -41,8 +42,8 @@ import io.tideline.proto.v1.TotalUnreadRequest;
 import io.tideline.proto.v1.TotalUnreadResponse;
 import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestNode;
-import io.tideline.server.service.Refusals;
 import io.tideline.server.service.device.Chat;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -322,7 +323,11 @@ final class UserViewsTest {
             .setEntriesAfter(5);
     search.getQueryBuilder().getMatchBuilder().setField("text").setText(word);
     search.getPageBuilder().setExactTotal(true);
-    return Refusals.retried(() -> node.search().searchMessages(search.build()));
+    return await("the index is built")
+        .pollDelay(Duration.ZERO)
+        .ignoreExceptionsMatching(
+            Transient.NO_LEADER.or(Transient.reasons(ERROR_REASON_INDEX_REBUILDING)))
+        .until(() -> node.search().searchMessages(search.build()), _ -> true);
   }
 
   private static UserServiceGrpc.UserServiceBlockingStub users(Channel channel) {

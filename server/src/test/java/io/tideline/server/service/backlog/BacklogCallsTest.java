@@ -17,6 +17,7 @@ import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,8 +39,12 @@ final class BacklogCallsTest {
         ChatStores.join(node, "u" + i);
         await(node, node.append("chat", "team", "hi"));
         assertThat(node.scanned("inboxes", "u0")).isEqualTo(i + 1);
-        assertThat(backlog(node).toBuilder().clearPartitionId().build())
-            .isEqualTo(PartitionBacklog.getDefaultInstance());
+        // The courier renews its report at intervals.
+        Awaitility.await()
+            .untilAsserted(
+                () ->
+                    assertThat(backlog(node).toBuilder().clearPartitionId().build())
+                        .isEqualTo(PartitionBacklog.getDefaultInstance()));
         assertRefused(ERROR_REASON_OUT_OF_RANGE, () -> await(node, 4));
         assertRefused(ERROR_REASON_OUT_OF_RANGE, () -> await(node, -1));
       }
@@ -58,7 +63,8 @@ final class BacklogCallsTest {
       TestNode other = cluster.node((leader + 1) % 3);
       first.stores().dropStore(DropStoreRequest.newBuilder().setName("inboxes").build());
       assertRefused(ERROR_REASON_STORE_NOT_FOUND, () -> await(first, 0));
-      Await.until("the courier misses the store", () -> !backlog(other).getProblem().isEmpty());
+      Await.until(
+          "the courier misses the store", () -> backlog(other).getProblem().contains("is missing"));
       assertThat(first.metrics())
           .contains(
               "tideline_delivery_backlog_entries{",
@@ -70,6 +76,7 @@ final class BacklogCallsTest {
 
       other.stores().recoverStore(RecoverStoreRequest.newBuilder().setName("inboxes").build());
       cluster.stop(leader);
+      cluster.awaitSettled();
       await(other, 4);
       assertThat(other.scanned("inboxes", "u0")).isEqualTo(4);
       assertThat(other.scanned("inboxes", "u2")).isEqualTo(2);

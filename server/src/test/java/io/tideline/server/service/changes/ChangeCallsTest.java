@@ -67,6 +67,7 @@ final class ChangeCallsTest {
     try (TestCluster cluster = TestCluster.start(directory, 3).manual()) {
       TestNode node = cluster.node(0);
       node.createStore("s", options(1), "g", "m");
+      cluster.awaitSettled();
       Follower follower = new Follower(node);
       Follower paused = new Follower(node);
       for (TestNode any : cluster.nodes()) {
@@ -78,10 +79,12 @@ final class ChangeCallsTest {
       assertThat(follower.read(node, 0).getCaughtUp()).isFalse();
 
       cluster.stop(2);
+      cluster.awaitSettled();
       while (follower.events.size() < 6) {
         follower.read(node, 0);
       }
       cluster.start(2);
+      cluster.awaitSettled();
       splitAndMerge(node, () -> appendTo(node, "a", "c"));
       follower.catchUp(cluster.node(1));
       paused.catchUp(cluster.node(2));
@@ -114,9 +117,11 @@ final class ChangeCallsTest {
               follower.read(node, 0);
             });
         cluster.stop(i);
+        cluster.awaitSettled();
         appendTo(node, "a", "c");
         follower.read(node, 0);
         cluster.start(i);
+        cluster.awaitSettled();
         follower.read(cluster.node(i), 0);
       }
       follower.catchUp(cluster.node(0));
@@ -138,10 +143,10 @@ final class ChangeCallsTest {
             .setRightPartitionId(partitionId(node, 1));
     await()
         .atMost(PATIENCE)
+        .ignoreExceptionsMatching(Transient.RESHAPING)
         .until(
             () -> {
-              MergePartitionsResponse state =
-                  retried(() -> node.admin().mergePartitions(merge.build()));
+              MergePartitionsResponse state = node.admin().mergePartitions(merge.build());
               merge.setMergeId(state.getMergeId());
               return state.hasMerged();
             });

@@ -288,6 +288,10 @@
     <!-- The slow tests start hundreds of nodes, each with half the CPU if it has the start-up cache. -->
     <profile>
       <id>slow</id>
+      <properties>
+        <!-- The gate sets it: the build goes on during the recording, and a node starts without a cache too. -->
+        <tideline.caches.async>false</tideline.caches.async>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -301,6 +305,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
+                  <async>${tideline.caches.async}</async>
                   <executable>bash</executable>
                   <arguments>
                     <argument>${project.basedir}/bin/tideline</argument>

@@ -58,5 +58,8 @@ function consoleTest(name, body) {
   });
 }
 
+/** A further variant, which the gate leaves out. */
+consoleTest.long = TIER === "gate" ? () => {} : consoleTest;
+
 for (const suite of suites) suite.default?.(consoleTest, cluster);
 if (TIER !== "gate") for (const suite of suites) suite.disruptive?.(consoleTest, cluster);

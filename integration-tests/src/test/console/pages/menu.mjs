@@ -9,7 +9,7 @@ const ELECTION = {
 
 export default function (test, cluster) {
   if (!cluster.isSecured) {
-    test("a page outlasts an election, and tells of one that does not end", async ({ open }) => {
+    test.long("a page outlasts an election, and tells of one that does not end", async ({ open }) => {
       const refuse = (route) => route.fulfill({ status: 503, json: ELECTION });
       const page = await open("backups");
       await page.route("**/ListStores", refuse);

@@ -147,7 +147,7 @@ export default function (test, cluster) {
 
   if (cluster.nodes.length === 1) return;
 
-  test("nodes on one host keep their sessions apart", async ({ open }) => {
+  test.long("nodes on one host keep their sessions apart", async ({ open }) => {
     const page = await open("access");
     const other = await page.context().newPage();
     await other.goto(`${cluster.nodes[1].url}/console/#/access`);

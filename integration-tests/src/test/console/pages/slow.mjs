@@ -53,7 +53,7 @@ export default function (test, cluster) {
     assert.match(page.url(), /method=scan&order=slowest/);
   });
 
-  test("a trace in the address filters, and an empty list names the thresholds", async ({ open }) => {
+  test.long("a trace in the address filters, and an empty list names the thresholds", async ({ open }) => {
     const page = await open(`slow?trace=${TRACE}`);
     await page.getByText(/No slow call matches.*from\s+0\sms/s).waitFor();
     assert.equal(await page.getByLabel("Trace id").inputValue(), TRACE);

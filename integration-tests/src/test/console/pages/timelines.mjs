@@ -145,7 +145,7 @@ export default function (test, cluster) {
     assert.deepEqual(await column(viewer), []);
   });
 
-  test("the live tail resumes after a break, is bounded in a flood, and ends with the page", async ({ open }) => {
+  test.long("the live tail resumes after a break, is bounded in a flood, and ends with the page", async ({ open }) => {
     const { store, call, fill } = await createStore(cluster, "tl-live");
     const page = await open(address({ store, id: "a" }));
     const tails = new Set();
@@ -250,7 +250,7 @@ export default function (test, cluster) {
     await shows(page, [1]);
   });
 
-  test("a MANUAL store has negative and huge ids, and entries expire", async ({ open }) => {
+  test.long("a MANUAL store has negative and huge ids, and entries expire", async ({ open }) => {
     const manual = await createStore(cluster, "tl-manual", { options: { sequenceMode: "SEQUENCE_MODE_MANUAL" } });
     const brief = await createStore(cluster, "tl-brief", { options: { ttlMs: 1_000 } });
     await brief.fill("a", 3);
@@ -307,7 +307,7 @@ export default function (test, cluster) {
     assert.ok((await page.locator("main").textContent()).length < 30_000);
   });
 
-  test("a long timeline takes as few calls and rows as a short one", async ({ open }) => {
+  test.long("a long timeline takes as few calls and rows as a short one", async ({ open }) => {
     const { store, call, fill } = await createStore(cluster, "tl-long");
     const page = await open(address({ store }));
     const scans = calls(page, "Scan");

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The client, and every library it needs, runs on a Java 17, as its documentation says. */
-@Tag("slow")
+@Tag("long")
 class ClientOnJava17IT {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);

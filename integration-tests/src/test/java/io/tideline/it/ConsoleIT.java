@@ -30,6 +30,9 @@ final class ConsoleIT {
   private static final int TESTS_MIN = 10;
   private static final int CHAT_LINES = 1_000;
 
+  /** The menu needs only that the stores exist. */
+  private static final int MENU_CHAT_LINES = 20;
+
   /** Three for each node, also for those that single tests start. */
   private static final int PORTS = 30;
 
@@ -81,7 +84,7 @@ final class ConsoleIT {
             "PORTS",
             freePorts(),
             "CHAT_LOGS",
-            chatLogs(),
+            chatLogs(chosen.equals("menu") ? MENU_CHAT_LINES : CHAT_LINES),
             "CHROMIUM",
             chromium,
             "TIDELINE",
@@ -100,9 +103,9 @@ final class ConsoleIT {
         .collect(Collectors.joining(","));
   }
 
-  private String chatLogs() {
+  private String chatLogs(int lines) {
     return Stream.of(ChatLog.Source.UBUNTU_IRC, ChatLog.Source.KDCONV)
-        .map(source -> ChatLog.slice(source, CHAT_LINES, directory).file().toString())
+        .map(source -> ChatLog.slice(source, lines, directory).file().toString())
         .collect(Collectors.joining(":"));
   }
 }

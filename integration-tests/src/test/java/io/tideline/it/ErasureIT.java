@@ -78,10 +78,21 @@ class ErasureIT {
       ofAReader(client);
       atABoundary(client, 8);
       whileANodeIsAway(client, 13);
+      assertOthersAreWhole(client);
+      writtenAgain(client, 3);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void anErasureOutlastsTheDeathOfANode() throws Exception {
+    start(3);
+    try (TidelineClient client = client(0, 1, 2)) {
+      fill(client);
+      afterASplit(client, 5, 8);
       whenTheCalledNodeDies(client, 15, Failpoint.ERASURE_BEGUN);
       whenANodeDiesBeforeItHasCleared(client, 17);
       assertOthersAreWhole(client);
-      writtenAgain(client, 3);
     }
   }
 

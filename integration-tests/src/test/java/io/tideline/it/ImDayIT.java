@@ -32,6 +32,12 @@ class ImDayIT {
 
   @Test
   void aDaySurvivesKills() throws Exception {
+    survivesKills(DaySize.brief());
+  }
+
+  @Tag("long")
+  @Test
+  void aWholeDaySurvivesKills() throws Exception {
     survivesKills(DaySize.whole());
   }
 

@@ -28,6 +28,9 @@ class TortureIT {
   private static final int THINK_MILLIS =
       "full".equals(System.getProperty("tideline.scale")) ? 0 : 200;
 
+  /** An upgrade is mostly starts of nodes, and each takes longer beside busy ones. */
+  private static final int UPGRADE_THINK_MILLIS = 5 * THINK_MILLIS;
+
   @RegisterExtension final Nodes nodes = new Nodes();
 
   @Test
@@ -115,7 +118,12 @@ class TortureIT {
   }
 
   private Cli.Result upgrade(PreviousRelease from, String faults) throws IOException {
-    Cli.Result run = torture(faults, "--upgrade-from", from.distribution().toString());
+    Cli.Result run =
+        torture(
+            faults.equals("none") ? UPGRADE_THINK_MILLIS : THINK_MILLIS,
+            faults,
+            "--upgrade-from",
+            from.distribution().toString());
     assertThat(run.output())
         .containsSubsequence(
             "node-1 is upgraded",
@@ -144,10 +152,14 @@ class TortureIT {
 
   /** Returns a run that has met each of these faults, and has kept all promises. */
   private Cli.Result torture(String faults, String... more) throws IOException {
+    return torture(THINK_MILLIS, faults, more);
+  }
+
+  private Cli.Result torture(int thinkMillis, String faults, String... more) throws IOException {
     Cli.Result run =
         run(
             "--faults %s --each-fault --seconds 15 --seed %d --think-ms %d"
-                .formatted(faults, SEED, THINK_MILLIS),
+                .formatted(faults, SEED, thinkMillis),
             more);
     System.out.println(run.output());
     String injected = figures(run).path("injected").asText().replaceAll(" \\d+", "");

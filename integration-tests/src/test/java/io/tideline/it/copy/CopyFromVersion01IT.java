@@ -51,8 +51,14 @@ class CopyFromVersion01IT {
     nodes = " --timeout 1m --from " + old.endpoint() + " --endpoint " + endpoint;
   }
 
+  @Test
+  void aDenseStoreAnswersTheSame() {
+    storeAnswersTheSameAfterEachCopyAndNumberingGoesOn(SequenceMode.DENSE);
+  }
+
+  @Tag("long")
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "DENSE")
   void storeAnswersTheSameAfterEachCopyAndNumberingGoesOn(SequenceMode mode) {
     String store = mode.name().toLowerCase(Locale.ROOT);
     create(store, mode, io.tideline.proto.v1.StoreOptions.newBuilder());

@@ -86,8 +86,14 @@ class CopyTest {
     sourceNode.stop();
   }
 
+  @Test
+  void aDenseStoreAnswersTheSame() {
+    storeAnswersTheSameAfterEachCopyAndNumberingGoesOn(SequenceMode.DENSE);
+  }
+
+  @Tag("long")
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "DENSE")
   void storeAnswersTheSameAfterEachCopyAndNumberingGoesOn(SequenceMode mode) {
     String store = mode.name().toLowerCase(Locale.ROOT);
     create(source, store, mode);

@@ -11,8 +11,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -111,15 +109,6 @@ class GuidesIT {
   @Test
   void httpWithCurl() throws IOException {
     follow("../coding/http.md", page -> changed(page, CLOSED_NODES, CLOSED_NODES + CLOSED_NODE));
-  }
-
-  @Test
-  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs 127.0.0.2 and more")
-  void threeMachinesAndTheirSecondDay() throws IOException {
-    try (Reader reader = new Reader(nodes.directory(), TALLY)) {
-      reader.follow("three-machines.md");
-      reader.follow("day-2.md");
-    }
   }
 
   private void follow(String guide, UnaryOperator<String> variation) throws IOException {

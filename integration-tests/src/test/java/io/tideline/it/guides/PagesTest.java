@@ -87,7 +87,11 @@ class PagesTest {
   }
 
   private static void isReadBy(Page page, String test) {
-    assertThat(Checkout.test(test).contains(Path.of(page.name()).getFileName() + "\""))
+    String source = Checkout.test(test);
+    if (test.equals(GuidesIT.class.getSimpleName())) {
+      source += Checkout.test(ClusterGuidesIT.class.getSimpleName());
+    }
+    assertThat(source.contains(Path.of(page.name()).getFileName() + "\""))
         .as("%s reads %s", test, page)
         .isTrue();
   }

@@ -19,6 +19,11 @@ public record DaySize(
 
   private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));
 
+  /** Just enough for each kind of step. */
+  public static DaySize brief() {
+    return new DaySize(70, 8, 2, FOR_LONG, Duration.ofMillis(500));
+  }
+
   /** About a minute on two busy cores. */
   public static DaySize whole() {
     return new DaySize(FULL ? 450 : 200, 8, FULL ? 6 : 3, FOR_LONG, Duration.ofMillis(500));

@@ -69,6 +69,10 @@ class LargestCallsIT {
   /** Enough that the largest requests exceed the memory for calls. */
   private static final int AT_ONCE = 16;
 
+  /** The methods that the gate calls in a crowd. The long tier calls all so. */
+  private static final Set<String> ONE_OF_EACH_KIND =
+      Set.of("BatchAppend", "FanOut", "Scan", "Sync", "Tail", "BatchGetMeta", "SearchMessages");
+
   private static final int MANY_AT_ONCE = 64;
 
   /** So few that a lone search stays far below its time limit on a starved machine. */
@@ -111,7 +115,9 @@ class LargestCallsIT {
       for (MethodDescriptor<?, ?> method : methods()) {
         Message request = requests.of(method.getFullMethodName());
         callAlone(method, request);
-        callInACrowd(method, request, AT_ONCE, () -> assertServed(other));
+        if (ONE_OF_EACH_KIND.contains(method.getBareMethodName())) {
+          callInACrowd(method, request, AT_ONCE, () -> assertServed(other));
+        }
       }
     }
   }

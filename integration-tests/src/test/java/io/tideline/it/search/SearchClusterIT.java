@@ -40,7 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Whichever node is asked, and whatever has become of the partitions, a search finds what reading
  * all rows finds. Three nodes have the copies; a fourth has none until one moves there.
  */
-@Tag("slow")
+@Tag("long")
 class SearchClusterIT {
 
   private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));
@@ -151,7 +151,6 @@ class SearchClusterIT {
   }
 
   @Test
-  @Tag("long")
   void whatWasAcknowledgedIsFoundAtOnceOnAnotherNodeWhileLeadersChange() throws Exception {
     long partition = partitions(FRESH).getFirst().partitionId();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

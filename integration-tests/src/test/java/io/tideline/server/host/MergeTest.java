@@ -199,7 +199,7 @@ class MergeTest {
   }
 
   /** Else both would be kept from splits and moves for as long as the node is full. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aMergeIsGivenUpIfTheNodeOfTheOtherCopyHasTooManyPartitions() throws Exception {
     Catalog catalog = cluster.host(0).catalog();

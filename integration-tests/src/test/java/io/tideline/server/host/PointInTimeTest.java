@@ -165,6 +165,7 @@ class PointInTimeTest {
     nodes.assertReplays("sole", end);
   }
 
+  @Tag("long")
   @Test
   void aBackupFollowsAMergeWhoseSealsAreInItsSnapshots() throws Exception {
     nodes.split(CHAT, "m");

@@ -90,7 +90,7 @@ class SnapshotInstallTest {
     nodes.cutLogs(0, 1);
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aMemberAwayForLongerThanTheLogReachesBackCopiesTheTables() throws Exception {
     stopForLongerThanTheLogReachesBack();

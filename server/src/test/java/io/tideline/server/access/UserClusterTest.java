@@ -98,8 +98,14 @@ final class UserClusterTest {
     return cluster.nodes().stream().map(node -> callers.bearer(node, token)).toList();
   }
 
+  @Test
+  void everyReadOfADenseStoreIsCutToTheUsersRanges() {
+    everyReadOfAUserIsTheAdministratorsCutToHisRanges("dense", SequenceMode.SEQUENCE_MODE_DENSE);
+  }
+
+  @Tag("long")
   @ParameterizedTest
-  @CsvSource({"dense, SEQUENCE_MODE_DENSE", "manual, SEQUENCE_MODE_MANUAL"})
+  @CsvSource("manual, SEQUENCE_MODE_MANUAL")
   void everyReadOfAUserIsTheAdministratorsCutToHisRanges(String store, SequenceMode mode) {
     long seed = Seeds.seedOr(18);
     cluster

@@ -221,8 +221,15 @@ final class ReceiptsTest {
 
   /** The reference stays at version 0.2, and so has no receipts. */
   @Tag("slow")
+  @Test
+  void answersOfADenseStoreAreThoseOfRecords() throws IOException {
+    answersAreThoseOfRecordsThroughSplitsMergesRestartsAndErasures(
+        SequenceMode.SEQUENCE_MODE_DENSE);
+  }
+
+  @Tag("long")
   @ParameterizedTest
-  @EnumSource(names = {"SEQUENCE_MODE_DENSE", "SEQUENCE_MODE_MONOTONIC"})
+  @EnumSource(names = "SEQUENCE_MODE_MONOTONIC")
   void answersAreThoseOfRecordsThroughSplitsMergesRestartsAndErasures(SequenceMode mode)
       throws IOException {
     long seed = Seeds.seedOr(mode.getNumber());

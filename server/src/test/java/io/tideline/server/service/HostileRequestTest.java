@@ -382,7 +382,7 @@ final class HostileRequestTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void damagedRequestsGiveOkOrAnErrorOfTheContract() {
     long seed = Long.getLong("seed", 1);

@@ -542,6 +542,7 @@ class ReadsElsewhereTest {
   }
 
   /** All that other nodes answer is held at once: together it is hardly more than one reply. */
+  @Tag("long")
   @Test
   void largeEntriesElsewhereCostWhatTheReplyHolds() throws Exception {
     List<String> large = new ArrayList<>();

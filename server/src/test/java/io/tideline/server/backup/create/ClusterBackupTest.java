@@ -155,6 +155,7 @@ final class ClusterBackupTest {
     }
   }
 
+  @Tag("long")
   @Test
   void aBackupIsWholeWhateverTheClusterDoesMeanwhile() throws Exception {
     List<Long> im = createStore("im", 3, "b", "c", "d", "e", "f");

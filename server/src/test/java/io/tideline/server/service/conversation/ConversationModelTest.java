@@ -63,8 +63,14 @@ final class ConversationModelTest {
     cluster.close();
   }
 
+  @Test
+  void aShortListEqualsTheModel() {
+    listEqualsTheModel("monotonic", SequenceMode.SEQUENCE_MODE_MONOTONIC, 3, 20);
+  }
+
+  @Tag("long")
   @ParameterizedTest
-  @CsvSource({"dense, SEQUENCE_MODE_DENSE, 1, 300", "monotonic, SEQUENCE_MODE_MONOTONIC, 3, 20"})
+  @CsvSource("dense, SEQUENCE_MODE_DENSE, 1, 300")
   void listEqualsTheModel(String store, SequenceMode mode, int replicas, int count) {
     long seed = Seeds.seedOr(53);
     SplittableRandom random = new SplittableRandom(seed);

@@ -327,7 +327,7 @@ final class CheckDeliveryTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void largeInboxIsSearchedFromTheMessagesTimeAndNeverSaidToLackIt() {
     Messenger chat = member(talk("busy")).inbox(SENT - HOUR, "room", "busy", "n", 1);
     chat.inbox(SENT, "room", "busy", "n", 2)

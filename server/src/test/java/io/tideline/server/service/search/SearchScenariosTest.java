@@ -443,7 +443,7 @@ final class SearchScenariosTest {
   }
 
   /** In the default order the first hit is found at once, and marking its matches takes long. */
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(strings = {"scores", "highlights"})
   void longSearchesHoldNoShortOneUpAndEndWithTheirCallers(String work, @TempDir Path own)

@@ -48,7 +48,7 @@ public final class EarlierClient {
 
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
   private static final int ATTEMPTS_MAX = 20;
-  private static final long PAUSE_MILLIS = 200;
+  private static final long PAUSE_MILLIS = 1_000;
   private static final int ROUNDS_PER_STORE = 10;
 
   private final TidelineClient client;

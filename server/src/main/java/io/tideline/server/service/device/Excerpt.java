@@ -40,6 +40,9 @@ final class Excerpt {
       page.fail(read.getError());
       return false;
     }
+    if (position.idOf(conversation) == 0) {
+      position.passRemovals(conversation, read.getRemovalsThrough()); // It has nothing to remove.
+    }
     for (; taken < read.getEventsCount(); taken++) {
       MemberEvent next = read.getEvents(taken);
       if (next.getSequenceId() > through) {
@@ -49,8 +52,13 @@ final class Excerpt {
           || !page.add(conversation, next.getEvent(), next.getTimeMs())) {
         return false;
       }
-      position.move(conversation, next.getSequenceId());
+      if (next.getSequenceId() > read.getLastSequenceId()) {
+        position.passRemovals(conversation, next.getSequenceId());
+      } else {
+        position.move(conversation, next.getSequenceId());
+      }
     }
+    position.passRemovals(conversation, read.getRemovalsThrough());
     // Only ids that the conversation has confirmed enter the position; the asked one may be lost.
     if (read.getCoveredThrough() <= through
         && read.getCoveredThrough() > position.idOf(conversation)) {

@@ -96,7 +96,11 @@ final class InboxWalk {
       long id = origin.getSequenceId();
       long after = copiedThrough.computeIfAbsent(conversation, position::idOf);
       MemberRead planned = reads.get(conversation);
-      if (planned == null && id == after + 1 && isTrustedCopy(row.entry())) {
+      // A copy may be older than a recall that the device has passed.
+      if (planned == null
+          && id == after + 1
+          && isTrustedCopy(row.entry())
+          && id > position.removalsAfter(conversation)) {
         copiedThrough.put(conversation, id);
       } else if (id > (planned == null ? after : planned.getThrough())) {
         reads.put(

@@ -32,13 +32,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Turns one conversation's rows into a user's events. Rows and member record come from one view.
  *
  * <p>A read ends with the user's last period. It also passes the ids between two periods, so a user
- * who returns learns what became of their earlier messages.
+ * who returns learns what became of their earlier messages. Beyond the last period it can look for
+ * recalls and deletions, which have a position of their own.
  */
 final class MemberView {
   /** What the reads of one partition share. Confined to its thread. */
@@ -112,6 +114,14 @@ final class MemberView {
         read.getTargetSequenceIdsCount() > 0
             ? readWithdrawn(read.getTargetSequenceIdsList())
             : readRange(read.getAfter(), read.getThrough());
+    if (top < facts.lastSequenceId()) {
+      if (read.getAfter() == 0) {
+        // The device has nothing yet, and gets each message in this state or a later one.
+        page.setRemovalsThrough(facts.lastSequenceId());
+      } else if (isComplete && read.hasRemovalsAfter()) {
+        isComplete = readRemovals(Math.max(top, read.getRemovalsAfter()));
+      }
+    }
     return page.setHasMore(!isComplete)
         .setFollowed(state.hasLargeAfter() && top >= state.getLargeAfter())
         .setLastSequenceId(floor(Long.MAX_VALUE))
@@ -140,14 +150,25 @@ final class MemberView {
     page.setCoveredThrough(start);
     long end = Math.max(start, floor(through));
     long from = Math.max(start, member.getPeriods(0).getAfter());
-    if (from < end && (budget.isSpent() || !scan(from, end))) {
+    return scan(from, end, page::setCoveredThrough);
+  }
+
+  private boolean readRemovals(long after) throws IOException, InterruptedException {
+    return scan(after, facts.lastSequenceId(), page::setRemovalsThrough);
+  }
+
+  /** Whether it has come to the end. Reports each id through which the page is complete. */
+  private boolean scan(long after, long through, LongConsumer covered)
+      throws IOException, InterruptedException {
+    if (after < through && (budget.isSpent() || !addRows(after, through, covered))) {
       return false;
     }
-    page.setCoveredThrough(end);
+    covered.accept(through);
     return true;
   }
 
-  private boolean scan(long after, long through) throws IOException, InterruptedException {
+  private boolean addRows(long after, long through, LongConsumer covered)
+      throws IOException, InterruptedException {
     try (RowCursor rows =
         facts.view().scan(facts.timeline(), after + 1, through + 1, Direction.FORWARD)) {
       while (rows.next()) {
@@ -156,7 +177,7 @@ final class MemberView {
         }
         budget.rowsLeft--;
         budget.pace.passRow();
-        page.setCoveredThrough(rows.sequenceId());
+        covered.accept(rows.sequenceId());
       }
     }
     return true;
@@ -170,7 +191,10 @@ final class MemberView {
     }
     Entry change = StoredEntry.decode(row.value(), row.sequenceId());
     long target = change.getTargetSequenceId();
-    if (told.contains(target) || !MemberIds.mayRead(member, target)) {
+    boolean isUpdate = change.getChangeType() == ChangeType.CHANGE_TYPE_UPDATED;
+    if (told.contains(target)
+        || !MemberIds.mayRead(member, target)
+        || (isUpdate && row.sequenceId() > top)) {
       return null;
     }
     try (RowCursor original = rowOf(target)) {
@@ -179,7 +203,7 @@ final class MemberView {
       }
     }
     // A recall must reach the device even if the recalled entry has been trimmed since.
-    return change.getChangeType() == ChangeType.CHANGE_TYPE_UPDATED ? null : deleted(target);
+    return isUpdate ? null : deleted(target);
   }
 
   private boolean readWithdrawn(List<Long> targets) throws IOException, InterruptedException {

@@ -133,7 +133,21 @@ final class Position {
 
   /** The last id that the device has of a conversation; 0 for none. */
   long idOf(ByteString conversation) {
-    long hash = hashOf(conversation);
+    return idAt(hashOf(conversation));
+  }
+
+  /** After its user has left, the device has the recalls and deletions through this id; else 0. */
+  long removalsAfter(ByteString conversation) {
+    return idAt(~hashOf(conversation));
+  }
+
+  void passRemovals(ByteString conversation, long throughId) {
+    if (throughId > 0) {
+      moved.put(~hashOf(conversation), throughId);
+    }
+  }
+
+  private long idAt(long hash) {
     Long id = moved.get(hash);
     if (id != null) {
       return id;

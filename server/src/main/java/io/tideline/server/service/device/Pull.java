@@ -60,6 +60,7 @@ final class Pull {
           throw Sources.failure("a conversation", head.getError()).toException();
         }
         position.move(conversations.get(i), head.getLastSequenceId());
+        position.passRemovals(conversations.get(i), head.getRemovalsThrough());
         if (head.getFollowed()) {
           position.followed().add(conversations.get(i));
         }
@@ -186,6 +187,7 @@ final class Pull {
               .setConversation(conversation)
               .setAfter(position.idOf(conversation))
               .setThrough(through)
+              .setRemovalsAfter(position.removalsAfter(conversation))
               .build());
     }
     return sources.conversations(reads, room);

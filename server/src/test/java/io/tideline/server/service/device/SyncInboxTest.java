@@ -124,6 +124,46 @@ final class SyncInboxTest {
   }
 
   @Test
+  void aFormerMemberOfALargeGroupGetsRecalls() {
+    chat.join("h", "hal");
+    chat.send("h", "copied");
+    chat.awaitDelivery("h");
+    chat.join("h", "h1", "h2", "h3");
+    chat.send("h", "followed", "kept");
+    SyncInboxRequest.Builder device = chat.device("hal");
+    assertNext(device, "h 1 MESSAGE copied", "h 2 MESSAGE followed", "h 3 MESSAGE kept");
+
+    chat.leave("h", "hal");
+    chat.send("h", "not theirs");
+    chat.recall("h", 4);
+    chat.edit("h", 3, "later");
+    chat.recall("h", 1);
+    chat.delete("h", 2);
+    chat.awaitDelivery("h");
+    assertThat(chat.inbox("hal").toString()).doesNotContain("copied");
+    assertNext(device, "h 1 CHANGED (recalled)", "h 2 DELETED");
+    assertNext(chat.device("hal"), "h 1 MESSAGE (recalled)", "h 3 MESSAGE (withheld)");
+    assertNext(chat.device("hal").setFromNow(true));
+
+    chat.join("h", "hal");
+    assertNext(device, "h 3 CHANGED later", "h 1 CHANGED (recalled)", "h 2 DELETED");
+  }
+
+  @Test
+  void aFormerMemberGetsARecallThatTheInboxHasLost() {
+    chat.join("i", "ida");
+    chat.send("i", "secret");
+    SyncInboxRequest.Builder device = chat.device("ida");
+    assertNext(device, "i 1 MESSAGE secret");
+
+    chat.leave("i", "ida");
+    chat.recall("i", 1);
+    chat.awaitDelivery("i");
+    chat.trimInbox("ida", chat.inbox("ida").getLast().getSequenceId());
+    assertNext(device, "i 1 CHANGED (recalled)");
+  }
+
+  @Test
   void aDeviceFromNowSkipsWhatWasSentAlsoInManyConversations() {
     String[] conversations =
         IntStream.range(100, 203).mapToObj(i -> "c" + i).toArray(String[]::new);

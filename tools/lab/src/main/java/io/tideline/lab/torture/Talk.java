@@ -166,12 +166,7 @@ final class Talk {
         messages.put(entry.sequenceId(), entry);
       }
     }
-    return new TalkModel(
-        name,
-        messenger.describe(name).isLarge(),
-        messages,
-        Set.copyOf(mayBeDeleted),
-        Map.copyOf(edits));
+    return new TalkModel(name, messenger.describe(name).isLarge(), messages, Map.copyOf(edits));
   }
 
   /** Finds acknowledged writes that the conversation lacks, and messages that it must not have. */

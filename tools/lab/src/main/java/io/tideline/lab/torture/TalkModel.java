@@ -15,15 +15,10 @@ import java.util.function.Consumer;
  * What inboxes and devices must have of a conversation, once all is delivered.
  *
  * @param messages in their final state, by id
- * @param mayBeDeleted ids that a writer has tried to delete
  * @param edits the id of the CHANGE entry that brought each edited text
  */
 record TalkModel(
-    String name,
-    boolean isLarge,
-    NavigableMap<Long, Entry> messages,
-    Set<Long> mayBeDeleted,
-    Map<String, Long> edits) {
+    String name, boolean isLarge, NavigableMap<Long, Entry> messages, Map<String, Long> edits) {
 
   /** The messages of a user's periods. */
   private NavigableMap<Long, Entry> owedTo(String user) {
@@ -50,15 +45,14 @@ record TalkModel(
   void checkDevice(String user, Map<Long, Entry> shown, Consumer<String> findings) {
     NavigableMap<Long, Entry> owed = owedTo(user);
     boolean hasLeft = !owed.isEmpty() && says(owed.lastEntry().getValue(), Talk.LEFT, user);
-    boolean hearsOfWithdrawals = !(hasLeft && isLarge);
     for (long id : shown.keySet()) {
-      if (!owed.containsKey(id) && (hearsOfWithdrawals || !mayBeDeleted.contains(id))) {
+      if (!owed.containsKey(id)) {
         findings.accept("has id " + id + " of " + name + ", which is deleted or not its user's");
       }
     }
     for (Entry original : owed.values()) {
       Entry entry = shown.get(original.sequenceId());
-      boolean mustBeFinal = !hasLeft || (original.recalled() && hearsOfWithdrawals);
+      boolean mustBeFinal = !hasLeft || original.recalled();
       if (entry == null) {
         findings.accept("lacks id " + original.sequenceId() + " of " + name);
       } else if (mustBeFinal && !entry.equals(original)) {

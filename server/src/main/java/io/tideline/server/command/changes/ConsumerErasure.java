@@ -19,23 +19,23 @@ import java.util.Set;
  * Takes erased identifiers out of a consumer's positions. These only move back, so events are
  * repeated and none is lost. It runs in apply, so its result is part of the format.
  */
-final class ConsumerErasure {
+public final class ConsumerErasure {
 
   private final Map<ByteString, Set<ByteString>> hashesBySalt = new HashMap<>();
 
-  ConsumerErasure(List<ErasedTimelines> erased) {
+  public ConsumerErasure(List<ErasedTimelines> erased) {
     erased.forEach(
         one ->
             hashesBySalt.computeIfAbsent(one.getSalt(), _ -> new HashSet<>()).add(one.getHash()));
   }
 
   /** All leases get new ids: a position that a worker has yet to commit may have such a name. */
-  ConsumerState applyTo(ConsumerState state) {
+  public ConsumerState applyTo(ConsumerState state) {
     List<ConsumerShare.Builder> shares = new ArrayList<>();
     for (ConsumerShare share : state.getSharesList()) {
       List<ChangeRange> ranges = share.getPosition().getRangesList();
       if (isErased(ranges.getFirst().getStart())) {
-        shares.getLast().getPositionBuilder().addAllRanges(ranges);
+        join(shares.getLast(), share);
       } else {
         shares.add(share.toBuilder());
       }
@@ -48,6 +48,14 @@ final class ConsumerErasure {
       result.setLastLeaseId(leaseId).addShares(share.setLeaseId(leaseId));
     }
     return result.build();
+  }
+
+  private static void join(ConsumerShare.Builder left, ConsumerShare right) {
+    left.getPositionBuilder().addAllRanges(right.getPosition().getRangesList());
+    left.addAllFormerWorkers(right.getFormerWorkersList());
+    if (!right.getWorker().isEmpty() && !right.getWorker().equals(left.getWorker())) {
+      left.addFormerWorkers(right.getWorker());
+    }
   }
 
   private List<ChangeRange> withoutNames(List<ChangeRange> ranges) {

@@ -25,9 +25,9 @@ import java.util.TreeSet;
  * What a worker's call makes of its consumer: a pure function.
  *
  * <p>Invariants: (1) the shares cover the store without overlap; (2) a share leaves a live worker
- * only in a call of that worker between pages, so no other overtakes it (unless an erasure removes
- * its bound); (3) a share that gets another worker or other bounds gets a new lease id, so late
- * commits are refused.
+ * only in a call of that worker between pages, so no other overtakes it (if an erasure takes it,
+ * the next worker waits for such a call); (3) a share that gets another worker or other bounds gets
+ * a new lease id, so late commits are refused.
  */
 final class Leases {
 
@@ -76,6 +76,7 @@ final class Leases {
       leases.commit(FieldPath.of("shares").index(i).field("position"), request.getShares(i));
     }
     leases.updateWorkers(request.getLeave(), nowMillis);
+    leases.dropFormerWorkers(request.getBusy());
     if (!request.getLeave() && !request.getBusy()) {
       leases.reshape(thinned(boundaries));
       leases.balance();
@@ -131,6 +132,17 @@ final class Leases {
         .forEach(ConsumerShare.Builder::clearWorker);
   }
 
+  /** Those that have ended, and the caller if it is between pages. */
+  private void dropFormerWorkers(boolean isBusy) {
+    for (ConsumerShare.Builder share : shares) {
+      List<String> awaited =
+          share.getFormerWorkersList().stream()
+              .filter(former -> workers.containsKey(former) && (isBusy || !former.equals(worker)))
+              .toList();
+      share.clearFormerWorkers().addAllFormerWorkers(awaited);
+    }
+  }
+
   /** Each share costs its worker an open call, so there are no more than workers can use. */
   private static NavigableSet<ByteString> thinned(NavigableSet<ByteString> boundaries) {
     int stride = Math.ceilDiv(boundaries.size() + 1, WORKERS_MAX);
@@ -169,7 +181,8 @@ final class Leases {
   }
 
   private boolean isAtHand(ConsumerShare.Builder share) {
-    return share.getWorker().isEmpty() || share.getWorker().equals(worker);
+    return share.getFormerWorkersCount() == 0
+        && (share.getWorker().isEmpty() || share.getWorker().equals(worker));
   }
 
   /** Frees the caller's surplus, or gives it free shares up to its part. */
@@ -199,10 +212,12 @@ final class Leases {
             .putAllWorkers(workers);
     shares.forEach(state::addShares);
     for (ConsumerShare.Builder own : sharesOf(worker)) {
-      reply
-          .addSharesBuilder()
-          .setLeaseId(own.getLeaseId())
-          .setPosition(Positions.encode(own.getPosition()));
+      if (own.getFormerWorkersCount() == 0) {
+        reply
+            .addSharesBuilder()
+            .setLeaseId(own.getLeaseId())
+            .setPosition(Positions.encode(own.getPosition()));
+      }
     }
     return new Outcome(state.build(), reply.build());
   }

@@ -4,12 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.tideline.manager.ErasureHash;
 import io.tideline.proto.internal.v1.ChangePosition;
 import io.tideline.proto.internal.v1.ChangeRange;
 import io.tideline.proto.internal.v1.ConsumerState;
+import io.tideline.proto.v1.ErasedTimelines;
+import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.LeaseSharesRequest;
 import io.tideline.proto.v1.LeaseSharesResponse;
 import io.tideline.proto.v1.Share;
+import io.tideline.server.command.changes.ConsumerErasure;
+import io.tideline.server.identifier.IdentifierCodec;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +23,8 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How the workers of a consumer share a stream. */
 final class LeasesTest {
@@ -73,6 +80,28 @@ final class LeasesTest {
     call(request("b").setShares(0, advanced(held.get("b").getFirst())).setLeave(true));
     assertThat(call(request("a")).getSharesList()).hasSize(1);
     assertThat(indexes()).containsExactly(5L, 9L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aShareThatAnErasureHasJoinedWaitsForItsFormerWorker(boolean dies) {
+    byte[] bound =
+        IdentifierCodec.encode(List.of(IdentifierValue.newBuilder().setStringValue("m").build()));
+    boundaries.add(ByteString.copyFrom(bound));
+    calls("a", "b", "a", "b");
+    boundaries.clear();
+    ErasedTimelines erased =
+        ErasedTimelines.newBuilder().setHash(ErasureHash.of(ByteString.EMPTY, bound)).build();
+    state = new ConsumerErasure(List.of(erased)).applyTo(state);
+
+    assertThat(call(request("b").setBusy(true)).getSharesList()).isEmpty();
+    assertThat(call(request("a")).getSharesList()).isEmpty();
+    if (dies) {
+      now += Leases.LEASE_MILLIS;
+    } else {
+      calls("b");
+    }
+    assertThat(call(request("a")).getSharesList()).hasSize(1);
   }
 
   @Test

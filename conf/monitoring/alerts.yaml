@@ -141,6 +141,16 @@ groups:
             the other nodes running until 'tideline cluster health' is content; if the number does not fall, read this
             node's log.
 
+      - alert: TidelineDeliveryBacklog
+        expr: tideline_delivery_lag_seconds > 30
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            Delivery of {{ $labels.store }} on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind.
+            'tideline cluster health' says why.
+
       - alert: TidelineIndexFailed
         expr: tideline_index_failed > 0
         for: 10m

@@ -47,6 +47,9 @@ final class Deliveries {
   /** The marks that this log entry has written. */
   private final Map<ByteKey, InboxMark> marks = new HashMap<>();
 
+  /** Rows of the present command. */
+  private int appendedCount;
+
   Deliveries(ApplyContext context) {
     this.context = context;
     this.withdrawals = new Withdrawals(context);
@@ -54,6 +57,7 @@ final class Deliveries {
 
   CommandResult apply(DeliveryWrite write) throws IOException {
     DeliveryOutcome.Builder outcome = DeliveryOutcome.newBuilder();
+    appendedCount = 0;
     switch (write.getKindCase()) {
       case APPEND -> append(write, outcome);
       case WITHDRAW -> {
@@ -68,7 +72,7 @@ final class Deliveries {
       case REPAIRED_STAMP -> RepairStamp.put(context.out, write.getRepairedStamp());
       case KIND_NOT_SET -> throw new IllegalStateException("a delivery of no kind");
     }
-    return new CommandResult.Delivered(outcome.build());
+    return new CommandResult.Delivered(outcome.setAppendedCount(appendedCount).build());
   }
 
   private void append(DeliveryWrite write, DeliveryOutcome.Builder outcome) throws IOException {
@@ -135,6 +139,7 @@ final class Deliveries {
     }
     long millis = Math.max(context.appendMillis(inbox), item.getTimeMs());
     var _ = context.append(inbox, millis, EntryKind.ENTRY_KIND_MESSAGE_VALUE, value);
+    appendedCount++;
     return true;
   }
 

@@ -38,6 +38,8 @@ public final class WrittenEntries {
         entries += updated.outcome().getDone().getIsPut() ? 1 : 0;
       } else if (result instanceof LoadResult load) {
         entries += load.written();
+      } else if (result instanceof CommandResult.Delivered delivered) {
+        entries += delivered.outcome().getAppendedCount();
       }
     }
     return entries;

@@ -34,6 +34,7 @@ import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.ResultFormat;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.metrics.WrittenEntries;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -85,7 +86,7 @@ final class DeliveriesTest {
         int previous = Math.max(0, mark + random.nextInt(-4, 3));
         int through = previous + random.nextInt(5);
         writes.add(append(TEAM, previous, through));
-        expected.add(previous > mark ? behind(mark) : DONE);
+        expected.add(previous > mark ? behind(mark) : withRows(DONE, Math.max(0, through - mark)));
         mark = previous > mark ? mark : Math.max(mark, through);
       }
       assertThat(apply(writes.toArray(DeliveryWrite.Builder[]::new))).isEqualTo(expected);
@@ -100,8 +101,17 @@ final class DeliveriesTest {
     use(SequenceMode.SEQUENCE_MODE_MANUAL);
     assertThat(apply(append(TEAM, 0, 1))).containsExactly(behind(0));
     use(SequenceMode.SEQUENCE_MODE_MONOTONIC);
-    assertThat(apply(append(TEAM, 0, 2), append(TEAM, 1, 2))).containsExactly(behind(1), DONE);
+    assertThat(apply(append(TEAM, 0, 2), append(TEAM, 1, 2)))
+        .containsExactly(withRows(behind(1), 1), withRows(DONE, 1));
     assertThat(inbox()).containsExactly("COPY t1", "COPY t2");
+  }
+
+  @Test
+  void eachDeliveredRowCountsAsWrittenOnce() throws IOException {
+    WrittenEntries written = new WrittenEntries();
+    Command three = new Command.Deliver(append(TEAM, 0, 3).build());
+    written.add(fixture.apply(1, three, three));
+    assertThat(written.total()).isEqualTo(3);
   }
 
   @Test
@@ -365,6 +375,10 @@ final class DeliveriesTest {
     return MemberState.newBuilder()
         .setVersion(version)
         .addPeriods(through == 0 ? period : period.setThrough(through));
+  }
+
+  private static DeliveryOutcome withRows(DeliveryOutcome outcome, int count) {
+    return outcome.toBuilder().setAppendedCount(count).build();
   }
 
   private static DeliveryOutcome behind(long mark) {

@@ -335,6 +335,20 @@ tests:
         eval_time: 10m
         exp_samples: [{labels: '{alertname="TidelineArchiveGap", instance="ill"}', value: 1}]
 
+  - name: DeliveryBacklog, a burst is none
+    interval: 1m
+    input_series:
+      - series: tideline_delivery_lag_seconds{job="tideline", instance="ill", store="chat"}
+        values: 40+60x5
+      - series: tideline_delivery_lag_seconds{job="tideline", instance="well", store="chat"}
+        values: 40 10x4
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 1m30s
+      - expr: *fired
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="TidelineDeliveryBacklog", instance="ill"}', value: 1}]
+
   - name: ReclaimOverdue, a node that catches up after its start is none
     interval: 1m
     input_series:

@@ -22,11 +22,15 @@ final class RestoreChanges {
   }
 
   CatalogOutcome begin(BeginRestore begin, long createTimeMillis) {
+    StoreRecord.Builder facts = StoreRecord.newBuilder();
+    if (begin.hasLastDelivery()) {
+      facts.setLastDelivery(begin.getLastDelivery());
+    }
     return new StoreChanges(edit)
         .register(
             begin.getStore(),
             CatalogImage.NODES_MAX * CatalogImage.NODE_PARTITIONS_MAX,
-            StoreRecord.newBuilder()
+            facts
                 .setState(StoreState.RESTORING)
                 .setCreateTimeMs(createTimeMillis)
                 .setRestore(begin.getRestore().toBuilder().setRenewTimeMs(timeMillis)));

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.proto.internal.v1.RestoreRecord;
+import io.tideline.proto.internal.v1.BeginRestore;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.controller.StoreRestores;
 import java.nio.file.Path;
@@ -29,10 +29,11 @@ final class RestoreLeaseTest {
       StoreDescriptor store =
           Changed.storeOf(
                   restore.register(
-                      HostFixture.creation("chat", HostFixture.THREE).toBuilder()
-                          .addAllNodes(cluster.host(0).members().ids())
-                          .build(),
-                      RestoreRecord.getDefaultInstance()))
+                      BeginRestore.newBuilder()
+                          .setStore(
+                              HostFixture.creation("chat", HostFixture.THREE).toBuilder()
+                                  .addAllNodes(cluster.host(0).members().ids()))
+                          .build()))
               .orElseThrow();
       ReplicaHost other = cluster.host(1);
 

@@ -4,8 +4,6 @@ import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BeginRestore;
 import io.tideline.proto.internal.v1.CatalogChange;
-import io.tideline.proto.internal.v1.CreateStore;
-import io.tideline.proto.internal.v1.RestoreRecord;
 import io.tideline.proto.internal.v1.RestoredStores;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.CatalogLog;
@@ -84,12 +82,10 @@ public final class StoreRestores {
     }
 
     /** Registers a store, whose partitions are then to be seeded. */
-    public WriteOutcome<Changed> register(CreateStore store, RestoreRecord origin)
-        throws InterruptedException {
-      BeginRestore.Builder begin =
-          BeginRestore.newBuilder()
-              .setStore(store.toBuilder().setRequestId(id))
-              .setRestore(origin.toBuilder().setNodeId(self));
+    public WriteOutcome<Changed> register(BeginRestore store) throws InterruptedException {
+      BeginRestore.Builder begin = store.toBuilder();
+      begin.getStoreBuilder().setRequestId(id);
+      begin.getRestoreBuilder().setNodeId(self);
       WriteOutcome<Changed> outcome = persist(CatalogChange.newBuilder().setBeginRestore(begin));
       Changed.storeOf(outcome).ifPresent(made -> stores.addStoreIds(made.storeId()));
       return outcome;

@@ -73,6 +73,20 @@ public final class Erasures {
             .toList());
   }
 
+  /** When the newest was ordered; 0 for none. */
+  long newestMillis() {
+    return times.values().stream()
+        .flatMap(byHash -> byHash.values().stream())
+        .reduce(0L, Math::max);
+  }
+
+  /** When just this encoded identifier or prefix was last erased; 0 for never. */
+  long millisOf(byte[] key) {
+    return times.entrySet().stream()
+        .map(salted -> salted.getValue().getOrDefault(ErasureHash.of(salted.getKey(), key), 0L))
+        .reduce(0L, Math::max);
+  }
+
   /** The erased prefix of an encoded identifier, which may be all of it; empty if it has none. */
   public Optional<byte[]> prefixOf(byte[] identifier) {
     for (byte[] prefix : IdentifierCodec.prefixes(identifier)) {
@@ -186,7 +200,7 @@ public final class Erasures {
     }
   }
 
-  private static void apply(Engine engine, Command erase) throws IOException {
+  static void apply(Engine engine, Command erase) throws IOException {
     LogPosition last = engine.appliedState().position();
     var _ =
         TimelineStateMachine.open(engine)

@@ -9,7 +9,6 @@ import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
-import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
@@ -44,6 +43,7 @@ public final class EraseCommand implements Callable<Integer> {
   private final ToolContext context;
 
   @Mixin private StoreTarget target;
+  @Mixin private MissedTargetFlag missedTargets;
 
   @Parameters(index = "1..*", paramLabel = "TIMELINE", description = TimelineArguments.TIMELINE)
   private List<String> timelines = List.of();
@@ -87,8 +87,8 @@ public final class EraseCommand implements Callable<Integer> {
                     }
                   });
       report(result, output);
+      return missedTargets.exitCode(result);
     }
-    return ExitCode.OK;
   }
 
   /** That there is no such store would suggest that nothing is left to erase. */

@@ -1,13 +1,11 @@
 package io.tideline.tools.messenger;
 
 import io.tideline.client.Messenger;
-import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.data.ConnectionOptions;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -44,14 +42,13 @@ abstract class MessengerCommand implements Callable<Integer> {
     }
   }
 
-  /** The name of the store that has the prefix and this ending, if the caller sees one. */
-  final Optional<String> findStore(String ending) {
-    try (TidelineClient client = connection.connect()) {
-      return client.stores().listWithDropped().stream()
-          .map(StoreInfo::name)
-          .filter((prefix + ending)::equals)
-          .findAny();
-    }
+  final String prefix() {
+    return prefix;
+  }
+
+  /** A client for other stores than the messenger's. The caller closes it. */
+  final TidelineClient connect() {
+    return connection.connect();
   }
 
   /** Says that something was typed wrong. */

@@ -2,6 +2,7 @@ package io.tideline.tools.messenger;
 
 import io.tideline.client.ErasureReport;
 import io.tideline.client.Messenger;
+import io.tideline.client.TidelineClient;
 import io.tideline.client.UnreadTotal;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
@@ -9,9 +10,11 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.data.EraseCommand;
+import io.tideline.tools.data.MissedTargetFlag;
 import java.util.HashSet;
 import java.util.Set;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -77,6 +80,8 @@ public final class UserCommands {
     @Option(names = "--yes", description = "Required to confirm.")
     private boolean yes;
 
+    @Mixin private MissedTargetFlag missedTargets;
+
     public Erase(ToolContext context) {
       super(context);
     }
@@ -86,13 +91,9 @@ public final class UserCommands {
       if (!yes) {
         throw wrong("erasing user " + user + " needs --yes: it cannot be undone");
       }
-      findStore("_members")
-          .ifPresent(
-              old ->
-                  output.warn(
-                      "store "
-                          + old
-                          + " may keep the user's name from before a take-over; drop and purge it"));
+      try (TidelineClient client = connect()) {
+        OldMembers.eraseOrWarn(client, prefix(), user, output);
+      }
       Set<String> told = new HashSet<>();
       ErasureReport report =
           chat.eraseUser(
@@ -110,7 +111,7 @@ public final class UserCommands {
               + " their messages.",
           Json.object().put("store", chat.store()).put("with_messages", withMessages),
           output);
-      return ExitCode.OK;
+      return missedTargets.exitCode(report);
     }
   }
 }

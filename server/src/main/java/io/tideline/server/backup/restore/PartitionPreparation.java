@@ -11,6 +11,7 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.server.backup.restore.PlannedStore.Piece;
 import io.tideline.server.command.RestoredPartition;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.erasure.ErasedUsers;
 import io.tideline.server.erasure.Erasures;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.partition.CatalogFollower;
@@ -32,6 +33,7 @@ final class PartitionPreparation {
   private final PlannedStore planned;
   private final StoreDescriptor store;
   private final Erasures erasures;
+  private final ErasedUsers users;
   private final long floorMillis;
   private final boolean isDeliveredTo;
 
@@ -45,10 +47,12 @@ final class PartitionPreparation {
       PlannedStore planned,
       StoreDescriptor store,
       Erasures erasures,
+      ErasedUsers users,
       long floorMillis,
       boolean isDeliveredTo) {
     this.isDeliveredTo = isDeliveredTo;
     this.erasures = erasures;
+    this.users = users;
     this.engines = engines;
     this.planned = planned;
     this.store = store;
@@ -64,6 +68,7 @@ final class PartitionPreparation {
     try (Engine engine = engines.openEngine(replayed, store)) {
       RestoredPartition.complete(engine, CatalogFollower.optionsOf(store), floorMillis);
       var _ = erasures.applyTo(engine, isDeliveredTo);
+      users.removeCursors(engine);
       if (piece.isOneTimeline()) {
         requireTimeline(engine, Objects.requireNonNull(piece.range().start()));
       }

@@ -3,6 +3,7 @@ package io.tideline.server.backup.restore;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.KeyRange;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.BeginRestore;
 import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.RestoreRecord;
 import io.tideline.proto.v1.RestoredStore;
@@ -48,7 +49,19 @@ record PlannedStore(
     return pieces.stream().mapToLong(Piece::bytes).sum();
   }
 
-  CreateStore toCreate() {
+  /** A store that takes its original's place is bound to the stores that have its copies. */
+  BeginRestore toBegin() {
+    BeginRestore.Builder begin =
+        BeginRestore.newBuilder().setStore(toCreate()).setRestore(origin());
+    if (source.facts().hasLastDelivery()
+        && name.equals(source.name())
+        && !pieces.getFirst().isOneTimeline()) {
+      begin.setLastDelivery(source.facts().getLastDelivery());
+    }
+    return begin.build();
+  }
+
+  private CreateStore toCreate() {
     CreateStore.Builder create =
         CreateStore.newBuilder()
             .setName(name)

@@ -31,6 +31,7 @@ import io.tideline.server.backup.restore.PlannedStore.Piece;
 import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.controller.StoreRestores;
+import io.tideline.server.erasure.ErasedUsers;
 import io.tideline.server.erasure.Erasures;
 import io.tideline.server.erasure.UsedTargets;
 import io.tideline.server.failpoint.Failpoint;
@@ -253,7 +254,7 @@ final class RestoreJob {
 
   private static StoreDescriptor register(StoreRestores.Restore restore, PlannedStore store)
       throws RestoreException, InterruptedException {
-    Changed changed = applied(restore.register(store.toCreate(), store.origin()));
+    Changed changed = applied(restore.register(store.toBegin()));
     CatalogOutcome outcome = changed.outcome();
     if (outcome.hasStoreExists()) {
       throw StorePlanner.nameTaken(store.name(), outcome.getStoreExists().getState());
@@ -296,9 +297,15 @@ final class RestoreJob {
         boolean isDeliveredTo =
             replay.catalog().stores().stream()
                 .anyMatch(other -> RestoredOptions.targets(other.options()).contains(source));
+        ErasedUsers users = ErasedUsers.of(erased, stores.get(i).source(), replay.catalog());
+        if (users.anyAfter(replay.timeMillis())) {
+          plan.addWarnings(
+              "store %s may again have reactions and messages of users who were erased after that time; repeat `tideline messenger erase-user` for them"
+                  .formatted(store.name()));
+        }
         PartitionPreparation preparation =
             new PartitionPreparation(
-                node.seeded(), stores.get(i), store, erasures, floorMillis, isDeliveredTo);
+                node.seeded(), stores.get(i), store, erasures, users, floorMillis, isDeliveredTo);
         Iterator<Piece> pieces = stores.get(i).pieces().iterator();
         for (PartitionDescriptor partition : store.partitions()) {
           Piece piece = pieces.next();

@@ -3,6 +3,7 @@ package io.tideline.client;
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -39,12 +40,26 @@ public final class HistoryClient {
 
   /** As {@link #load}, without waiting. */
   public CompletableFuture<LoadResult> loadAsync(String store, List<TimelinePiece> pieces) {
+    return loadAsync(store, pieces, Map.of());
+  }
+
+  /**
+   * As {@link #load}, without waiting, and with each timeline's {@link
+   * ConversationHistory#editIds}.
+   */
+  public CompletableFuture<LoadResult> loadAsync(
+      String store, List<TimelinePiece> pieces, Map<Identifier, Map<Long, Long>> editIds) {
     CompletableFuture<LoadResult> done = CompletableFuture.completedFuture(new LoadResult(0, 0, 0));
     HistoryClient ofCall = new HistoryClient(caller, settings.ofCall());
-    for (LoadTimelinesRequest request : LoadRequests.of(store, pieces)) {
+    for (LoadTimelinesRequest request : LoadRequests.of(store, pieces, editIds)) {
       done = Futures.then(done, before -> ofCall.send(request, before));
     }
     return done;
+  }
+
+  /** What delivery keeps beside the timelines of a conversation store. Makes no call. */
+  public ConversationHistory conversations(String store) {
+    return new ConversationHistory(new StoreCalls(caller, settings, store));
   }
 
   private CompletableFuture<LoadResult> send(LoadTimelinesRequest request, LoadResult before) {

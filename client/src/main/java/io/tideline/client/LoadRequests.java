@@ -2,9 +2,11 @@ package io.tideline.client;
 
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.TimelineId;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Cuts pieces of timelines into requests within the server's limits, and keeps their order. */
@@ -33,21 +35,35 @@ final class LoadRequests {
     request = LoadTimelinesRequest.newBuilder().setStore(store);
   }
 
-  static List<LoadTimelinesRequest> of(String store, List<TimelinePiece> pieces) {
+  static List<LoadTimelinesRequest> of(
+      String store, List<TimelinePiece> pieces, Map<Identifier, Map<Long, Long>> editIds) {
     LoadRequests cut = new LoadRequests(store);
-    pieces.forEach(cut::add);
+    pieces.forEach(piece -> cut.add(piece, editIds.getOrDefault(piece.timeline(), Map.of())));
     cut.endRequest();
     return cut.requests;
   }
 
-  private void add(TimelinePiece piece) {
+  static List<LoadTimelinesRequest> ofTtls(String store, Map<Identifier, Duration> ttls) {
+    LoadRequests cut = new LoadRequests(store);
+    ttls.forEach(cut::addTtl);
+    cut.endRequest();
+    return cut.requests;
+  }
+
+  private void addTtl(Identifier conversation, Duration ttl) {
+    timeline = WireValues.toWire(conversation);
+    roomFor(0).setConversationTtlMs(Limits.notNegative("ttl", ttl).toMillis());
+    endPart();
+  }
+
+  private void add(TimelinePiece piece, Map<Long, Long> editIds) {
     timeline = WireValues.toWire(piece.timeline());
     // First, so that nothing comes between the last entry and the head.
     for (long id : piece.deletedIds()) {
       roomFor(0).addDeletedSequenceIds(id);
     }
     for (Entry entry : piece.entries()) {
-      io.tideline.proto.v1.Entry wire = toWire(entry);
+      io.tideline.proto.v1.Entry wire = toWire(entry, editIds.getOrDefault(entry.sequenceId(), 0L));
       roomFor(wire.getSerializedSize()).addEntries(wire);
     }
     piece.head().ifPresent(head -> (part == null ? roomFor(0) : part).setHead(toWire(head)));
@@ -98,7 +114,7 @@ final class LoadRequests {
     }
   }
 
-  private static io.tideline.proto.v1.Entry toWire(Entry entry) {
+  private static io.tideline.proto.v1.Entry toWire(Entry entry, long editId) {
     io.tideline.proto.v1.Entry.Builder out =
         io.tideline.proto.v1.Entry.newBuilder()
             .setSequenceId(entry.sequenceId())
@@ -106,6 +122,7 @@ final class LoadRequests {
             .setKind(toWire(entry.kind()))
             .setRevision(entry.revision())
             .setRecalled(entry.recalled())
+            .setEditSequenceId(editId)
             .setTargetSequenceId(entry.targetSequenceId())
             .setChangeType(toWire(entry.changeType()));
     io.tideline.proto.v1.Message message = WireValues.toWire(entry.message());

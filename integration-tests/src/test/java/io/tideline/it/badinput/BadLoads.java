@@ -40,6 +40,13 @@ final class BadLoads {
             load(piece().addCursors(Cursor.newBuilder().setReader("r").setSequenceId(1))),
             "pieces[1].cursors[0].update_time_ms"),
         invalid(
+            "load of a conversation's TTL below a second",
+            load(piece().setConversationTtlMs(999)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "pieces[1].conversation_ttl_ms",
+            "999",
+            "1000..3153600000000"),
+        invalid(
             "load of ids that fall",
             load(piece().addEntries(entry(9)).addEntries(entry(8))),
             ERROR_REASON_OUT_OF_RANGE,

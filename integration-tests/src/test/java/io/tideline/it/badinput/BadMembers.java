@@ -4,14 +4,17 @@ import static io.tideline.it.badinput.BadRequest.invalid;
 import static io.tideline.it.badinput.BadRequest.missing;
 import static io.tideline.it.badinput.BadRequest.refused;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.ListConversationTtlsRequest;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.MemberMessage;
 import io.tideline.proto.v1.MemberServiceGrpc;
@@ -65,6 +68,19 @@ final class BadMembers {
             "member_message",
             "",
             "not beside message or timed_message"),
+        invalid(
+            "TTLs after a foreign token",
+            w ->
+                members(w)
+                    .listConversationTtls(
+                        ListConversationTtlsRequest.newBuilder()
+                            .setStore(Samples.DENSE)
+                            .setPageToken(ByteString.copyFromUtf8("foreign"))
+                            .build()),
+            ERROR_REASON_INVALID_TOKEN,
+            "page_token",
+            "7 bytes",
+            "a next_page_token of this list"),
         invalid(
             "page of no members",
             w ->

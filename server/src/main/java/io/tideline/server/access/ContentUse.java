@@ -10,6 +10,7 @@ import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.LeaseSharesRequest;
+import io.tideline.proto.v1.ListConversationTtlsRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMetaRequest;
@@ -40,6 +41,7 @@ enum ContentUse {
       case HeadsRequest _,
           ListTimelinesRequest _,
           ListMembersRequest _,
+          ListConversationTtlsRequest _,
           LeaseSharesRequest _,
           GetCursorsRequest _,
           ListCursorsRequest _,

@@ -28,8 +28,9 @@ final class ConversationWrites {
 
   static CommandResult apply(ApplyContext context, Command.WriteConversation command)
       throws IOException {
+    // A load brings its TTLs before the store has delivery.
     ConversationOutcome.Builder outcome =
-        context.conversations().areDelivered()
+        context.conversations().areDelivered() || command.write().hasSetTtlMs()
             ? new ConversationWrites(context, command.timeline()).apply(command.write())
             : ConversationOutcome.newBuilder().setStatus(Status.NO_DELIVERY);
     return new CommandResult.ConversationWritten(outcome.build());
@@ -78,7 +79,7 @@ final class ConversationWrites {
   private void expire() throws IOException {
     long ttlMillis = records.state().getTtlMs();
     long through = ttlMillis == 0 ? 0 : lastRowUntil(context.now - ttlMillis);
-    if (through != 0) {
+    if (through != 0 && context.conversations().areDelivered()) {
       TimelineStateMachine.trim(context, conversation, through);
     }
   }

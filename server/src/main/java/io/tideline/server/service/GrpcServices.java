@@ -514,6 +514,7 @@ public final class GrpcServices {
                 .on(
                     MemberServiceGrpc.getSetConversationTtlMethod(),
                     new ConversationTtls(stores, forwarding, clock)::set)
+                .on(MemberServiceGrpc.getListConversationTtlsMethod(), rosterListing::listTtls)
                 .on(MemberServiceGrpc.getAdoptMembersMethod(), new Adoptions(stores, metas)::adopt)
                 .build(),
             new ServiceTable(DeliveryServiceGrpc.getServiceDescriptor(), runner, true)

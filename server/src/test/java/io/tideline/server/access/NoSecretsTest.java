@@ -124,6 +124,7 @@ final class NoSecretsTest {
       SetConversationTtl {$D,$T,"ttlMs":86400000}
       AwaitDelivery {$D,$T}
       ListMembers {$D,$T}
+      ListConversationTtls {$D}
       SyncInbox {$D,"user":$U}
       TailInbox {$D,"user":$U}
       ReadHistory {$D,$T,"user":$U}

@@ -1,5 +1,7 @@
 package io.tideline.tools.copy;
 
+import io.tideline.client.ConversationHistory;
+import io.tideline.client.Identifier;
 import io.tideline.client.LoadResult;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
@@ -8,10 +10,16 @@ import io.tideline.client.Value;
 import io.tideline.tools.cli.Progress;
 import io.tideline.tools.dump.ClusterSource;
 import io.tideline.tools.dump.PieceBatches;
+import io.tideline.tools.dump.StoreItem;
 import io.tideline.tools.dump.StoreSource;
+import io.tideline.tools.dump.TtlQueue;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Makes a target equal to its source. Nothing is written before all of the target has been checked,
@@ -93,11 +101,20 @@ final class CopyJob {
 
   private Counts write(Differences rest) throws IOException {
     PieceBatches batches = new PieceBatches(client, target.name());
-    held.forEach(batches::add);
+    Optional<ConversationHistory> conversations = source.conversations();
+    Consumer<TimelinePiece> writer =
+        piece ->
+            batches.add(
+                piece,
+                conversations
+                    .map(from -> from.editIds(piece.timeline(), piece.entries()))
+                    .orElse(Map.of()));
+    held.forEach(writer);
     held.clear();
     while (rest.hasNext()) {
-      rest.next(batches::add);
+      rest.next(writer);
     }
+    conversations.ifPresent(from -> copyTtls(from, batches));
     LoadResult result = batches.flush();
     return new Counts(
         rest.timelineCount(),
@@ -105,5 +122,18 @@ final class CopyJob {
         rest.changedCount(),
         result.writtenCount(),
         result.leftOutEntryCount() + result.leftOutCursorCount());
+  }
+
+  private void copyTtls(ConversationHistory from, PieceBatches batches) {
+    TtlQueue copied = new TtlQueue(client.history().conversations(target.name()), prefix);
+    Consumer<StoreItem.Ttl> remove = ended -> batches.addTtl(ended.timeline(), Duration.ZERO);
+    for (Map.Entry<Identifier, Duration> ttl : from.ttls(prefix)) {
+      copied.drainWhile(conversation -> conversation.compareTo(ttl.getKey()) < 0, remove);
+      StoreItem.Ttl present = copied.pollIf(ttl.getKey()::equals);
+      if (present == null || !present.ttl().equals(ttl.getValue())) {
+        batches.addTtl(ttl.getKey(), ttl.getValue());
+      }
+    }
+    copied.drainWhile(_ -> true, remove);
   }
 }

@@ -1,5 +1,6 @@
 package io.tideline.tools.copy;
 
+import io.tideline.client.ConversationHistory;
 import io.tideline.client.NodeStatus;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The store that is copied. Its errors say that they are the source's, not the target's. */
@@ -87,6 +89,13 @@ final class Source implements AutoCloseable {
     } catch (TidelineException refused) {
       throw failed(endpoint, refused);
     }
+  }
+
+  /** Empty if the store has never had delivery. */
+  Optional<ConversationHistory> conversations() {
+    return annotations().hadDelivery()
+        ? Optional.of(client.history().conversations(store.name()))
+        : Optional.empty();
   }
 
   private static Duration lifetime(StoreInfo store) {

@@ -9,7 +9,9 @@ import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelinePiece;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,7 @@ public final class ClusterSink implements StoreSink {
   /** Of that head's timeline, and in no piece yet. */
   private final List<Entry> entries = new ArrayList<>();
 
+  private final Map<Long, Long> editIds = new HashMap<>();
   private long entriesBytes;
 
   /** Of that head's timeline so far. */
@@ -79,10 +82,12 @@ public final class ClusterSink implements StoreSink {
           addWithEntries(piece);
         }
         entries.addAll(page.entries());
+        editIds.putAll(page.editIds());
         page.entries().forEach(entry -> entriesBytes += entry.message().encodedBytes());
       }
       case StoreItem.Metadata given -> batches.add(piece.withMeta(given.meta()));
       case StoreItem.Cursors page -> batches.add(piece.withCursors(page.cursors()));
+      case StoreItem.Ttl given -> batches.addTtl(given.timeline(), given.ttl());
     }
   }
 
@@ -113,7 +118,8 @@ public final class ClusterSink implements StoreSink {
   }
 
   private void addWithEntries(TimelinePiece piece) {
-    batches.add(piece.withEntries(entries));
+    batches.add(piece.withEntries(entries), editIds);
+    editIds.clear();
     entries.clear();
     entriesBytes = 0;
   }

@@ -227,7 +227,7 @@ public final class DumpCommand implements Callable<Integer> {
   private void read(
       TidelineClient client, DumpHeader header, @Nullable Identifier start, DumpWriter writer)
       throws IOException {
-    try (ClusterSource source = new ClusterSource(client, header.store(), header.prefix(), start);
+    try (StoreSource source = open(client, header, start);
         Progress progress = new Progress(context, "dump", "entries")) {
       for (StoreItem item = source.next(); item != null; item = source.next()) {
         writer.accept(item);
@@ -236,5 +236,13 @@ public final class DumpCommand implements Callable<Integer> {
       }
     }
     writer.finish();
+  }
+
+  private StoreSource open(TidelineClient client, DumpHeader header, @Nullable Identifier start) {
+    StoreSource timelines = new ClusterSource(client, header.store(), header.prefix(), start);
+    return header.annotations().hadDelivery()
+        ? new ConversationSource(
+            timelines, client.history().conversations(store), header.prefix(), start)
+        : timelines;
   }
 }

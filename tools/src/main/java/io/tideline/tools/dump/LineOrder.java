@@ -49,6 +49,13 @@ final class LineOrder {
         follow(Type.CURSOR, true);
         page.cursors().forEach(cursor -> requireWithinHead(cursor.sequenceId()));
       }
+      case StoreItem.Ttl given -> {
+        follow(Type.TTL, false);
+        if (!given.ttl().isPositive()) {
+          throw new IllegalArgumentException(
+              "'ttl_ms' is " + given.ttl().toMillis() + ", but must be positive");
+        }
+      }
     }
   }
 
@@ -84,7 +91,7 @@ final class LineOrder {
               + JsonFields.word(next)
               + "' comes after '"
               + JsonFields.word(type)
-              + "'; a timeline has one head, entries, one meta and cursors, in that order");
+              + "'; a timeline has one head, entries, one meta, cursors and one ttl, in that order");
     }
     type = next;
   }

@@ -1,10 +1,14 @@
 package io.tideline.tools.dump;
 
+import io.tideline.client.Identifier;
 import io.tideline.client.LoadResult;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelinePiece;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
@@ -20,6 +24,8 @@ public final class PieceBatches {
   private final String store;
 
   private final List<TimelinePiece> batch = new ArrayList<>();
+  private final Map<Identifier, Map<Long, Long>> editIds = new HashMap<>();
+  private final Map<Identifier, Duration> ttls = new HashMap<>();
   private int items;
   private long bytes;
 
@@ -45,10 +51,27 @@ public final class PieceBatches {
     }
   }
 
+  /** With the id of each edited message's last edit. */
+  public void add(TimelinePiece piece, Map<Long, Long> edits) {
+    editIds.computeIfAbsent(piece.timeline(), _ -> new HashMap<>()).putAll(edits);
+    add(piece);
+  }
+
+  /** It is written after the pieces so far. Zero removes a conversation's TTL. */
+  public void addTtl(Identifier conversation, Duration ttl) {
+    ttls.put(conversation, ttl);
+    if (ttls.size() >= BATCH_ITEMS) {
+      var _ = flush();
+    }
+  }
+
   /** Writes all pieces so far, and returns the sum since the start. */
   public LoadResult flush() {
     send();
-    return awaitSent();
+    LoadResult sum = awaitSent();
+    client.history().conversations(store).loadTtls(ttls);
+    ttls.clear();
+    return sum;
   }
 
   private void send() {
@@ -56,7 +79,7 @@ public final class PieceBatches {
     sent =
         client
             .history()
-            .loadAsync(store, List.copyOf(batch))
+            .loadAsync(store, List.copyOf(batch), Map.copyOf(editIds))
             .thenApply(
                 more ->
                     new LoadResult(
@@ -64,6 +87,7 @@ public final class PieceBatches {
                         before.leftOutEntryCount() + more.leftOutEntryCount(),
                         before.leftOutCursorCount() + more.leftOutCursorCount()));
     batch.clear();
+    editIds.clear();
     items = 0;
     bytes = 0;
   }

@@ -2,6 +2,7 @@ package io.tideline.tools.dump;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
+import io.tideline.client.ConversationHistory;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.Json;
@@ -19,12 +20,16 @@ public record StoreAnnotations(Map<String, ByteString> values) {
     values = Collections.unmodifiableMap(new TreeMap<>(values));
   }
 
+  /** Those of a store, and the one that stands for its delivery. */
   public static StoreAnnotations of(TidelineClient client, String store) {
     Map<String, ByteString> values = new TreeMap<>();
     client
         .stores()
         .annotations(store)
         .forEach((name, v) -> values.put(name, ByteString.copyFrom(v)));
+    if (client.history().conversations(store).hasEverDelivered()) {
+      values.put(ConversationHistory.HAD_DELIVERY, ByteString.copyFromUtf8("1"));
+    }
     return new StoreAnnotations(values);
   }
 
@@ -32,6 +37,11 @@ public record StoreAnnotations(Map<String, ByteString> values) {
     Map<String, ByteString> values = new TreeMap<>();
     json.json().fieldNames().forEachRemaining(name -> values.put(name, json.base64(name)));
     return new StoreAnnotations(values);
+  }
+
+  /** Whether the store may have a {@link ConversationHistory}. */
+  public boolean hadDelivery() {
+    return values.containsKey(ConversationHistory.HAD_DELIVERY);
   }
 
   ObjectNode toJson() {

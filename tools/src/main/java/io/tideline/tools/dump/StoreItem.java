@@ -5,14 +5,16 @@ import io.tideline.client.Entry;
 import io.tideline.client.Identifier;
 import io.tideline.client.Meta;
 import io.tideline.client.TimelineHead;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /**
  * A piece of a store's content, small enough to hold in memory.
  *
  * <p>Timelines come in the order of their identifiers. The items of one timeline come together: its
- * head, its entries, its meta, its cursors. Each may be absent. A timeline that never had an entry
- * has no head, and its only item is its meta. The store's name inside an item is the source's.
+ * head, its entries, its meta, its cursors, its TTL. Each may be absent. A timeline that never had
+ * an entry has no head, entries or cursors. The store's name inside an item is the source's.
  */
 public sealed interface StoreItem {
 
@@ -30,10 +32,17 @@ public sealed interface StoreItem {
    * The next entries of a timeline. An id that no item has is gone, or was never given.
    *
    * @param entries 1 to 1,000, with ascending ids
+   * @param editIds by the id of each edited message, that of its last edit
    */
-  record Entries(Identifier timeline, List<Entry> entries) implements StoreItem {
+  record Entries(Identifier timeline, List<Entry> entries, Map<Long, Long> editIds)
+      implements StoreItem {
     public Entries {
       entries = List.copyOf(entries);
+      editIds = Map.copyOf(editIds);
+    }
+
+    public Entries(Identifier timeline, List<Entry> entries) {
+      this(timeline, entries, Map.of());
     }
   }
 
@@ -55,4 +64,7 @@ public sealed interface StoreItem {
       cursors = List.copyOf(cursors);
     }
   }
+
+  /** A conversation's own TTL. */
+  record Ttl(Identifier timeline, Duration ttl) implements StoreItem {}
 }

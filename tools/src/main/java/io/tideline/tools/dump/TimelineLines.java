@@ -14,11 +14,15 @@ import io.tideline.client.TimelineKey;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** The lines of a dump that belong to a timeline: one for each head, entry, meta and cursor. */
+/**
+ * The lines of a dump that belong to a timeline: one for each head, entry, meta, cursor and TTL.
+ */
 final class TimelineLines {
 
   /** The types of lines, in the order that they have within a timeline. */
@@ -26,7 +30,8 @@ final class TimelineLines {
     HEAD,
     ENTRY,
     META,
-    CURSOR
+    CURSOR,
+    TTL
   }
 
   private static final ChangeType[] CHANGES = {
@@ -38,10 +43,12 @@ final class TimelineLines {
   static List<ObjectNode> write(StoreItem item) {
     return switch (item) {
       case StoreItem.Head(TimelineHead head) -> List.of(write(head));
-      case StoreItem.Entries(Identifier timeline, List<Entry> entries) ->
-          entries.stream().map(entry -> write(timeline, entry)).toList();
+      case StoreItem.Entries(Identifier timeline, List<Entry> entries, Map<Long, Long> editIds) ->
+          entries.stream().map(entry -> write(timeline, entry, editIds)).toList();
       case StoreItem.Metadata(Meta meta) -> List.of(write(meta));
       case StoreItem.Cursors page -> page.cursors().stream().map(TimelineLines::write).toList();
+      case StoreItem.Ttl(Identifier timeline, Duration ttl) ->
+          List.of(line(Type.TTL, timeline).put("ttl_ms", ttl.toMillis()));
     };
   }
 
@@ -73,7 +80,7 @@ final class TimelineLines {
     return json;
   }
 
-  private static ObjectNode write(Identifier timeline, Entry entry) {
+  private static ObjectNode write(Identifier timeline, Entry entry, Map<Long, Long> editIds) {
     if (entry.kind() == EntryKind.UNKNOWN || entry.changeType() == ChangeType.UNKNOWN) {
       throw new ToolException(
           ExitCode.FAILED,
@@ -89,6 +96,10 @@ final class TimelineLines {
     json.put("append_time_ms", entry.appendTime().toEpochMilli());
     if (entry.revision() != 0) {
       json.put("revision", entry.revision());
+    }
+    Long editId = editIds.get(entry.sequenceId());
+    if (editId != null) {
+      json.put("edit_sequence_id", editId.toString());
     }
     if (entry.recalled()) {
       json.put("recalled", true);
@@ -123,7 +134,14 @@ final class TimelineLines {
     TimelineKey timeline = new TimelineKey(store, identifier);
     return switch (type) {
       case HEAD -> new StoreItem.Head(readHead(timeline, json));
-      case ENTRY -> new StoreItem.Entries(identifier, List.of(readEntry(json)));
+      case ENTRY ->
+          new StoreItem.Entries(
+              identifier,
+              List.of(readEntry(json)),
+              json.has("edit_sequence_id")
+                  ? Map.of(json.digits("sequence_id"), json.digits("edit_sequence_id"))
+                  : Map.of());
+      case TTL -> new StoreItem.Ttl(identifier, Duration.ofMillis(json.number("ttl_ms")));
       case META ->
           new StoreItem.Metadata(
               new Meta(

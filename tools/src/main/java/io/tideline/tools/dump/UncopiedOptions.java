@@ -20,7 +20,7 @@ public final class UncopiedOptions {
         .ifPresent(
             delivery ->
                 warnings.add(
-                    "The delivery of store %s and the TTLs of its conversations are left out. Take %s too: `tideline messenger create` then brings back delivery and members."
+                    "The delivery and members of store %s are left out. Take %s too: `tideline messenger create` then brings them back, and resumes the conversations' TTLs."
                         .formatted(store, delivery.membershipStore())));
     return warnings;
   }

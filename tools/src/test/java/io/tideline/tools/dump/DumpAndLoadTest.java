@@ -478,6 +478,7 @@ class DumpAndLoadTest {
               case StoreItem.Entries page ->
                   page.entries().stream().map(Entry::sequenceId).toList().toString();
               case StoreItem.Metadata _ -> "meta";
+              case StoreItem.Ttl _ -> "ttl";
               case StoreItem.Cursors page -> "cursor " + page.cursors().getFirst().sequenceId();
             });
       }

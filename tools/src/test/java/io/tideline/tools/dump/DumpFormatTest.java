@@ -9,6 +9,7 @@ import io.tideline.client.Cursor;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
 import io.tideline.client.GeoPoint;
+import io.tideline.client.Identifier;
 import io.tideline.client.Message;
 import io.tideline.client.Meta;
 import io.tideline.client.SkippedIds;
@@ -19,10 +20,12 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -108,6 +111,25 @@ class DumpFormatTest {
 
     assertThat(Json.write(DumpValues.write(message))).isEqualTo(fields);
     assertThat(DumpValues.readMessage(new JsonFields(Json.parseObject(fields)))).isEqualTo(message);
+  }
+
+  @Test
+  void aConversationHasEditIdsAndATtl() {
+    Identifier team = Identifier.of("team");
+    Entry entry =
+        new Entry(2, second(2), EntryKind.MESSAGE, Message.empty(), 1, false, 0, ChangeType.NONE);
+    assertLine(
+        new StoreItem.Entries(team, List.of(entry), Map.of(2L, 5L)),
+        "{'type':'entry','timeline':['team'],'sequence_id':'2','append_time_ms':1700000002000,'revision':1,'edit_sequence_id':'5','fields':{}}");
+    assertLine(
+        new StoreItem.Ttl(team, Duration.ofMinutes(1)),
+        "{'type':'ttl','timeline':['team'],'ttl_ms':60000}");
+  }
+
+  private static void assertLine(StoreItem item, String singleQuoted) {
+    String line = singleQuoted.replace('\'', '"');
+    assertThat(Json.write(TimelineLines.write(item).getFirst())).isEqualTo(line);
+    assertThat(TimelineLines.read("chat", new JsonFields(Json.parseObject(line)))).isEqualTo(item);
   }
 
   private static Instant second(int second) {

@@ -24,6 +24,9 @@ import io.tideline.server.service.validate.DeliverySchemas;
  * could read new conversations of the same names, and its copies would pass for new messages.
  */
 public final class Leftovers {
+  /** The annotation of a store that was loaded or copied from one with delivery. */
+  private static final String HAD_DELIVERY = "tideline.had_delivery";
+
   private final Stores stores;
   private final TimelineListing timelines;
   private final MetaListing metas;
@@ -34,21 +37,42 @@ public final class Leftovers {
     this.metas = metas;
   }
 
-  /** Before a store's first delivery. One that has entries is taken over with its targets. */
-  void requireNoneIfEmpty(StoreDescriptor store, DeliveryOptions delivery, CallContext context)
+  /**
+   * Before a store's first delivery. One with entries takes over what its application has fanned
+   * out. What the cluster has published is only for a store that was restored or loaded.
+   */
+  void requireOnlyOwn(StoreDescriptor store, DeliveryOptions delivery, CallContext context)
       throws Exception {
-    if (store.options().getDeliveryId() == 0 && !hasEntries(store.name(), context)) {
-      requireNone(delivery, context);
+    if (store.options().getDeliveryId() != 0) {
+      return;
+    }
+    boolean isEmpty = !hasEntries(store.name(), context);
+    boolean isHeir =
+        store.options().getAnnotations().containsValues(HAD_DELIVERY)
+            || (store.facts().hasRestore() && !isEmpty);
+    if (!isHeir) {
+      requireNoMembers(delivery, context);
+    }
+    if (isEmpty) {
+      requireNoCopies(delivery, context);
     }
   }
 
   void requireNone(DeliveryOptions delivery, CallContext context) throws Exception {
+    requireNoMembers(delivery, context);
+    requireNoCopies(delivery, context);
+  }
+
+  private void requireNoMembers(DeliveryOptions delivery, CallContext context) throws Exception {
     if (hasPublishedRecords(delivery.getMembershipStore(), context)) {
       throw used(
           DeliverySchemas.MEMBERSHIP_STORE,
           delivery.getMembershipStore(),
           "the members of an earlier conversation store");
     }
+  }
+
+  private void requireNoCopies(DeliveryOptions delivery, CallContext context) throws Exception {
     if (hasEntries(delivery.getInboxStore(), context)) {
       throw used(
           DeliverySchemas.INBOX_STORE,

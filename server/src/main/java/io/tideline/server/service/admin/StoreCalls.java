@@ -322,7 +322,7 @@ public final class StoreCalls {
       altered.setDelivery(asked.getDelivery());
       deliveries.requireSettable(store.name(), store.schema(), altered.build(), context);
       DeliveryRules.requireSameTargets(store, asked.getDelivery());
-      leftovers.requireNoneIfEmpty(store, asked.getDelivery(), context);
+      leftovers.requireOnlyOwn(store, asked.getDelivery(), context);
     } else if (isDeliveryNew) {
       altered.clearDelivery();
     }

@@ -5,9 +5,12 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ListRostersRequest;
 import io.tideline.proto.internal.v1.ListRostersResponse;
 import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
+import io.tideline.proto.v1.ListConversationTtlsRequest;
+import io.tideline.proto.v1.ListConversationTtlsResponse;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.TaggedKeys;
@@ -16,11 +19,14 @@ import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.validate.Identifiers;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Finds conversations by their state, and so also those without an entry. Holds no state. */
@@ -39,6 +45,35 @@ public final class RosterListing {
   /** NodeRosterService.ListRosters. */
   public Reply listForNode(ListRostersRequest request, CallContext context) throws Exception {
     return Reply.of(list(request, context), context);
+  }
+
+  /** MemberService.ListConversationTtls. */
+  public Reply listTtls(ListConversationTtlsRequest request, CallContext context) throws Exception {
+    StoreDescriptor store = stores.require(request.getStore(), context);
+    ByteString prefix =
+        ByteString.copyFrom(
+            Identifiers.encodePrefix(
+                FieldPath.of("prefix"), request.getPrefixList(), store.schema()));
+    PageTokens tokens = new PageTokens(store.storeId(), prefix, "these conversations' TTLs");
+    ListRostersResponse page =
+        list(
+            ListRostersRequest.newBuilder()
+                .setStore(store.name())
+                .setPrefix(prefix)
+                .setStart(tokens.start(request.getPageToken()))
+                .build(),
+            context);
+    ListConversationTtlsResponse.Builder reply =
+        ListConversationTtlsResponse.newBuilder().setNextPageToken(tokens.of(page.getNextStart()));
+    for (int i = 0; i < page.getConversationsCount(); i++) {
+      if (page.getTtlsMs(i) != 0) {
+        reply
+            .addTtlsBuilder()
+            .setTimeline(Identifiers.decode(page.getConversations(i).toByteArray()))
+            .setTtlMs(page.getTtlsMs(i));
+      }
+    }
+    return Reply.of(reply.build(), context);
   }
 
   /** A page may be empty, and not be the last. */
@@ -63,8 +98,9 @@ public final class RosterListing {
       byte[] next = firstAt(view, start.length == 0 ? TaggedKeys.consumersEnd() : start, request);
       for (int seen = 0; next != null && seen < TIMELINES_MAX; seen++) {
         pace.work(Pace.TIMELINE_BYTES);
-        if (isWanted(view, next, request.getUser())) {
-          page.addConversations(ByteString.copyFrom(next));
+        Optional<ConversationState> state = stateIfWanted(view, next, request.getUser());
+        if (state.isPresent()) {
+          page.addConversations(ByteString.copyFrom(next)).addTtlsMs(state.get().getTtlMs());
         }
         next = firstAt(view, Objects.requireNonNull(IdentifierCodec.prefixEnd(next)), request);
       }
@@ -74,11 +110,12 @@ public final class RosterListing {
     }
   }
 
-  private static boolean isWanted(ReadView view, byte[] timeline, ByteString user)
-      throws IOException {
+  private static Optional<ConversationState> stateIfWanted(
+      ReadView view, byte[] timeline, ByteString user) throws IOException {
     return user.isEmpty()
-        ? ConversationRecords.state(view, timeline).isPresent()
-        : ConversationRecords.member(view, timeline, user.toByteArray()).isPresent();
+            || ConversationRecords.member(view, timeline, user.toByteArray()).isPresent()
+        ? ConversationRecords.state(view, timeline)
+        : Optional.empty();
   }
 
   /** The next timeline with the prefix and a tagged record; null if the partition has none. */

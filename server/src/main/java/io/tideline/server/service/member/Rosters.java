@@ -1,8 +1,5 @@
 package io.tideline.server.service.member;
 
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
-
-import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
@@ -23,8 +20,6 @@ import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
-import io.tideline.server.service.error.Check;
-import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Reads;
@@ -52,12 +47,15 @@ public final class Rosters {
     Conversation conversation =
         Conversation.of(
             stores.requireConversations(request.getStore(), context), request.getTimeline());
+    ByteString key = ByteString.copyFrom(conversation.key());
+    PageTokens tokens =
+        new PageTokens(conversation.store().storeId(), key, "this conversation's members");
     ReadRosterResponse page =
         read(
             ReadRosterRequest.newBuilder()
                 .setStore(request.getStore())
-                .setConversation(ByteString.copyFrom(conversation.key()))
-                .setFromUser(firstUser(conversation, request.getPageToken()))
+                .setConversation(key)
+                .setFromUser(tokens.start(request.getPageToken()))
                 .build(),
             context);
     int limit = request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_MAX;
@@ -77,38 +75,8 @@ public final class Rosters {
       }
       reply.addAllUsers(IdentifierCodec.decode(member.getUser().toByteArray()));
     }
-    if (!next.isEmpty()) {
-      reply.setNextPageToken(token(conversation, next));
-    }
+    reply.setNextPageToken(tokens.of(next));
     return Reply.of(reply.build(), context);
-  }
-
-  /** A checksum, then the user with whom the page begins. */
-  private static ByteString token(Conversation conversation, ByteString user) {
-    byte[] checksum =
-        Hashing.crc32c()
-            .newHasher()
-            .putLong(conversation.store().storeId())
-            .putBytes(conversation.key())
-            .putBytes(user.toByteArray())
-            .hash()
-            .asBytes();
-    return ByteString.copyFrom(checksum).concat(user);
-  }
-
-  private static ByteString firstUser(Conversation conversation, ByteString token) {
-    ByteString user = token.substring(Math.min(Integer.BYTES, token.size()));
-    if (!token.isEmpty()
-        && (user.size() > Limits.IDENTIFIER_BYTES_MAX
-            || !token.equals(token(conversation, user)))) {
-      throw Check.refuse(
-          ERROR_REASON_INVALID_TOKEN,
-          FieldPath.of("page_token"),
-          token.size() + " bytes",
-          "a next_page_token of this conversation",
-          "is not from a list of this conversation's members; begin without one");
-    }
-    return user;
   }
 
   /** NodeRosterService.ReadRoster. */

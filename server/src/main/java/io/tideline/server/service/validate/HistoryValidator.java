@@ -97,6 +97,7 @@ public final class HistoryValidator {
     for (int i = 0; i < piece.getCursorsCount(); i++) {
       cursor(path.field("cursors").index(i), piece.getCursors(i));
     }
+    MemberValidator.validateTtl(path.field("conversation_ttl_ms"), piece.getConversationTtlMs());
   }
 
   private void entry(FieldPath path, Entry entry) {
@@ -109,6 +110,7 @@ public final class HistoryValidator {
         EntryKind.ENTRY_KIND_CHANGE_VALUE);
     long revision = Integer.toUnsignedLong(entry.getRevision());
     Check.range(path.field("revision"), revision, 0, REVISION_MAX, AS_READ);
+    Check.range(path.field("edit_sequence_id"), entry.getEditSequenceId(), 0, idMax, AS_READ);
     if (entry.getKind() == EntryKind.ENTRY_KIND_CHANGE) {
       id(path.field("target_sequence_id"), entry.getTargetSequenceId());
       Check.knownAndSet(

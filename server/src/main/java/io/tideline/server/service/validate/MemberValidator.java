@@ -69,10 +69,14 @@ public final class MemberValidator {
   }
 
   public static void validate(SetConversationTtlRequest request) {
-    if (request.getTtlMs() != 0) {
+    validateTtl(FieldPath.of("ttl_ms"), request.getTtlMs());
+  }
+
+  static void validateTtl(FieldPath path, long ttlMillis) {
+    if (ttlMillis != 0) {
       Check.range(
-          FieldPath.of("ttl_ms"),
-          request.getTtlMs(),
+          path,
+          ttlMillis,
           Limits.TTL_MILLIS_MIN,
           Limits.TTL_MILLIS_MAX,
           "give milliseconds, or 0 for no TTL");

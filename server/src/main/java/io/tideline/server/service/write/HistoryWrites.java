@@ -2,8 +2,10 @@ package io.tideline.server.service.write;
 
 import static io.tideline.server.service.validate.HistoryValidator.PIECES;
 
+import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.LoadTimelinesRequest;
@@ -15,6 +17,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.LoadedPiece;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.result.LoadResult;
+import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Check;
@@ -71,7 +74,36 @@ public final class HistoryWrites {
             LoadedPiece::timeline,
             (partition, some) -> partition.load(new Command.Load(some)),
             context);
-    return Reply.of(answer(load.write(store, pieces, request.getSerializedSize())));
+    LoadTimelinesResponse.Builder reply =
+        answer(load.write(store, pieces, request.getSerializedSize()));
+    return Reply.of(reply.setTtlCount(setTtls(store, keys, request, context)).build());
+  }
+
+  /** After the entries, which so count as delivered. Returns how many there are. */
+  private int setTtls(
+      StoreDescriptor store, List<byte[]> keys, LoadTimelinesRequest request, CallContext context)
+      throws Exception {
+    List<Command.WriteConversation> ttls = new ArrayList<>();
+    for (int i = 0; i < keys.size(); i++) {
+      if (request.getPieces(i).hasConversationTtlMs()) {
+        ttls.add(
+            new Command.WriteConversation(
+                ConversationWrite.newBuilder()
+                    .setConversation(ByteString.copyFrom(keys.get(i)))
+                    .setSetTtlMs(request.getPieces(i).getConversationTtlMs())
+                    .build()));
+      }
+    }
+    if (!ttls.isEmpty()) {
+      var _ =
+          new CompleteWrite<>(
+                  stores,
+                  Command.WriteConversation::timeline,
+                  Partition::writeConversations,
+                  context)
+              .write(store, ttls, request.getSerializedSize());
+    }
+    return ttls.size();
   }
 
   /** Returns the encoded identifier of each piece. */
@@ -99,6 +131,10 @@ public final class HistoryWrites {
           .anyMatch(entry -> entry.getRecalled() && entry.getMessage().getFieldsCount() > 0)) {
         versions.require(ClusterVersion.V0_5, "loading a recalled entry with fields");
       }
+      if (piece.hasConversationTtlMs()
+          || piece.getEntriesList().stream().anyMatch(entry -> entry.getEditSequenceId() != 0)) {
+        versions.require(ClusterVersion.V0_5, "loading a conversation's TTL or edit ids");
+      }
       keys.add(key);
       bytes += (long) key.length * (HistoryValidator.items(piece) + IDENTIFIERS_OF_PIECE);
     }
@@ -110,7 +146,8 @@ public final class HistoryWrites {
     return keys;
   }
 
-  private static LoadTimelinesResponse answer(List<Written<LoadedPiece, LoadResult>> written) {
+  private static LoadTimelinesResponse.Builder answer(
+      List<Written<LoadedPiece, LoadResult>> written) {
     LoadTimelinesResponse.Builder reply = LoadTimelinesResponse.newBuilder();
     for (var entry : written) {
       LoadResult result = entry.result();
@@ -119,7 +156,7 @@ public final class HistoryWrites {
           .setLeftOutEntryCount(reply.getLeftOutEntryCount() + result.leftOutRows())
           .setLeftOutCursorCount(reply.getLeftOutCursorCount() + result.leftOutCursors());
     }
-    return reply.setSessionToken(WriteScatter.sessionToken(written)).build();
+    return reply.setSessionToken(WriteScatter.sessionToken(written));
   }
 
   private static LoadedPiece piece(byte[] key, TimelinePiece piece) {
@@ -139,6 +176,7 @@ public final class HistoryWrites {
             .setKind(entry.getKind())
             .setRevision(entry.getRevision())
             .setRecalled(entry.getRecalled())
+            .setEditSequenceId(entry.getEditSequenceId())
             .setTargetSequenceId(entry.getTargetSequenceId())
             .setChangeType(entry.getChangeType());
     if (entry.getMessage().getFieldsCount() > 0) {

@@ -1,0 +1,173 @@
+package io.tideline.it.copy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.tideline.client.ChangeType;
+import io.tideline.client.DevicePosition;
+import io.tideline.client.Entry;
+import io.tideline.client.EntryKind;
+import io.tideline.client.Identifier;
+import io.tideline.client.IdentifierType;
+import io.tideline.client.Message;
+import io.tideline.client.Messenger;
+import io.tideline.client.MessengerSettings;
+import io.tideline.client.MetaListSpec;
+import io.tideline.client.ScanSpec;
+import io.tideline.client.StoreSpec;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
+import io.tideline.client.TimelinePiece;
+import io.tideline.it.harness.InProcessCli;
+import io.tideline.server.node.TestNode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A messenger's stores are dumped and loaded, copied, or made anew. */
+@Tag("slow")
+final class MovedMessengerTest {
+  private static final Message HELLO = Message.of("text", "hello");
+
+  @TempDir private static Path directory;
+  private static TestNode node;
+  private static TidelineClient client;
+
+  @BeforeAll
+  static void start() throws Exception {
+    node = TestNode.start(directory.resolve("data"));
+    client = TidelineClient.connect(endpoint()).withDeadline(Duration.ofMinutes(2));
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    node.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"load", "copy"})
+  void aMessengerKeepsItsTtlsAndWithholdsLaterEdits(String way) {
+    MessengerSettings settings = MessengerSettings.defaults().withoutIndex();
+    Messenger chat = client.messenger(way).createStores(settings);
+    chat.join("team", "ana", "bob");
+    chat.edit("team", chat.send("team", "ana", HELLO).sequenceId(), Message.of("text", "seen"));
+    long id = chat.send("team", "ana", HELLO).sequenceId();
+    chat.leave("team", "bob");
+    chat.edit("team", id, Message.of("text", "secret"));
+    chat.react("team", 1, "ana", "like");
+    Duration week = Duration.ofDays(7);
+    List.of("ended", "silent", "team", "void").forEach(name -> chat.setTtl(name, week));
+    if (way.equals("copy")) {
+      move(way, chat.store());
+    }
+    chat.setTtl("ended", Duration.ZERO);
+
+    move(way, chat.store());
+    move(way, way + "_memberships");
+    Messenger moved = client.messenger("new_" + way).createStores(settings);
+
+    assertThat(client.history().conversations(moved.store()).ttls(List.of()))
+        .containsExactlyElementsOf(
+            Stream.of("silent", "team", "void")
+                .map(name -> Map.entry(Identifier.of(name), week))
+                .toList());
+    assertThat(moved.sync("bob", DevicePosition.START).events())
+        .map(event -> event.entry().orElseThrow().message().getString("text"))
+        .containsExactly(Optional.of("seen"), Optional.empty());
+  }
+
+  @Test
+  void aLoadedTtlRemovesMessagesOnceTheStoreDelivers() {
+    String store = "brief_conversations";
+    client
+        .stores()
+        .create(
+            StoreSpec.builder(store)
+                .identifierField("conversation", IdentifierType.STRING)
+                .build());
+    TimelineKey team = TimelineKey.of(store, "team");
+    Entry old =
+        new Entry(
+            1, Instant.ofEpochSecond(1), EntryKind.MESSAGE, HELLO, 0, false, 0, ChangeType.NONE);
+    client
+        .history()
+        .load(store, List.of(TimelinePiece.of(team.identifier()).withEntries(List.of(old))));
+    client.history().conversations(store).loadTtls(Map.of(team.identifier(), Duration.ofDays(1)));
+    ScanSpec all = ScanSpec.builder(team).build();
+    assertThat(client.scanPage(all).entries()).containsExactly(old);
+
+    client.messenger("brief").createStores(MessengerSettings.defaults().withoutIndex());
+
+    await().atMost(Duration.ofMinutes(2)).until(() -> client.scanPage(all).entries().isEmpty());
+  }
+
+  @Test
+  void aRecreatedStoreWithEntriesDoesNotGetTheEarlierMembers() {
+    Messenger chat =
+        client.messenger("anew").createStores(MessengerSettings.defaults().withoutIndex());
+    chat.join("team", "eve");
+    client.stores().drop(chat.store());
+    client.stores().purge(chat.store());
+    client
+        .stores()
+        .create(
+            StoreSpec.builder(chat.store())
+                .identifierField("conversation", IdentifierType.STRING)
+                .build());
+    client.append(chat.conversation("team"), HELLO);
+
+    assertThatThrownBy(chat::createStores)
+        .hasMessageContaining("the members of an earlier conversation store");
+  }
+
+  @Test
+  void eraseUserReachesTheMembersOfAnImThatWasTakenOver() {
+    client
+        .stores()
+        .create(
+            StoreSpec.builder("im_members")
+                .identifierField("conversation", IdentifierType.STRING)
+                .identifierField("user", IdentifierType.STRING)
+                .build());
+    List.of("ana", "bob")
+        .forEach(user -> client.meta().put(TimelineKey.of("im_members", "team", user), HELLO));
+    client.messenger("im").createStores(MessengerSettings.defaults().withoutIndex());
+
+    run("messenger erase-user im bob --yes");
+
+    assertThat(client.meta().list(MetaListSpec.of("im_members")))
+        .map(meta -> meta.timeline().identifier())
+        .containsExactly(Identifier.of("team", "ana"));
+  }
+
+  private static void move(String way, String store) {
+    if (way.equals("copy")) {
+      run("store copy " + store + " --as new_" + store + " --from " + endpoint());
+    } else {
+      Path file = directory.resolve(store + ".jsonl");
+      run("store dump " + store + " " + file);
+      run("store load " + file + " --as new_" + store);
+    }
+  }
+
+  private static void run(String command) {
+    InProcessCli.run(0, command + " --timeout 2m --endpoint " + endpoint());
+  }
+
+  private static String endpoint() {
+    return node.server().info().address().grpcAddress();
+  }
+}

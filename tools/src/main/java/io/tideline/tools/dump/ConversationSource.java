@@ -1,0 +1,59 @@
+package io.tideline.tools.dump;
+
+import io.tideline.client.ConversationHistory;
+import io.tideline.client.Entry;
+import io.tideline.client.Identifier;
+import io.tideline.client.StoreInfo;
+import io.tideline.client.Value;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Adds TTLs and edit ids to the stream of a conversation store. */
+final class ConversationSource implements StoreSource {
+  private final StoreSource timelines;
+  private final ConversationHistory history;
+  private final TtlQueue ttls;
+  private final @Nullable Identifier start;
+
+  /** Taken from the timelines, and not given out yet. */
+  private @Nullable StoreItem held;
+
+  /** Takes over a source that has this prefix and start. */
+  ConversationSource(
+      StoreSource timelines,
+      ConversationHistory history,
+      List<Value> prefix,
+      @Nullable Identifier start) {
+    this.timelines = timelines;
+    this.history = history;
+    this.ttls = new TtlQueue(history, prefix);
+    this.start = start;
+  }
+
+  @Override
+  public StoreInfo store() {
+    return timelines.store();
+  }
+
+  @Override
+  public @Nullable StoreItem next() throws IOException {
+    ttls.drainWhile(dumped -> start != null && dumped.compareTo(start) < 0, _ -> {});
+    StoreItem item = held != null ? held : timelines.next();
+    StoreItem ttl =
+        ttls.pollIf(conversation -> item == null || conversation.compareTo(item.timeline()) < 0);
+    if (ttl != null) {
+      held = item;
+      return ttl;
+    }
+    held = null;
+    return item instanceof StoreItem.Entries(Identifier timeline, List<Entry> entries, _)
+        ? new StoreItem.Entries(timeline, entries, history.editIds(timeline, entries))
+        : item;
+  }
+
+  @Override
+  public void close() throws IOException {
+    timelines.close();
+  }
+}

@@ -19,7 +19,7 @@ public final class Reins implements AutoCloseable {
 
   private static final String SCRIPT =
       """
-      trap '' INT HUP PIPE
+      trap '' INT HUP PIPE TERM
       while read -r signal children; do
         last=$children
         kill -s "$signal" $children 2>/dev/null

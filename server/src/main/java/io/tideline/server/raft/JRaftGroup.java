@@ -242,7 +242,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
   @Override
   public boolean isCurrentAtOnce(boolean byLease) {
     MemberNode node = running.node();
-    return node.unlessLocked(() -> node.isCurrent(state.ledTerm(), byLease), false);
+    return node.unlessLocked(() -> node.showsAllAnswered(state.ledTerm(), byLease), false);
   }
 
   @Override

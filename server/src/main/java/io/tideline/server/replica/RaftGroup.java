@@ -45,7 +45,8 @@ public interface RaftGroup extends AutoCloseable {
 
   /**
    * As {@link #isAloneAndCurrent}, but false if it would have to wait for a lock, which the group
-   * may hold while it writes to a disk.
+   * may hold while it writes to a disk. A group's only member need not have applied all that is
+   * committed: nobody has been told of the rest, so a read may come before it.
    *
    * @param byLease whether a leader that holds its lease counts as one that is alone
    */

@@ -390,6 +390,8 @@ final class JRaftGroupsTest {
     try {
       await().until(() -> state.applier != null);
       assertThat(group.isAloneAndCurrent()).isFalse();
+      // Nobody knows of that entry yet, so a read from memory may come before it.
+      await().until(() -> group.isCurrentAtOnce(false));
     } finally {
       state.mayApply.complete(null);
     }

@@ -396,6 +396,15 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
    *     that the lease is still of this term and these members when the indexes are compared
    */
   public boolean isCurrent(long ledTerm, boolean byLease) {
+    return leadsUnopposed(ledTerm, byLease, /* needsCommitted= */ true);
+  }
+
+  /** As {@link io.tideline.server.replica.RaftGroup#isCurrentAtOnce}. Under the lock. */
+  public boolean showsAllAnswered(long ledTerm, boolean byLease) {
+    return leadsUnopposed(ledTerm, byLease, /* needsCommitted= */ false);
+  }
+
+  private boolean leadsUnopposed(long ledTerm, boolean byLease, boolean needsCommitted) {
     if (getNodeState() != State.STATE_LEADER) {
       return false;
     }
@@ -406,10 +415,18 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
           && now.membership().isStable()
           && (voters.size() == 1 || (byLease && holdsLease(now)))
           && voters.contains(getServerId())
-          && NodeFacts.committedIndex(this) <= getLastAppliedLogIndex();
+          && (NodeFacts.committedIndex(this) <= getLastAppliedLogIndex()
+              || (!needsCommitted && hasAppliedAllThatOthersHave(now.membership())));
     } catch (IllegalStateException stoppedMeanwhile) {
       return false;
     }
+  }
+
+  /** What follows the entry that has left this member alone is applied and read only here. */
+  private boolean hasAppliedAllThatOthersHave(ConfigurationEntry membership) {
+    return membership.getConf().size() == 1
+        && membership.getConf().getLearners().isEmpty()
+        && membership.getId().getIndex() <= getLastAppliedLogIndex();
   }
 
   /** What is found under the node's read lock; {@code otherwise} if that is not free. */

@@ -147,6 +147,12 @@ public final class RoutedPartition implements Partition {
   }
 
   @Override
+  public boolean writesAtOnce() {
+    return local.get().map(PartitionReplica::writesAtOnce).orElse(false)
+        && splits.whenLed(partitionId).isDone();
+  }
+
+  @Override
   public Optional<Route> route() {
     Placement known = placement;
     PartitionDescriptor partition = known.partition();

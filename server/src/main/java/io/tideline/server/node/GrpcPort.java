@@ -24,6 +24,7 @@ import io.tideline.server.http.HttpPort;
 import io.tideline.server.job.Jobs;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.GrpcServices;
+import io.tideline.server.service.NodeParts;
 import io.tideline.server.service.admin.JavaCallers;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.local.LocalDoor;
@@ -161,8 +162,8 @@ final class GrpcPort {
     builder.intercept(new JavaCallers());
     CallThreads.use(builder, threads);
     heartbeats.setRemoveOnCancelPolicy(true);
-    this.services =
-        GrpcServices.create(
+    NodeParts parts =
+        new NodeParts(
             host.catalog(),
             host.router(),
             host.localReplicas(),
@@ -202,6 +203,7 @@ final class GrpcPort {
                     .toList(),
             reloads,
             monotonic);
+    this.services = new GrpcServices(parts);
     services.definitions().stream().map(EagerRequests::of).forEach(builder::addService);
     services.bindTo(metrics);
     this.localDoor = new LocalDoor(services.definitions(), runner, door, host.catalog());

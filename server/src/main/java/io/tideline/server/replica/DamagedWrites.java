@@ -59,6 +59,11 @@ final class DamagedWrites {
     this.stopped = stopped;
   }
 
+  /** Whether {@link #refusal} may read files. */
+  boolean mayRehearse() {
+    return met || engine.get().isDamaged();
+  }
+
   /** Why commands must not be proposed to a group, null if they may. */
   @Nullable Refusal refusal(List<Command> commands, RaftGroup group) {
     try {

@@ -19,6 +19,7 @@ final class EntryProposal implements Proposal {
   private final Consumer<EntryProposal> ended;
   private final AtomicBoolean told = new AtomicBoolean();
   private volatile Runnable answers = () -> {};
+  private volatile boolean isApplied;
 
   /**
    * @param timeMillis as in {@link CommandBatch}
@@ -73,6 +74,7 @@ final class EntryProposal implements Proposal {
   @Override
   public void applied(long index, List<CommandResult> results) {
     end(
+        /* wasApplied= */ true,
         () -> {
           int next = 0;
           for (PendingWrite<?> write : writes) {
@@ -85,12 +87,22 @@ final class EntryProposal implements Proposal {
 
   @Override
   public void refused(Refusal refusal) {
-    end(() -> writes.forEach(write -> write.refused(refusal)));
+    end(/* wasApplied= */ false, () -> writes.forEach(write -> write.refused(refusal)));
   }
 
   @Override
   public void unknown(String why) {
-    end(() -> writes.forEach(write -> write.unknown(why)));
+    end(/* wasApplied= */ false, () -> writes.forEach(write -> write.unknown(why)));
+  }
+
+  /** Whether {@link #answer} cannot block. What follows a refusal may. */
+  boolean answersAtOnce() {
+    for (PendingWrite<?> write : writes) {
+      if (!write.isOfARound()) {
+        return false;
+      }
+    }
+    return isApplied;
   }
 
   /** Answers the callers; once, after {@code ended} was called. */
@@ -98,9 +110,10 @@ final class EntryProposal implements Proposal {
     answers.run();
   }
 
-  private void end(Runnable outcome) {
+  private void end(boolean wasApplied, Runnable outcome) {
     if (told.compareAndSet(false, true)) {
       answers = outcome;
+      isApplied = wasApplied;
       enter(Phase.QUEUE); // For the thread that answers.
       ended.accept(this);
     }

@@ -39,6 +39,9 @@ public interface Partition {
   /** Whether writes are decided on this node; if not, they are passed on. */
   boolean leads();
 
+  /** Whether an event loop may write: this node leads, and needs no file to admit a write. */
+  boolean writesAtOnce();
+
   /**
    * Where a client should send its writes.
    *

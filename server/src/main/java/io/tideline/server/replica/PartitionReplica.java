@@ -301,6 +301,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return write.future();
   }
 
+  /** As {@link Partition#writesAtOnce}. */
+  public boolean writesAtOnce() {
+    return leads() && !isSplit() && !state.isSealed() && !damagedWrites.mayRehearse();
+  }
+
   /** Null if a client's write is admitted; else why not. */
   private @Nullable Refusal admit(PendingWrite<?> write) {
     Refusal refusal = write.isRemoval() ? pressure.removalRefusal() : pressure.refusal();

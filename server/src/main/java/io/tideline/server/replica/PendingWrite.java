@@ -31,6 +31,9 @@ final class PendingWrite<R> {
 
   private final CallWatch watch;
 
+  /** Set before the proposer gets it. */
+  private boolean isOfARound;
+
   // Guarded by this.
   private Phase phase = Phase.OTHER;
   private boolean isAnswered;
@@ -63,6 +66,15 @@ final class PendingWrite<R> {
       case Command.Unseal c -> Proposer.ENTRY_COMMANDS_MAX;
       default -> 1;
     };
+  }
+
+  void joinRound() {
+    isOfARound = true;
+  }
+
+  /** Whether a {@link WriteRound} has gathered it. */
+  boolean isOfARound() {
+    return isOfARound;
   }
 
   List<Command> commands() {

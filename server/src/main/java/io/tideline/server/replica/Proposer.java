@@ -88,7 +88,7 @@ final class Proposer {
    * @param clock stamps entries
    * @param passed as in {@link ReplicaContext}
    * @param timer for pauses under pressure
-   * @param answers where callers' futures are completed
+   * @param answers where callers' futures are completed, but for those of a {@link WriteRound}
    */
   Proposer(
       Admission admission,
@@ -136,20 +136,29 @@ final class Proposer {
   /** Takes a write that was admitted; its bytes are released when it is answered. */
   void submit(PendingWrite<?> write) {
     write.enter(Phase.QUEUE);
+    if (!WriteRound.takes(this, write)) {
+      submitAll(List.of(write));
+    }
+  }
+
+  /** No entry is cut before all of them wait. */
+  void submitAll(List<PendingWrite<?>> writes) {
     Refusal refusal;
     lock.lock();
     try {
       refusal = closedBy != null ? closedBy : term == 0 ? notLeading() : null;
       if (refusal == null) {
-        waiting.add(write);
-        waitingCommands += write.weight();
-        waitingBytes += write.bytes();
+        for (PendingWrite<?> write : writes) {
+          waiting.add(write);
+          waitingCommands += write.weight();
+          waitingBytes += write.bytes();
+        }
       }
     } finally {
       lock.unlock();
     }
     if (refusal != null) {
-      refuse(List.of(write), refusal);
+      refuse(writes, refusal);
     } else {
       pump();
     }
@@ -327,12 +336,17 @@ final class Proposer {
     } finally {
       lock.unlock();
     }
-    answers.execute(
-        () -> {
-          admission.release(entry.bytes());
-          entry.answer();
-        });
+    if (entry.answersAtOnce()) {
+      answer(entry);
+    } else {
+      answers.execute(() -> answer(entry));
+    }
     pump();
+  }
+
+  private void answer(EntryProposal entry) {
+    admission.release(entry.bytes());
+    WriteRound.answer(entry);
   }
 
   /** Called with the lock held. */

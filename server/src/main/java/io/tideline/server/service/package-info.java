@@ -12,7 +12,7 @@
  * metrics, errors), a validator (every limit, before anything is written), a handler (routing and
  * composition).
  *
- * <p>Start reading at {@link io.tideline.server.service.GrpcServices}, which binds all methods.
+ * <p>Start reading at {@link io.tideline.server.service.GrpcServices}, which wires all services.
  */
 @NullMarked
 package io.tideline.server.service;

@@ -117,6 +117,12 @@ public final class CallContext {
   /** What is left of {@link #AT_ONCE_BYTES_MAX}. Confined to the network's thread. */
   private long atOnceBytesLeft = AT_ONCE_BYTES_MAX;
 
+  /** The call of which it is a part; null if it is none. Set before another thread knows of it. */
+  private @Nullable CallContext whole;
+
+  /** Set by {@link #endWaits}. */
+  private volatile boolean hasWaited;
+
   /** Null unless it is to {@link #staySmall}. Set before another thread knows of it. */
   private @Nullable AtomicLong smallBytesLeft;
 
@@ -291,6 +297,7 @@ public final class CallContext {
     endHeavyWork();
     CallContext part =
         new CallContext(end, waitMillisMax, memory, permit, forwarded, PeerCalls.NO_LIMIT);
+    part.whole = whole == null ? this : whole;
     part.claim = claim;
     part.watch = watch;
     part.ofRequest = ofRequest;
@@ -309,6 +316,11 @@ public final class CallContext {
     if (held != null) {
       held.giveUp();
     }
+  }
+
+  /** Its caller has gone, though the call's gRPC context goes on. Any thread. */
+  public void cancel() {
+    isEnded = true;
   }
 
   /** Whether nobody waits for its answer any more. Any thread. */
@@ -364,8 +376,9 @@ public final class CallContext {
         throw Failure.of(ERROR_REASON_TOO_LARGE, "it is too much work for a part").toException();
       }
     } else if (MemoryOnly.isAttempt()) {
-      atOnceBytesLeft -= bytes;
-      if (atOnceBytesLeft < 0) {
+      CallContext call = whole == null ? this : whole;
+      call.atOnceBytesLeft -= bytes;
+      if (call.atOnceBytesLeft < 0) {
         throw MemoryOnly.giveUp();
       }
     }
@@ -481,11 +494,19 @@ public final class CallContext {
     }
     passedOn.clear();
     watch.forgetRows();
+    hasWaited = false;
     waitsEnd = null;
   }
 
-  /** Notes where the call is about to write, for {@link #trailers}; returns it. */
+  /**
+   * Notes where the call is about to write, for {@link #trailers}; returns it.
+   *
+   * @throws MemoryOnly.Miss within an attempt, unless the partition {@link Partition#writesAtOnce}
+   */
   public Partition writesTo(Partition partition) {
+    if (MemoryOnly.isAttempt() && !partition.writesAtOnce()) {
+      throw MemoryOnly.giveUp();
+    }
     passedOn.writesTo(partition);
     writtenPartitionId = partition.partitionId();
     seenIndex = 0;
@@ -562,6 +583,24 @@ public final class CallContext {
     }
   }
 
+  /** Takes permits within the call's time; the caller releases them. */
+  public void awaitPermits(Semaphore semaphore, int permits) throws InterruptedException {
+    endHeavyWork();
+    // With a timeout, it does not overtake those who wait.
+    if (semaphore.tryAcquire(permits, 0, TimeUnit.MILLISECONDS)) {
+      return;
+    }
+    MemoryOnly.beforeWaiting();
+    watch.begin(Phase.QUEUE);
+    try {
+      if (!semaphore.tryAcquire(permits, millisLeft(), TimeUnit.MILLISECONDS)) {
+        throw nothingDone().toException();
+      }
+    } finally {
+      watch.end(Phase.QUEUE);
+    }
+  }
+
   /** Takes a turn, which the caller gives back; false if none was free for so long. */
   boolean awaitTurn(Semaphore turns, long turnMillisMax) throws InterruptedException {
     MemoryOnly.beforeWaiting();
@@ -606,7 +645,7 @@ public final class CallContext {
   }
 
   /** Why a call fails that has given up waiting for its write. */
-  public Failure writeGivenUp() {
+  private Failure writeGivenUp() {
     boolean deadline = callerDeadline != null && callerDeadline.isExpired();
     return Failure.of(
         deadline ? ERROR_REASON_DEADLINE_EXCEEDED : ERROR_REASON_OUTCOME_UNKNOWN,
@@ -655,7 +694,15 @@ public final class CallContext {
       return future.get();
     }
     MemoryOnly.beforeWaiting();
-    return future.get(millisLeft(), TimeUnit.MILLISECONDS);
+    return future.get(hasWaited ? 0 : millisLeft(), TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * The call has spent {@link #millisLeft} without a thread. Its waits for partitions time out at
+   * once.
+   */
+  public void endWaits() {
+    hasWaited = true;
   }
 
   /** How long a partition may still be waited for. */

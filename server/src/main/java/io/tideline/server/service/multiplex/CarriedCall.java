@@ -2,12 +2,10 @@ package io.tideline.server.service.multiplex;
 
 import io.grpc.Context;
 import io.grpc.Deadline;
-import io.tideline.lsm.MemoryOnly;
 import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.CallMemory;
 import io.tideline.server.service.call.Marshallers.Reply;
-import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.rpc.CallRunner;
 import io.tideline.server.service.rpc.ServedCall;
@@ -21,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time has it.
  */
-final class CarriedCall<Q> {
+final class CarriedCall {
 
-  final CarriedMethod<Q> method;
-  final ServedCall<Q> served;
+  final CarriedMethod method;
+  final ServedCall<?> served;
   final CallContext context;
   final int requestBytes;
 
@@ -34,7 +32,10 @@ final class CarriedCall<Q> {
   /** That of its envelope; null if it has none. */
   final @Nullable Trace trace;
 
-  private final long id;
+  final long id;
+
+  /** Of its response in the reply. */
+  private final int field;
 
   /** Measures the work that the call waits for together with others; null if there is none. */
   private @Nullable CallWatch shared;
@@ -45,7 +46,7 @@ final class CarriedCall<Q> {
    * @param context has the deadline
    */
   CarriedCall(
-      CarriedMethod<Q> method,
+      CarriedMethod method,
       Envelope envelope,
       @Nullable Deadline deadline,
       CallContext context,
@@ -53,24 +54,12 @@ final class CarriedCall<Q> {
       @Nullable SocketAddress caller) {
     this.method = method;
     this.id = envelope.id();
+    this.field = envelope.field();
     this.trace = envelope.trace();
     this.requestBytes = envelope.request().length;
     this.deadline = deadline;
     this.context = context;
     this.served = new ServedCall<>(runner, method.served(), context, caller);
-  }
-
-  /**
-   * Answers a read from memory.
-   *
-   * @throws MemoryOnly.Miss if it would have to wait; it can be begun again then
-   */
-  Answer attempt() {
-    try {
-      return answered(served.attempt());
-    } catch (Exception e) {
-      return failed(CallErrors.toFailure(e));
-    }
   }
 
   /** From now until {@link #stopSharing}, its time goes where that of a new watch goes. */
@@ -85,30 +74,19 @@ final class CarriedCall<Q> {
     }
   }
 
-  /** Answers it as its plain method does; may block. */
-  Answer run() {
-    try {
-      Reply reply = served.run();
-      return answered(reply, context.passedOn());
-    } catch (Exception e) {
-      return failed(CallErrors.toFailure(e));
-    }
-  }
-
+  /** May block if another node has decided a write. */
   Answer answered(Reply reply) {
-    return answered(reply, MultiplexReply.getDefaultInstance());
-  }
-
-  private Answer answered(Reply reply, MultiplexReply routing) {
+    MultiplexReply routing = context.passedOn();
     served.succeed(reply);
     served.finishWithTrace();
     context.keepOnly(Math.max(CallMemory.CALL_BYTES_MIN, reply.bytes().length));
-    return Answer.of(id, routing, method.field(), reply, context);
+    return Answer.of(id, routing, field, reply, context);
   }
 
-  Answer failed(Failure failure) {
-    Failure told = served.fail(failure);
-    served.finishWithTrace();
+  /**
+   * @param told what {@link ServedCall#fail} has returned
+   */
+  Answer refusal(Failure told) {
     return Answer.ofFailure(id, told, context.traceId());
   }
 }

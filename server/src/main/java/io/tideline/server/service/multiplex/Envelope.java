@@ -5,16 +5,21 @@ import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.MultiplexCall;
 import io.tideline.proto.v1.MultiplexRequest;
+import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.service.call.WireDiagnosis;
 import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.error.Texts;
 import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,10 +27,15 @@ import org.jspecify.annotations.Nullable;
  * alone.
  *
  * @param timeoutMillis 0 for none
- * @param field that has the request; 0 if none has
+ * @param field that has the request; 0 if none has. The response gets the same number
+ * @param method its full name
  * @param trace null if it names no valid one
  */
-record Envelope(long id, long timeoutMillis, int field, byte[] request, @Nullable Trace trace) {
+record Envelope(
+    long id, long timeoutMillis, int field, String method, byte[] request, @Nullable Trace trace) {
+
+  /** A {@link MultiplexRequest}. */
+  record Batch(List<Envelope> calls, Set<Long> cancelledIds) {}
 
   private static final int CALL =
       MultiplexRequest.CALLS_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
@@ -34,18 +44,34 @@ record Envelope(long id, long timeoutMillis, int field, byte[] request, @Nullabl
   private static final int TRACEPARENT =
       MultiplexCall.TRACEPARENT_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
 
+  private static final int METHOD =
+      MultiplexCall.METHOD_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
+  private static final int CANCELLED_ID =
+      MultiplexRequest.CANCELLED_IDS_FIELD_NUMBER << 3 | WIRETYPE_VARINT;
+  private static final int CANCELLED_IDS =
+      MultiplexRequest.CANCELLED_IDS_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
+  private static final FieldPath CANCELLED = FieldPath.of("cancelled_ids");
   private static final FieldPath CALLS = FieldPath.of("calls");
   private static final byte[] NO_REQUEST = {};
 
   /** The calls of a {@link MultiplexRequest}; refuses it whole if it is none, or has too many. */
-  static List<Envelope> allOf(byte[] message) {
+  static Batch allOf(byte[] message) {
     List<Envelope> calls = new ArrayList<>();
+    List<Long> cancelled = new ArrayList<>();
     int count = 0;
     CodedInputStream in = CodedInputStream.newInstance(message);
     try {
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         if (tag == CALL && count++ < Limits.MULTIPLEX_CALLS_MAX) {
           calls.add(read(in));
+        } else if (tag == CANCELLED_ID) {
+          readCancelled(in, cancelled);
+        } else if (tag == CANCELLED_IDS) {
+          int outer = in.pushLimit(in.readRawVarint32());
+          while (!in.isAtEnd()) {
+            readCancelled(in, cancelled);
+          }
+          in.popLimit(outer);
         } else {
           in.skipField(tag);
         }
@@ -54,7 +80,12 @@ record Envelope(long id, long timeoutMillis, int field, byte[] request, @Nullabl
       throw WireDiagnosis.of(MultiplexRequest.getDescriptor(), message).toException();
     }
     Check.countAtMost(CALLS, count, Limits.MULTIPLEX_CALLS_MAX, "send several messages");
-    return calls;
+    return new Batch(calls, Set.copyOf(cancelled));
+  }
+
+  private static void readCancelled(CodedInputStream in, List<Long> ids) throws IOException {
+    ids.add(in.readUInt64());
+    Check.countAtMost(CANCELLED, ids.size(), Limits.MULTIPLEX_CALLS_MAX, "send several messages");
   }
 
   private static Envelope read(CodedInputStream in) throws IOException {
@@ -62,12 +93,14 @@ record Envelope(long id, long timeoutMillis, int field, byte[] request, @Nullabl
     long id = 0;
     long timeoutMillis = 0;
     int field = 0;
+    String named = "";
     byte[] request = NO_REQUEST;
     Trace trace = null;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case ID -> id = in.readUInt64();
         case TIMEOUT -> timeoutMillis = Integer.toUnsignedLong(in.readUInt32());
+        case METHOD -> named = in.readString();
         case TRACEPARENT -> trace = Trace.parse(in.readString());
         default -> {
           if (isRequest(tag)) {
@@ -80,13 +113,43 @@ record Envelope(long id, long timeoutMillis, int field, byte[] request, @Nullabl
       }
     }
     in.popLimit(outer);
-    return new Envelope(id, timeoutMillis, field, request, trace);
+    return new Envelope(id, timeoutMillis, field, methodOf(field, named), request, trace);
+  }
+
+  private static String methodOf(int field, String named) {
+    return switch (field) {
+      case MultiplexCall.APPEND_FIELD_NUMBER ->
+          TimelineServiceGrpc.getAppendMethod().getFullMethodName();
+      case MultiplexCall.SCAN_FIELD_NUMBER ->
+          TimelineServiceGrpc.getScanMethod().getFullMethodName();
+      case MultiplexCall.SYNC_FIELD_NUMBER ->
+          TimelineServiceGrpc.getSyncMethod().getFullMethodName();
+      case MultiplexCall.REQUEST_FIELD_NUMBER -> named;
+      default -> "";
+    };
+  }
+
+  /** Why it fails if the node does not carry its method. */
+  Failure notCarried() {
+    if (field == 0) {
+      return Failure.of(
+              ErrorReason.ERROR_REASON_REQUIRED,
+              "the call has no request that this node knows; give a method and its request")
+          .withField("call");
+    }
+    String shown = Texts.shorten(method, Limits.ERROR_VALUE_CHARS_MAX);
+    return Failure.of(
+            ErrorReason.ERROR_REASON_NOT_IMPLEMENTED,
+            "the stream does not carry the method \"" + shown + "\"; make a plain call")
+        .withField("method")
+        .withValue(shown)
+        .withLimit("those in the header tideline-multiplex-methods");
   }
 
   private static boolean isRequest(int tag) {
     int field = WireFormat.getTagFieldNumber(tag);
     return WireFormat.getTagWireType(tag) == WIRETYPE_LENGTH_DELIMITED
         && field >= MultiplexCall.APPEND_FIELD_NUMBER
-        && field <= MultiplexCall.SYNC_FIELD_NUMBER;
+        && field <= MultiplexCall.REQUEST_FIELD_NUMBER;
   }
 }

@@ -1,12 +1,12 @@
 package io.tideline.server.service.multiplex;
 
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REQUIRED;
-
 import io.grpc.Context;
 import io.grpc.Deadline;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.access.Permit;
+import io.tideline.server.replica.WriteRound;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.ErrorMapper;
@@ -14,13 +14,15 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.rpc.CallRunner;
 import io.tideline.server.service.rpc.DuplexStream;
-import io.tideline.server.service.write.SingleAppend;
-import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.trace.Trace;
 import java.net.SocketAddress;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * replies that are ready in one message, and asks for more input if there is room. So whatever
  * arrives together is served together, and nothing waits for a timer.
  *
+ * <p>A call takes one of three ways, by how its method is bound: {@link ReadRounds}, {@link
+ * ProposedWrites}, or {@link ThreadedCalls}, which also takes what the other two cannot serve.
+ *
  * <p>Invariants: (1) every admitted call gets one answer; (2) nothing here blocks; (3) the stream
  * is not read while it has too many open calls or its caller leaves small replies waiting.
  *
@@ -42,14 +47,14 @@ final class MultiplexStream implements DuplexStream.Listener {
   /** Reads of a turn. Their replies leave before the next, so the caller has work meanwhile. */
   private static final int TURN_READS_MAX = 16;
 
-  /** Appends of a turn: as many as make a log entry worth its cost. */
-  private static final int TURN_APPENDS_MAX = 256;
+  /** Writes of a turn: as many as make a log entry worth its cost. */
+  private static final int TURN_WRITES_MAX = 256;
 
   /** A sync of some thirty timelines. A larger read is worth a thread. */
   private static final int LOOP_READ_BYTES_MAX = 1 << 10;
 
-  /** So the appends of a turn are no larger than a batch may be. */
-  private static final int LOOP_APPEND_BYTES_MAX = 8 << 10;
+  /** So the writes of a turn are no larger than a batch may be. */
+  private static final int LOOP_WRITE_BYTES_MAX = 8 << 10;
 
   /** How long a stopping node waits for the caller to end the stream: a slow round trip. */
   private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -58,10 +63,13 @@ final class MultiplexStream implements DuplexStream.Listener {
   private final DuplexStream duplex;
   private final @Nullable SocketAddress caller;
   private final Outbox outbox;
-  private final ParkedCalls parked;
-  private final AppendRounds appends;
+  private final ThreadedCalls threaded;
+  private final ProposedWrites writes;
   private final ReadRounds reads;
-  private final ArrayDeque<CarriedCall<?>> queue = new ArrayDeque<>();
+  private final ArrayDeque<CarriedCall> queue = new ArrayDeque<>();
+
+  /** Each tells a refusal that is held back, when it completes. */
+  private final Set<CompletableFuture<Void>> delays = new HashSet<>();
 
   /** Calls that have arrived and are not in the outbox yet. */
   private int unanswered;
@@ -83,9 +91,14 @@ final class MultiplexStream implements DuplexStream.Listener {
     this.duplex = duplex;
     this.caller = Multiplexer.caller(duplex);
     this.outbox = new Outbox(duplex);
-    this.parked = new ParkedCalls(duplex, this::giveUp);
-    this.appends = new AppendRounds(this, node.writes, parked);
-    this.reads = new ReadRounds(this, node, parked);
+    this.threaded = new ThreadedCalls(this, duplex, node.threads);
+    this.writes = new ProposedWrites(this, duplex);
+    this.reads = new ReadRounds(this, node, duplex);
+  }
+
+  @Override
+  public Metadata headers() {
+    return node.headers();
   }
 
   // --- Input ---
@@ -96,13 +109,14 @@ final class MultiplexStream implements DuplexStream.Listener {
     if (isDraining) {
       return;
     }
-    List<Envelope> calls;
+    Envelope.Batch batch;
     try {
-      calls = Envelope.allOf(message);
+      batch = Envelope.allOf(message);
     } catch (FailureException refused) {
       drain(refused.failure());
       return;
     }
+    List<Envelope> calls = batch.calls();
     node.calls.add(calls.size());
     unanswered += calls.size();
     for (Envelope call : calls) {
@@ -112,14 +126,23 @@ final class MultiplexStream implements DuplexStream.Listener {
         call.trace().addedTo(duplex.context()).run(() -> admit(call));
       }
     }
+    if (!batch.cancelledIds().isEmpty()) {
+      cancel(batch.cancelledIds());
+    }
     scheduleTurn();
     readOn();
   }
 
+  /** Parked calls do no work, so they are left to their partitions. */
+  private void cancel(Set<Long> ids) {
+    queue.stream().filter(call -> ids.contains(call.id)).forEach(call -> call.context.cancel());
+    threaded.cancel(ids);
+  }
+
   private void admit(Envelope envelope) {
-    CarriedMethod<?> method = node.method(envelope.field());
+    CarriedMethod method = node.method(envelope.method());
     if (method == null) {
-      reply(Answer.ofFailure(envelope.id(), noRequest(), Trace.currentId()));
+      reply(Answer.ofFailure(envelope.id(), envelope.notCarried(), Trace.currentId()));
       return;
     }
     Permit permit;
@@ -136,8 +159,8 @@ final class MultiplexStream implements DuplexStream.Listener {
         envelope.timeoutMillis() == 0
             ? null
             : Deadline.after(envelope.timeoutMillis(), TimeUnit.MILLISECONDS);
-    CarriedCall<?> call =
-        new CarriedCall<>(
+    CarriedCall call =
+        new CarriedCall(
             method,
             envelope,
             deadline,
@@ -148,15 +171,8 @@ final class MultiplexStream implements DuplexStream.Listener {
       call.served.admit(envelope.request());
       queue.add(call);
     } catch (FailureException refused) {
-      reply(call.failed(refused.failure()));
+      fail(call, refused.failure());
     }
-  }
-
-  private static Failure noRequest() {
-    return Failure.of(
-            ERROR_REASON_REQUIRED,
-            "the call has no request that this node knows; give an append, a scan or a sync")
-        .withField("call");
   }
 
   private void readOn() {
@@ -172,7 +188,7 @@ final class MultiplexStream implements DuplexStream.Listener {
   // --- Turns ---
 
   /** Has an admitted call begun in the next turn. */
-  void enqueue(CarriedCall<?> call) {
+  void enqueue(CarriedCall call) {
     queue.add(call);
     scheduleTurn();
   }
@@ -186,7 +202,9 @@ final class MultiplexStream implements DuplexStream.Listener {
 
   private void turn() {
     if (!isEnded) {
-      beginCalls();
+      if (!queue.isEmpty()) {
+        WriteRound.gather(this::beginCalls);
+      }
       outbox.flush();
     }
     isTurnDue = false;
@@ -204,83 +222,54 @@ final class MultiplexStream implements DuplexStream.Listener {
 
   private void beginCalls() {
     int readsLeft = TURN_READS_MAX;
-    int appendsLeft = TURN_APPENDS_MAX;
-    while (readsLeft > 0 && appendsLeft > 0 && !queue.isEmpty() && !outbox.isFull()) {
-      CarriedCall<?> call = queue.removeFirst();
-      boolean isAppend = isAppend(call);
-      if (call.requestBytes > (isAppend ? LOOP_APPEND_BYTES_MAX : LOOP_READ_BYTES_MAX)) {
+    int writesLeft = TURN_WRITES_MAX;
+    while (readsLeft > 0 && writesLeft > 0 && !queue.isEmpty() && !outbox.isFull()) {
+      CarriedCall call = queue.removeFirst();
+      boolean isWrite = call.method.served().isWrite();
+      if (call.requestBytes > (isWrite ? LOOP_WRITE_BYTES_MAX : LOOP_READ_BYTES_MAX)) {
         runInThread(call);
-      } else if (isAppend) {
-        appendsLeft--;
-        begin(call);
+      } else if (isWrite) {
+        writesLeft--;
+        withTrace(call, writes::add);
       } else {
         readsLeft--;
-        begin(call);
+        withTrace(call, reads::add);
       }
     }
-    appends.submit();
     reads.submit();
   }
 
-  private void begin(CarriedCall<?> call) {
+  /** Takes a step of a call so that the log names its trace. */
+  void withTrace(CarriedCall call, Consumer<CarriedCall> step) {
     if (call.trace == null) {
-      addToRound(call);
+      step.accept(call);
     } else {
-      contextOf(call).run(() -> addToRound(call));
+      contextOf(call).run(() -> step.accept(call));
     }
   }
 
-  @SuppressWarnings("unchecked") // A call of that method has its requests.
-  private void addToRound(CarriedCall<?> call) {
-    if (isAppend(call)) {
-      appends.add((CarriedCall<SingleAppend>) call);
-    } else {
-      reads.add(call);
-    }
-  }
-
-  private Context contextOf(CarriedCall<?> call) {
+  Context contextOf(CarriedCall call) {
     return call.trace == null ? duplex.context() : call.trace.addedTo(duplex.context());
   }
 
-  private boolean isAppend(CarriedCall<?> call) {
-    return call.method.field() == node.append.field();
-  }
-
   /** Has the plain handler answer a call, of which nothing is done yet. */
-  void runInThread(CarriedCall<?> call) {
+  void runInThread(CarriedCall call) {
     call.served.forgetAttempt();
-    Deadline deadline = call.deadline;
-    var context =
-        deadline == null
-            ? contextOf(call).withCancellation()
-            : contextOf(call).withDeadline(deadline, duplex.timer());
-    node.threads.execute(
-        context.wrap(
-            () -> {
-              // What it has asked of other nodes ends with it.
-              try (context) {
-                Answer answer = call.run();
-                onLoop(() -> reply(answer));
-              } catch (Error defect) {
-                duplex.reset();
-                throw defect;
-              }
-            }));
+    threaded.start(call, call.served::run, /* mayRepeat= */ false);
   }
 
-  /** Tells a refusal that has done nothing, unless the plain handler would wait for its end. */
-  void refuse(CarriedCall<?> call, Failure failure) {
+  /** Finishes a proposed write where it may block. */
+  void finishInThread(CarriedCall call) {
+    threaded.start(call, call.served::finishWrite, /* mayRepeat= */ true);
+  }
+
+  /** Tells a failure, unless nothing was done and the plain handler would wait for its end. */
+  void refuse(CarriedCall call, Failure failure) {
     if (CallContext.isMomentary(failure)) {
       runInThread(call);
     } else {
-      reply(call.failed(failure));
+      fail(call, failure);
     }
-  }
-
-  /** The watch of work that several calls share. It counts as queued unless it is in a phase. */
-  CallWatch newRound() {
-    return CallWatch.queued(node.monotonic);
   }
 
   /** Runs a task where it may block. */
@@ -293,12 +282,35 @@ final class MultiplexStream implements DuplexStream.Listener {
     duplex.execute(task);
   }
 
-  /** Answers a parked call whose time is over. */
-  private void giveUp(CarriedCall<?> call) {
-    reply(call.failed(isAppend(call) ? call.context.writeGivenUp() : call.context.nothingDone()));
+  // --- Output ---
+
+  void fail(CarriedCall call, Failure failure) {
+    tell(call, call.served.fail(failure));
   }
 
-  // --- Output ---
+  /** Answers a call that has failed, as late as its method wants. */
+  void tell(CarriedCall call, Failure told) {
+    Answer answer = call.refusal(told);
+    Runnable tell =
+        () -> {
+          call.served.finishWithTrace();
+          reply(answer);
+        };
+    CompletableFuture<Void> delay = isEnded ? null : call.served.delayOf(told);
+    if (delay == null) {
+      tell.run();
+      return;
+    }
+    delays.add(delay);
+    var _ =
+        delay.thenRun(
+            () ->
+                onLoop(
+                    () -> {
+                      delays.remove(delay);
+                      tell.run();
+                    }));
+  }
 
   /** Sends the answer of a call with the next turn. */
   void reply(Answer answer) {
@@ -356,8 +368,10 @@ final class MultiplexStream implements DuplexStream.Listener {
   public void onEnd() {
     isEnded = true;
     node.ended(this, duplex);
-    parked.close();
-    queue.forEach(call -> reply(call.failed(call.context.nothingDone())));
+    reads.close();
+    writes.close();
+    delays.forEach(delay -> delay.complete(null));
+    queue.forEach(call -> fail(call, call.context.nothingDone()));
     queue.clear();
     outbox.clear();
   }

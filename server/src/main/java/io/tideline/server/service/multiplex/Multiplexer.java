@@ -3,27 +3,22 @@ package io.tideline.server.service.multiplex;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import io.grpc.Grpc;
-import io.tideline.proto.v1.MultiplexCall;
-import io.tideline.proto.v1.ScanRequest;
-import io.tideline.proto.v1.SyncRequest;
-import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.grpc.Metadata;
+import io.grpc.ServerServiceDefinition;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.metrics.NodeMetrics;
-import io.tideline.server.service.call.RequestReader;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
-import io.tideline.server.service.read.SyncReads;
-import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.rpc.CallRunner;
 import io.tideline.server.service.rpc.DuplexStream;
-import io.tideline.server.service.write.SingleAppend;
-import io.tideline.server.service.write.TimelineWrites;
 import java.net.SocketAddress;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -35,16 +30,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Multiplexer {
 
+  private static final Metadata.Key<String> METHODS =
+      Metadata.Key.of("tideline-multiplex-methods", Metadata.ASCII_STRING_MARSHALLER);
+
   final CallRunner runner;
   final Doorkeeper door;
-  final TimelineWrites writes;
+
   final Executor threads;
   final MonotonicClock monotonic;
   final int openCallsMax;
-  final CarriedMethod<SingleAppend> append;
-  final CarriedMethod<ScanRequest> scan;
-  final CarriedMethod<SyncRequest> sync;
+
   final LongAdder calls = new LongAdder();
+
+  /** By full name. Set before the port opens. */
+  private volatile Map<String, CarriedMethod> methods = Map.of();
 
   /** By the caller's address. Guarded by this. */
   private final Map<@Nullable SocketAddress, Set<MultiplexStream>> streams = new HashMap<>();
@@ -56,37 +55,19 @@ public final class Multiplexer {
   public Multiplexer(
       CallRunner runner,
       Doorkeeper door,
-      TimelineWrites writes,
-      TimelineReads reads,
-      SyncReads syncs,
-      int messageBytesMax,
       Executor threads,
       int openCallsMax,
       MonotonicClock monotonic) {
     this.runner = runner;
     this.door = door;
-    this.writes = writes;
     this.threads = threads;
     this.openCallsMax = openCallsMax;
     this.monotonic = monotonic;
-    this.append =
-        new CarriedMethod<>(
-            MultiplexCall.APPEND_FIELD_NUMBER,
-            TimelineServiceGrpc.getAppendMethod(),
-            SingleAppend.reader(messageBytesMax),
-            writes::append);
-    this.scan =
-        new CarriedMethod<>(
-            MultiplexCall.SCAN_FIELD_NUMBER,
-            TimelineServiceGrpc.getScanMethod(),
-            RequestReader.of(ScanRequest.getDefaultInstance()),
-            reads::scan);
-    this.sync =
-        new CarriedMethod<>(
-            MultiplexCall.SYNC_FIELD_NUMBER,
-            TimelineServiceGrpc.getSyncMethod(),
-            RequestReader.of(SyncRequest.getDefaultInstance()),
-            syncs::sync);
+  }
+
+  /** Takes its methods from the node's services, of which it is a part itself. */
+  public void carry(List<ServerServiceDefinition> services) {
+    methods = CarriedMethod.allOf(services);
   }
 
   /** Registers the counts of streams and of their calls. */
@@ -132,13 +113,15 @@ public final class Multiplexer {
     streams.values().forEach(open -> open.forEach(MultiplexStream::stop));
   }
 
-  /** Null if a call has no method in this field. */
-  @Nullable CarriedMethod<?> method(int field) {
-    return switch (field) {
-      case MultiplexCall.APPEND_FIELD_NUMBER -> append;
-      case MultiplexCall.SCAN_FIELD_NUMBER -> scan;
-      case MultiplexCall.SYNC_FIELD_NUMBER -> sync;
-      default -> null;
-    };
+  /** Null if it is not carried. */
+  @Nullable CarriedMethod method(String fullName) {
+    return methods.get(fullName);
+  }
+
+  /** Those with which a stream is accepted. */
+  Metadata headers() {
+    Metadata headers = new Metadata();
+    headers.put(METHODS, String.join(",", new TreeSet<>(methods.keySet())));
+    return headers;
   }
 }

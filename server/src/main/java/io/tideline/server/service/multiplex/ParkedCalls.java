@@ -2,7 +2,6 @@ package io.tideline.server.service.multiplex;
 
 import io.grpc.Deadline;
 import io.tideline.server.service.rpc.DuplexStream;
-import io.tideline.server.slowlog.CallWatch;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -23,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 final class ParkedCalls {
 
   private final DuplexStream stream;
-  private final Consumer<CarriedCall<?>> giveUp;
-  private final Map<CarriedCall<?>, Deadline> ends = new IdentityHashMap<>();
+  private final Consumer<CarriedCall> giveUp;
+  private final Map<CarriedCall, Deadline> ends = new IdentityHashMap<>();
 
   // Both null, or neither.
   private @Nullable Future<?> timer;
@@ -33,23 +32,19 @@ final class ParkedCalls {
   /**
    * @param giveUp gets a call whose time is over
    */
-  ParkedCalls(DuplexStream stream, Consumer<CarriedCall<?>> giveUp) {
+  ParkedCalls(DuplexStream stream, Consumer<CarriedCall> giveUp) {
     this.stream = stream;
     this.giveUp = giveUp;
   }
 
-  /**
-   * @param round measures what the call waits for; it has just been started
-   */
-  void park(CarriedCall<?> call, CallWatch round) {
-    call.share(round);
+  void park(CarriedCall call) {
     Deadline end = Deadline.after(call.context.millisLeft(), TimeUnit.MILLISECONDS);
     ends.put(call, end);
     wakeBy(end);
   }
 
   /** False if the call was given up. */
-  boolean unpark(CarriedCall<?> call) {
+  boolean unpark(CarriedCall call) {
     call.stopSharing();
     return ends.remove(call) != null;
   }
@@ -65,7 +60,7 @@ final class ParkedCalls {
   private void giveUpLateCalls() {
     timer = null;
     timerEnd = null;
-    List<CarriedCall<?>> late = new ArrayList<>();
+    List<CarriedCall> late = new ArrayList<>();
     ends.forEach(
         (call, end) -> {
           if (end.isExpired()) {
@@ -80,7 +75,7 @@ final class ParkedCalls {
   /** Gives up all calls: the stream is over. */
   void close() {
     stopTimer();
-    List<CarriedCall<?>> all = List.copyOf(ends.keySet());
+    List<CarriedCall> all = List.copyOf(ends.keySet());
     all.forEach(this::unpark);
     all.forEach(giveUp);
   }

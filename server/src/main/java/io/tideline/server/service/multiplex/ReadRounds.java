@@ -9,6 +9,7 @@ import io.tideline.server.service.call.AtOnceOdds;
 import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Outcomes;
+import io.tideline.server.service.rpc.DuplexStream;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.slowlog.Phase;
 import java.util.ArrayList;
@@ -33,24 +34,24 @@ final class ReadRounds {
   private final MultiplexStream stream;
   private final Multiplexer node;
   private final ParkedCalls parked;
-  private final Map<Partition, List<CarriedCall<?>>> round = new LinkedHashMap<>();
+  private final Map<Partition, List<CarriedCall>> round = new LinkedHashMap<>();
 
-  ReadRounds(MultiplexStream stream, Multiplexer node, ParkedCalls parked) {
+  ReadRounds(MultiplexStream stream, Multiplexer node, DuplexStream duplex) {
     this.stream = stream;
     this.node = node;
-    this.parked = parked;
+    this.parked = new ParkedCalls(duplex, call -> stream.fail(call, call.context.nothingDone()));
   }
 
   /** Answers a read, adds it to the round, or gives it a thread. */
-  void add(CarriedCall<?> call) {
+  void add(CarriedCall call) {
     AtOnceOdds odds = call.method.odds();
-    if (!odds.isWorthTrying()) {
+    if (odds == null || !odds.isWorthTrying()) {
       stream.runInThread(call);
       return;
     }
     long start = node.monotonic.nanos();
     try {
-      stream.reply(call.attempt());
+      attempt(call);
       odds.note(true, node.monotonic.nanos() - start);
       node.runner.noteAnsweredAtOnce();
     } catch (MemoryOnly.Miss wouldWait) {
@@ -65,19 +66,36 @@ final class ReadRounds {
     }
   }
 
+  /**
+   * @throws MemoryOnly.Miss if it would have to wait; it can be begun again then
+   */
+  private void attempt(CarriedCall call) {
+    try {
+      stream.reply(call.answered(call.served.attempt()));
+    } catch (Exception e) {
+      stream.fail(call, CallErrors.toFailure(e));
+    }
+  }
+
+  /** The stream is over. */
+  void close() {
+    parked.close();
+  }
+
   /** Asks for the read indexes of what was added. */
   void submit() {
     round.forEach(
         (partition, calls) -> {
-          CallWatch watch = stream.newRound();
-          calls.forEach(call -> parked.park(call, watch));
+          CallWatch watch = CallWatch.queued(node.monotonic);
+          calls.forEach(call -> call.share(watch));
+          calls.forEach(parked::park);
           stream.inThread(() -> ask(partition, calls, watch));
         });
     round.clear();
   }
 
   /** On another thread. */
-  private void ask(Partition partition, List<CarriedCall<?>> calls, CallWatch watch) {
+  private void ask(Partition partition, List<CarriedCall> calls, CallWatch watch) {
     watch.begin(Phase.READ_INDEX);
     var _ =
         CompletableFuture.completedFuture(partition)
@@ -90,7 +108,7 @@ final class ReadRounds {
   }
 
   /** On any thread; closes the view. */
-  private Consumer<CarriedCall<?>> nextStep(Partition partition, ReadOutcome outcome) {
+  private Consumer<CarriedCall> nextStep(Partition partition, ReadOutcome outcome) {
     return switch (outcome) {
       case ReadOutcome.Ready(ReadView view) -> {
         long index;
@@ -106,7 +124,7 @@ final class ReadRounds {
     };
   }
 
-  private Consumer<CarriedCall<?>> refuse(Failure failure) {
+  private Consumer<CarriedCall> refuse(Failure failure) {
     return call -> stream.refuse(call, failure);
   }
 }

@@ -3,6 +3,7 @@ package io.tideline.server.service.records;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.collect.Lists;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.CommitCursorsRequest;
@@ -14,6 +15,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.result.CursorsResult;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.ManyTimelines;
@@ -40,6 +42,10 @@ public final class CursorWrites {
   }
 
   public Reply commit(CommitCursorsRequest request, CallContext context) throws Exception {
+    return planCommit(request, context).run();
+  }
+
+  public Write<Reply> planCommit(CommitCursorsRequest request, CallContext context) {
     CursorValidator.validate(request);
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     // Before that version no cursor can have been set.
@@ -47,7 +53,7 @@ public final class CursorWrites {
         request.getRetryAgeMs() > 0 && versions.isActiveHere(ClusterVersion.V0_4)
             ? request.getRetryAgeMs()
             : 0;
-    return write(
+    return plan(
         store,
         request.getCursorsList(),
         (partition, moves) -> partition.commitCursors(new Command.CommitCursors(moves, age)),
@@ -55,23 +61,26 @@ public final class CursorWrites {
   }
 
   public Reply set(SetCursorsRequest request, CallContext context) throws Exception {
+    return planSet(request, context).run();
+  }
+
+  public Write<Reply> planSet(SetCursorsRequest request, CallContext context) {
     CursorValidator.validate(request);
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     versions.require(ClusterVersion.V0_4, "setting a cursor");
     byte[] requestId = request.getRequestIdBytes().toByteArray();
-    return write(
+    return plan(
         store,
         request.getCursorsList(),
         (partition, moves) -> partition.setCursors(new Command.SetCursors(moves, requestId)),
         context);
   }
 
-  private Reply write(
+  private Write<Reply> plan(
       StoreDescriptor store,
       List<Cursor> cursors,
       WriteScatter.Writer<Command.CursorMove, CursorsResult> writer,
-      CallContext context)
-      throws Exception {
+      CallContext context) {
     context.reserve((long) CursorCalls.CURSOR_BYTES * cursors.size());
     List<Command.CursorMove> moves = new ArrayList<>(cursors.size());
     for (Cursor cursor : cursors) {
@@ -84,21 +93,23 @@ public final class CursorWrites {
       moves.add(
           new Command.CursorMove(key, cursor.getReader().getBytes(UTF_8), cursor.getSequenceId()));
     }
-    List<byte[]> keys = moves.stream().map(Command.CursorMove::timeline).toList();
+    List<byte[]> keys = Lists.transform(moves, Command.CursorMove::timeline);
     ManyTimelines.requireRoom(CURSORS, keys);
     WriteScatter<Command.CursorMove> scatter = new WriteScatter<>(stores, context);
     moves.forEach(move -> scatter.add(store, move.timeline(), move));
-    WriteScatter.Answer<CursorResult> answer =
-        scatter.answer(
+    Write<WriteScatter.Answer<CursorResult>> write =
+        scatter.planAnswer(
             writer,
             (moved, index, place) ->
                 result(moved.results().get(index), place, cursors.get(place), store),
             error -> CursorResult.newBuilder().setError(error).build());
-    return Reply.of(
-        CommitCursorsResponse.newBuilder()
-            .addAllResults(answer.results())
-            .setSessionToken(answer.sessionToken())
-            .build());
+    return write.map(
+        answer ->
+            Reply.of(
+                CommitCursorsResponse.newBuilder()
+                    .addAllResults(answer.results())
+                    .setSessionToken(answer.sessionToken())
+                    .build()));
   }
 
   private static CursorResult result(

@@ -21,6 +21,7 @@ import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
@@ -66,7 +67,7 @@ public final class MetaBatches {
     this.validator = validator;
   }
 
-  public Reply put(BatchPutMetaRequest request, CallContext context) throws Exception {
+  public Write<Reply> planPut(BatchPutMetaRequest request, CallContext context) {
     validator.validate(request);
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] requestId = request.getRequestIdBytes().toByteArray();
@@ -89,17 +90,19 @@ public final class MetaBatches {
     ManyTimelines.requireRoom(ITEMS, keys);
     WriteScatter<Command.PutMeta> scatter = new WriteScatter<>(stores, context);
     puts.forEach(put -> scatter.add(store, put.timeline(), put));
-    WriteScatter.Answer<BatchPutMetaResult> answer =
-        scatter.answer(
+    Write<WriteScatter.Answer<BatchPutMetaResult>> write =
+        scatter.planAnswer(
             Partition::putMetas,
             (results, index, place) ->
                 result(results.get(index), store, request.getItems(place).getTimeline()),
             MetaBatches::failed);
-    return Reply.of(
-        BatchPutMetaResponse.newBuilder()
-            .addAllResults(answer.results())
-            .setSessionToken(answer.sessionToken())
-            .build());
+    return write.map(
+        answer ->
+            Reply.of(
+                BatchPutMetaResponse.newBuilder()
+                    .addAllResults(answer.results())
+                    .setSessionToken(answer.sessionToken())
+                    .build()));
   }
 
   private static BatchPutMetaResult result(

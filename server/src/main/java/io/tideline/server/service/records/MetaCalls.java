@@ -29,7 +29,6 @@ import io.tideline.proto.v1.UpdateMetaResponse;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
-import io.tideline.server.command.result.DeleteMetaResult;
 import io.tideline.server.command.result.PutMetaResult;
 import io.tideline.server.projection.Projector;
 import io.tideline.server.replica.Partition;
@@ -40,7 +39,9 @@ import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.ReplyBuffer;
 import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.read.FilterEvaluator;
 import io.tideline.server.service.read.StoredEntry;
@@ -56,7 +57,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.locks.Lock;
 
 /** MetaService; its listing is in {@link MetaListing}. */
 public final class MetaCalls {
@@ -95,7 +95,7 @@ public final class MetaCalls {
     this.operations = operations;
   }
 
-  public Reply put(PutMetaRequest request, CallContext context) throws Exception {
+  public Write<Reply> planPut(PutMetaRequest request, CallContext context) {
     validator.validate(request);
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] key =
@@ -103,10 +103,17 @@ public final class MetaCalls {
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
     long expected =
         request.getMustNotExist() ? Command.PutMeta.ABSENT : Command.PutMeta.ANY_VERSION;
-    WriteOutcome.Applied<PutMetaResult> applied =
-        context.awaitApplied(
-            partition.putMeta(
-                new Command.PutMeta(key, expected, StoredEntry.encode(request.getFields()))));
+    Command.PutMeta command =
+        new Command.PutMeta(key, expected, StoredEntry.encode(request.getFields()));
+    return Write.of(context, () -> partition.putMeta(command))
+        .map(applied -> putReply(request, store, partition, applied));
+  }
+
+  private static Reply putReply(
+      PutMetaRequest request,
+      StoreDescriptor store,
+      Partition partition,
+      WriteOutcome.Applied<PutMetaResult> applied) {
     return switch (applied.result()) {
       case PutMetaResult.Done done ->
           Reply.of(
@@ -132,7 +139,7 @@ public final class MetaCalls {
         .withTimeline(timeline);
   }
 
-  public Reply update(UpdateMetaRequest sent, CallContext context) throws Exception {
+  public Write<Reply> planUpdate(UpdateMetaRequest sent, CallContext context) throws Exception {
     validator.validate(sent);
     UpdateMetaRequest request = sent;
     boolean isAppliedInLog = sent.getOperationsCount() > 0 || sent.hasMode();
@@ -159,21 +166,19 @@ public final class MetaCalls {
         forwarding.write(
             store.partitionOf(key), MetaServiceGrpc.getUpdateMetaMethod(), request, context);
     if (elsewhere.isPresent()) {
-      return elsewhere.get();
+      return Write.done(elsewhere.get());
     }
     if (isAppliedInLog) {
       return operate(request, store, partition, key, context);
     }
-    Lock lock = updating.of(partition.partitionId(), key);
-    context.awaitLock(lock);
-    try {
-      return update(request, store, partition, key, context);
-    } finally {
-      lock.unlock();
-    }
+    return updating.exclusive(
+        partition.partitionId(),
+        key,
+        context,
+        () -> update(sent, store, partition, key, 0, context));
   }
 
-  private Reply operate(
+  private Write<Reply> operate(
       UpdateMetaRequest request,
       StoreDescriptor store,
       Partition partition,
@@ -203,47 +208,56 @@ public final class MetaCalls {
               var _ = decode(present);
               return present.version();
             });
-    OperationWrites.Updated updated = operations.apply(subject, update, updating, context);
-    return updated.reply(
-        UpdateMetaResponse.newBuilder()
-            .setRevision(updated.done().getRevision())
-            .setDuplicate(updated.done().getDuplicate())
-            .setUpdateTimeMs(updated.done().getTimeMs())
-            .setSessionToken(updated.sessionToken())
-            .build(),
-        UpdateMetaResponse.VALUES_FIELD_NUMBER);
+    return operations
+        .plan(subject, update, updating, context)
+        .map(
+            updated ->
+                updated.reply(
+                    UpdateMetaResponse.newBuilder()
+                        .setRevision(updated.done().getRevision())
+                        .setDuplicate(updated.done().getDuplicate())
+                        .setUpdateTimeMs(updated.done().getTimeMs())
+                        .setSessionToken(updated.sessionToken())
+                        .build(),
+                    UpdateMetaResponse.VALUES_FIELD_NUMBER));
   }
 
-  private Reply update(
+  private Write<Reply> update(
       UpdateMetaRequest request,
       StoreDescriptor store,
       Partition partition,
       byte[] key,
+      int round,
       CallContext context)
       throws Exception {
-    for (int round = 0; round < UPDATE_ROUNDS_MAX; round++) {
-      MetaRecord present;
-      try (ReadView view = new Reads(ReadOptions.getDefaultInstance(), context).view(partition)) {
-        present = present(request, store, view, key, context);
-      }
-      Message merged =
-          messages.requireWhole(
-              operations.merge(
-                  decode(present), request.getSetFieldsMap(), request.getRemoveFieldsList()),
-              "DeleteMeta");
-      WriteOutcome.Applied<PutMetaResult> applied =
-          context.awaitApplied(
-              partition.putMeta(
-                  new Command.PutMeta(key, present.version(), StoredEntry.encode(merged))));
-      if (applied.result() instanceof PutMetaResult.Done done) {
-        return Reply.of(
-            UpdateMetaResponse.newBuilder()
-                .setRevision(done.revision())
-                .setSessionToken(token(partition, applied.position()))
-                .build());
-      }
+    if (round == UPDATE_ROUNDS_MAX) {
+      throw contended(request, store);
     }
-    throw Failure.of(
+    MetaRecord present;
+    try (ReadView view = new Reads(ReadOptions.getDefaultInstance(), context).view(partition)) {
+      present = present(request, store, view, key, context);
+    }
+    Message merged =
+        messages.requireWhole(
+            operations.merge(
+                decode(present), request.getSetFieldsMap(), request.getRemoveFieldsList()),
+            "DeleteMeta");
+    Command.PutMeta command =
+        new Command.PutMeta(key, present.version(), StoredEntry.encode(merged));
+    return Write.of(context, () -> partition.putMeta(command), PutMetaResult.Done.class::isInstance)
+        .map(
+            applied ->
+                applied.result() instanceof PutMetaResult.Done done
+                    ? Reply.of(
+                        UpdateMetaResponse.newBuilder()
+                            .setRevision(done.revision())
+                            .setSessionToken(token(partition, applied.position()))
+                            .build())
+                    : update(request, store, partition, key, round + 1, context).run());
+  }
+
+  private static FailureException contended(UpdateMetaRequest request, StoreDescriptor store) {
+    return Failure.of(
             ERROR_REASON_PARTITION_UNAVAILABLE,
             "the meta was changed by others "
                 + UPDATE_ROUNDS_MAX
@@ -353,19 +367,20 @@ public final class MetaCalls {
     }
   }
 
-  public Reply delete(DeleteMetaRequest request, CallContext context) throws Exception {
+  public Write<Reply> planDelete(DeleteMetaRequest request, CallContext context) {
     validator.validate(request);
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
-    WriteOutcome.Applied<DeleteMetaResult> applied =
-        context.awaitApplied(partition.deleteMeta(new Command.DeleteMeta(key)));
-    return Reply.of(
-        DeleteMetaResponse.newBuilder()
-            .setExisted(applied.result().existed())
-            .setSessionToken(token(partition, applied.position()))
-            .build());
+    return Write.of(context, () -> partition.deleteMeta(new Command.DeleteMeta(key)))
+        .map(
+            applied ->
+                Reply.of(
+                    DeleteMetaResponse.newBuilder()
+                        .setExisted(applied.result().existed())
+                        .setSessionToken(token(partition, applied.position()))
+                        .build()));
   }
 
   private static Optional<MetaRecord> read(ReadView view, byte[] key) throws IOException {

@@ -9,6 +9,7 @@ import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A call that is over is refused before the first write: a request that was held up may have
  * been repeated elsewhere, and its keys forgotten since.
  *
- * <p>Threading: confined to the call's thread. It writes once.
+ * <p>Threading: one thread at a time has it. It writes once.
  *
  * @param <T> an item; its <i>place</i> is the number of items that were added before it
  */
@@ -126,40 +127,57 @@ public final class WriteScatter<T> {
   }
 
   /**
-   * Writes what it can. A partition that cannot be used, refuses or does not answer in time fails
-   * its own items.
+   * Plans to write what it can. A partition that cannot be used, refuses or does not answer in time
+   * fails its own items.
    *
    * @param failed gets the places of such items
-   * @throws FailureException the first refusal if it is certain that nothing was written, so that
-   *     callers back off as they do for a single write
+   * @return fails with the first refusal if it is certain that nothing was written, so that callers
+   *     back off as they do for a single write
    */
-  public <R> List<Written<T, R>> write(
-      Writer<T, R> writer, BiConsumer<Failure, List<Integer>> failed)
-      throws InterruptedException, ExecutionException {
+  public <R> Write<List<Written<T, R>>> plan(
+      Writer<T, R> writer, BiConsumer<Failure, List<Integer>> failed) {
     List<Routed<T>> usable = route(failed);
-    List<Proposal<T, R>> proposals = propose(usable, writer);
-    if (usable.size() > 1) {
-      context.keepTimeToAnswer();
-    }
-    List<Written<T, R>> written = await(proposals, failed);
-    if (written.isEmpty() && unknownOutcome == null) {
-      throwIfAny(firstRefusal);
-    }
-    return written;
+    return new Write<>() {
+      private List<Proposal<T, R>> proposals = List.of();
+
+      @Override
+      public CompletableFuture<?> propose() {
+        proposals = proposeAll(usable, writer);
+        if (usable.size() > 1) {
+          context.keepTimeToAnswer();
+        }
+        return proposals.size() == 1
+            ? proposals.getFirst().outcome()
+            : CompletableFuture.allOf(
+                proposals.stream().map(Proposal::outcome).toArray(CompletableFuture<?>[]::new));
+      }
+
+      @Override
+      public List<Written<T, R>> finish() throws InterruptedException, ExecutionException {
+        List<Written<T, R>> written = await(proposals, failed);
+        if (written.isEmpty() && unknownOutcome == null) {
+          throwIfAny(firstRefusal);
+        }
+        return written;
+      }
+    };
   }
 
-  /** As {@link #write}, for a reply with a result for each item and one session token. */
-  public <R, A> Answer<A> answer(
-      Writer<T, R> writer, ItemResult<R, A> result, Function<ItemError, A> failed)
-      throws InterruptedException, ExecutionException {
+  /** As {@link #plan}, for a reply with a result for each item and one session token. */
+  public <R, A> Write<Answer<A>> planAnswer(
+      Writer<T, R> writer, ItemResult<R, A> result, Function<ItemError, A> failed) {
     List<A> results = new ArrayList<>(Collections.nCopies(count, null));
-    List<Written<T, R>> written =
-        write(
+    return plan(
             writer,
             (failure, places) -> {
               A same = failed.apply(ErrorMapper.toItemError(failure));
               places.forEach(place -> results.set(place, same));
-            });
+            })
+        .map(written -> answer(written, result, results));
+  }
+
+  private <R, A> Answer<A> answer(
+      List<Written<T, R>> written, ItemResult<R, A> result, List<A> results) {
     for (Written<T, R> entry : written) {
       for (int i = 0; i < entry.places().size(); i++) {
         int place = entry.places().get(i);
@@ -179,13 +197,16 @@ public final class WriteScatter<T> {
       throws InterruptedException, ExecutionException {
     List<Routed<T>> usable = route((_, _) -> {});
     throwIfAny(firstRefusal);
-    await(propose(usable, writer), (_, _) -> {}).forEach(applied);
+    await(proposeAll(usable, writer), (_, _) -> {}).forEach(applied);
     throwIfAny(unknownOutcome);
     throwIfAny(firstRefusal);
   }
 
   /** The token of a session that has seen all these entries. */
   public static ByteString sessionToken(List<? extends Written<?, ?>> written) {
+    if (written.size() == 1) {
+      return written.getFirst().sessionToken();
+    }
     SessionToken seen = SessionToken.NONE;
     for (Written<?, ?> entry : written) {
       seen = seen.and(entry.partitionId(), entry.position());
@@ -197,7 +218,9 @@ public final class WriteScatter<T> {
     List<Routed<T>> usable = new ArrayList<>(groups.size());
     for (Group<T> group : groups.values()) {
       try {
-        usable.add(new Routed<>(group, stores.partition(group.store(), group.descriptor())));
+        usable.add(
+            new Routed<>(
+                group, context.writesTo(stores.partition(group.store(), group.descriptor()))));
       } catch (FailureException unusable) {
         failed.accept(noteRefusal(unusable.failure()), group.places());
       }
@@ -205,11 +228,11 @@ public final class WriteScatter<T> {
     return usable;
   }
 
-  private <R> List<Proposal<T, R>> propose(List<Routed<T>> usable, Writer<T, R> writer) {
+  private <R> List<Proposal<T, R>> proposeAll(List<Routed<T>> usable, Writer<T, R> writer) {
     context.refuseIfOver();
     List<Proposal<T, R>> proposals = new ArrayList<>(usable.size());
     for (Routed<T> routed : usable) {
-      Partition partition = context.writesTo(routed.partition());
+      Partition partition = routed.partition();
       int size = routed.group().items().size();
       CompletableFuture<WriteOutcome<R>> outcome = null;
       for (int start = 0; start < size; ) {

@@ -46,6 +46,9 @@ public final class DuplexStream {
 
   /** What happens to a stream. */
   public interface Listener {
+    /** Those of the response. */
+    Metadata headers();
+
     /** The first message, or one that was asked for with {@link DuplexStream#requestMessage}. */
     void onMessage(byte[] message);
 
@@ -106,7 +109,7 @@ public final class DuplexStream {
   private ServerCall.Listener<InputStream> begin(Listener listener) {
     arriving.threads().neverLeaveLoop();
     arriving.onRefused(() -> close(arriving.failure()));
-    call.sendHeaders(new Metadata());
+    call.sendHeaders(listener.headers());
     call.request(1);
     return new ServerCall.Listener<>() {
       @Override

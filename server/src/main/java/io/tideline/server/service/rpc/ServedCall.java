@@ -8,6 +8,8 @@ import io.tideline.server.metrics.RpcMetrics;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.RefusalDelay;
+import io.tideline.server.service.call.Write;
+import io.tideline.server.service.call.WriteHandler;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
@@ -26,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>{@link #admit} when the request is there.
- *   <li>{@link #attempt} or {@link #prepare} on an event loop, any number of times, and {@link
- *       #run} where it may block, at most once. The first of them parses the request.
+ *   <li>{@link #attempt} or {@link #propose} on an event loop, any number of times, and {@link
+ *       #run} where it may block, at most once. The first of them parses the request. A write that
+ *       was proposed is {@linkplain #finishWrite finished} before any other step.
  *   <li>{@link #succeed}, or {@link #fail}, which may come at any point.
  *   <li>{@link #finish} as the answer leaves.
  * </ol>
@@ -39,11 +42,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServedCall<Q> {
 
-  /** A part of a handler's work. */
-  public interface Step<Q, R> {
-    R take(Q request, CallContext context) throws Exception;
-  }
-
   private final CallRunner runner;
   private final ServedMethod<Q> method;
   private final CallContext context;
@@ -54,6 +52,9 @@ public final class ServedCall<Q> {
   // keep the stream of a call that is over, and this object with it.
   private byte @Nullable [] wire;
   private @Nullable Q request;
+
+  /** Null unless one is proposed and not finished. */
+  private @Nullable Write<Reply> write;
 
   private int requestBytes;
   private int replyBytes;
@@ -97,28 +98,49 @@ public final class ServedCall<Q> {
    * @throws MemoryOnly.Miss if it would have to wait; the call is queued again then
    */
   public Reply attempt() throws Exception {
-    try {
-      return fromMemory(method::handle);
-    } catch (MemoryOnly.Miss wouldWait) {
-      context.watch().begin(Phase.QUEUE);
-      throw wouldWait;
-    }
+    return work(
+        () -> {
+          Q parsed = request();
+          return new MemoryOnly().call(() -> method.handle(parsed, context));
+        });
   }
 
   /**
-   * Takes a step from memory, before work that calls share. The call is queued again afterwards.
+   * Plans a small write from memory, and proposes it. The future completes when its partitions have
+   * answered.
    *
-   * @throws MemoryOnly.Miss if it would have to wait
+   * @throws MemoryOnly.Miss if it would have to wait; nothing is written, and the call is queued
+   *     again
    */
-  public <R> R prepare(Step<Q, R> step) throws Exception {
+  public CompletableFuture<?> propose() throws Exception {
+    WriteHandler<Q> handler = (WriteHandler<Q>) method.handler();
+    return work(
+        () -> {
+          Q parsed = awaitedRequest();
+          Write<Reply> planned = new MemoryOnly().call(() -> handler.plan(parsed, context));
+          write = planned;
+          return planned.propose();
+        });
+  }
+
+  /** As {@link Write#goesOn}. */
+  public boolean writeGoesOn() {
+    return Objects.requireNonNull(write).goesOn();
+  }
+
+  /** As {@link Write#finish}. A call that fails is queued again, since it may be repeated. */
+  public Reply finishWrite() throws Exception {
+    Write<Reply> proposed = Objects.requireNonNull(write);
+    write = null;
     try {
-      return fromMemory(step);
-    } finally {
+      return watched(proposed::finish);
+    } catch (FailureException refused) {
       context.watch().begin(Phase.QUEUE);
+      throw refused;
     }
   }
 
-  /** Gives back what an attempt or a step has taken, if there was one. */
+  /** Gives back what an attempt or a refused write has taken, if there was one. */
   public void forgetAttempt() {
     if (request != null) {
       context.forgetAttempt();
@@ -127,24 +149,26 @@ public final class ServedCall<Q> {
 
   /** Has the handler answer, unless the caller has gone while the call was queued. May block. */
   public Reply run() throws Exception {
-    return work(
-        () -> {
-          context.refuseIfExpired();
-          context.refuseIfOver();
-          return method.handle(request(), context);
-        });
+    return work(() -> method.handle(awaitedRequest(), context));
   }
 
-  private <R> R fromMemory(Step<Q, R> step) throws Exception {
-    return work(
-        () -> {
-          Q parsed = request();
-          return new MemoryOnly().call(() -> step.take(parsed, context));
-        });
+  private Q awaitedRequest() throws InterruptedException {
+    context.refuseIfExpired();
+    context.refuseIfOver();
+    return request();
   }
 
   private <R> R work(ScopedValue.CallableOp<R, Exception> work) throws Exception {
     context.watch().end(Phase.QUEUE);
+    try {
+      return watched(work);
+    } catch (MemoryOnly.Miss wouldWait) {
+      context.watch().begin(Phase.QUEUE);
+      throw wouldWait;
+    }
+  }
+
+  private <R> R watched(ScopedValue.CallableOp<R, Exception> work) throws Exception {
     try {
       return context.watch().call(work);
     } catch (Error defect) {

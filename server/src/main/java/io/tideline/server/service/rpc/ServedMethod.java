@@ -7,6 +7,7 @@ import io.tideline.server.service.call.Handler;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.RefusalDelay;
 import io.tideline.server.service.call.RequestReader;
+import io.tideline.server.service.call.WriteHandler;
 import io.tideline.server.slowlog.CallKind;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,11 @@ public record ServedMethod<Q>(
     String name = MethodRule.of(method).name();
     return new ServedMethod<>(
         name, CallKind.of(method), reader, handler, isRepeatable, refusalDelay);
+  }
+
+  /** Whether its calls can be {@linkplain ServedCall#propose proposed}. */
+  public boolean isWrite() {
+    return handler instanceof WriteHandler;
   }
 
   Reply handle(Q request, CallContext context) throws Exception {

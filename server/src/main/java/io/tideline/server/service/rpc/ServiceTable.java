@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.server.access.MethodRule;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Handler;
@@ -13,6 +14,8 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.RefusalDelay;
 import io.tideline.server.service.call.RequestReader;
 import io.tideline.server.service.call.StreamHandler;
+import io.tideline.server.service.call.Write;
+import io.tideline.server.service.call.WriteHandler;
 import io.tideline.server.service.rpc.CallRunner.Manner;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -58,9 +61,27 @@ public final class ServiceTable {
     return on(method, handler, forUsers, Manner.AT_ONCE);
   }
 
-  /** The same for a method whose handler takes something else than its message. */
-  public <Q> ServiceTable on(
-      MethodDescriptor<?, ?> method, RequestReader<Q> reader, Handler<Q> handler) {
+  /** The same for a read that is for accounts only. */
+  public <Q extends Message> ServiceTable onRead(
+      MethodDescriptor<Q, ?> method, Handler<Q> handler) {
+    return onRead(method, handler, ServiceTable::refuseUser);
+  }
+
+  /** The same for a write that needs no thread on a stream. */
+  public <Q extends Message> ServiceTable onWrite(
+      MethodDescriptor<Q, ?> method, WriteHandler<Q> handler) {
+    return on(method, handler);
+  }
+
+  /** The same for a write that end users may make, too. Their handler gets a thread. */
+  public <Q extends Message> ServiceTable onWrite(
+      MethodDescriptor<Q, ?> method, WriteHandler<Q> handler, Handler<Q> forUsers) {
+    return on(method, handler, forUsers);
+  }
+
+  /** The same for a write whose handler takes something else than its message. */
+  public <Q> ServiceTable onWrite(
+      MethodDescriptor<?, ?> method, RequestReader<Q> reader, WriteHandler<Q> handler) {
     return on(method, reader, handler, ServiceTable::refuseUser, Manner.ORDINARY, null);
   }
 
@@ -87,11 +108,25 @@ public final class ServiceTable {
       Manner manner,
       @Nullable RefusalDelay refusalDelay) {
     requireInContract(method);
-    Handler<Q> either =
-        (request, context) -> (context.isOfAUser() ? forUsers : handler).handle(request, context);
-    ServedMethod<Q> served = ServedMethod.of(method, reader, either, isRepeatable, refusalDelay);
+    ServedMethod<Q> served =
+        ServedMethod.of(method, reader, either(handler, forUsers), isRepeatable, refusalDelay);
     handlers.put(method.getFullMethodName(), new UnaryMethod(runner, served, manner));
     return this;
+  }
+
+  private static <Q> Handler<Q> either(Handler<Q> handler, Handler<Q> forUsers) {
+    if (!(handler instanceof WriteHandler<Q> write)) {
+      return (request, context) ->
+          (context.isOfAUser() ? forUsers : handler).handle(request, context);
+    }
+    return (WriteHandler<Q>)
+        (request, context) -> {
+          if (!context.isOfAUser()) {
+            return write.plan(request, context);
+          }
+          MemoryOnly.beforeWaiting();
+          return Write.done(forUsers.handle(request, context));
+        };
   }
 
   public <Q extends Message> ServiceTable onStream(

@@ -29,6 +29,11 @@ public final class UnaryMethod implements ServerCallHandler<InputStream, InputSt
     return served;
   }
 
+  /** Whether its calls can be {@linkplain ServedCall#attempt attempted}. */
+  public boolean isRead() {
+    return manner == CallRunner.Manner.AT_ONCE;
+  }
+
   @Override
   public ServerCall.Listener<InputStream> startCall(
       ServerCall<InputStream, InputStream> call, Metadata headers) {

@@ -10,6 +10,7 @@ import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.RequestReader;
+import io.tideline.server.service.call.Write;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.WriteScatter;
 import io.tideline.server.service.routing.WriteScatter.Written;
@@ -58,7 +59,7 @@ public final class BatchWrites {
         });
   }
 
-  public Reply append(Batch batch, CallContext context) throws Exception {
+  public Write<Reply> planAppend(Batch batch, CallContext context) {
     batch.validate(validator);
     StoreDescriptor store = stores.requireWritable(batch.store(), context);
     TimelineWrites.requireAppends(store);
@@ -72,10 +73,13 @@ public final class BatchWrites {
       scatter.add(store, command.timeline(), command);
     }
     BatchReply reply = new BatchReply(batch.count());
-    for (var written : scatter.write(Partition::appendBatch, reply::failed)) {
-      tell(written, store, reply);
-    }
-    return reply.toReply();
+    return scatter
+        .plan(Partition::appendBatch, reply::failed)
+        .map(
+            entries -> {
+              entries.forEach(written -> tell(written, store, reply));
+              return reply.toReply();
+            });
   }
 
   private void requireTimes(Batch batch, StoreDescriptor store, CallContext context) {

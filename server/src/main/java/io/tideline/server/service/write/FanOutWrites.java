@@ -14,6 +14,7 @@ import io.tideline.server.command.result.FanOutResult;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
@@ -81,7 +82,7 @@ public final class FanOutWrites {
     }
   }
 
-  public Reply fanOut(FanOutRequest request, CallContext context) throws Exception {
+  public Write<Reply> planFanOut(FanOutRequest request, CallContext context) {
     validator.validate(request);
     List<Target> targets = targets(request, context);
     TimedMessage timed = request.getTimedMessage();
@@ -102,7 +103,10 @@ public final class FanOutWrites {
             timed.getAppendTimeMs());
     requireExpandedSize(content, targets);
 
-    BatchAppendResult[] results = write(content, targets, context);
+    return plan(content, targets, context).map(results -> reply(request, results));
+  }
+
+  private static Reply reply(FanOutRequest request, BatchAppendResult[] results) {
     FanOutResponse.Builder response = FanOutResponse.newBuilder();
     int first = 0;
     if (request.hasConversation()) {
@@ -155,20 +159,25 @@ public final class FanOutWrites {
             + " each to some of the inboxes");
   }
 
-  /** Returns the result of each target. */
-  private BatchAppendResult[] write(Content content, List<Target> targets, CallContext context)
-      throws Exception {
+  /** Answers the result of each target. */
+  private Write<BatchAppendResult[]> plan(
+      Content content, List<Target> targets, CallContext context) {
     WriteScatter<Target> scatter = new WriteScatter<>(stores, context);
     targets.forEach(target -> scatter.add(target.store(), target.key(), target));
     scatter.limitEntries(rest -> fitting(content, rest));
     BatchAppendResult[] results = new BatchAppendResult[targets.size()];
-    List<Written<Target, FanOutResult>> written =
-        scatter.write(
+    Write<List<Written<Target, FanOutResult>>> write =
+        scatter.plan(
             (partition, some) ->
                 partition
                     .fanOut(content.to(some))
                     .exceptionally(defect -> new WriteOutcome.Unknown<>(defect.toString())),
             (failure, places) -> fail(results, places, failure));
+    return write.map(written -> fill(results, written));
+  }
+
+  private static BatchAppendResult[] fill(
+      BatchAppendResult[] results, List<Written<Target, FanOutResult>> written) {
     for (var entry : written) {
       ByteString token = entry.sessionToken();
       for (int i = 0; i < entry.items().size(); i++) {

@@ -19,15 +19,14 @@ import io.tideline.proto.v1.Value;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.FieldUpdates;
 import io.tideline.server.command.format.ProtoFormat;
-import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.fields.FieldOperations;
 import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.json.JsonValues;
 import io.tideline.server.replica.Partition;
-import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.routing.Reads;
@@ -35,8 +34,6 @@ import io.tideline.server.service.routing.VersionGate;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReadWriteLock;
 
 /**
  * Sends the operations of Update and UpdateMeta through the log.
@@ -145,7 +142,7 @@ public final class OperationWrites {
    * @param update with what the request gives
    * @param locks those of the other writes that read the subject first
    */
-  public Updated apply(
+  public Write<Updated> plan(
       Subject subject, FieldUpdate.Builder update, UpdateLocks locks, CallContext context)
       throws Exception {
     update
@@ -153,14 +150,11 @@ public final class OperationWrites {
             Map.copyOf(Maps.transformValues(update.getOperationsMap(), OperationWrites::stored)))
         .setBytesMax(bytesMax)
         .setFollowsPaths(followsPaths(update));
-    ReadWriteLock both = locks.both(subject.partition().partitionId(), subject.key());
-    Lock lock = subject.isConditional() ? both.writeLock() : both.readLock();
-    context.awaitLock(lock);
-    try {
-      return applyLocked(subject, update, context);
-    } finally {
-      lock.unlock();
-    }
+    long partitionId = subject.partition().partitionId();
+    Rounds rounds = new Rounds(subject, update, context);
+    return subject.isConditional()
+        ? locks.exclusive(partitionId, subject.key(), context, rounds::first)
+        : locks.shared(partitionId, subject.key(), context, rounds::first);
   }
 
   /** What set_fields and remove_fields make of a message, whose limits the caller checks. */
@@ -199,35 +193,53 @@ public final class OperationWrites {
         : operation;
   }
 
-  private Updated applyLocked(Subject subject, FieldUpdate.Builder update, CallContext context)
-      throws Exception {
-    Partition partition = subject.partition();
-    int updateBytes = update.build().getSerializedSize();
-    int roomBytes = FIRST_ROOM_BYTES + updateBytes;
-    // The command, and the values of its result with a copy.
-    context.reserve(updateBytes + 2L * roomBytes);
-    boolean inspects = subject.isConditional();
-    for (int round = 0; round < ROUNDS_MAX; round++) {
+  /** Sends one update until it has neither met a conflict nor lacked room. */
+  private final class Rounds {
+    private final Subject subject;
+    private final FieldUpdate.Builder update;
+    private final CallContext context;
+    private int roomBytes;
+    private int count;
+
+    Rounds(Subject subject, FieldUpdate.Builder update, CallContext context) {
+      this.subject = subject;
+      this.update = update;
+      this.context = context;
+    }
+
+    Write<Updated> first() throws Exception {
+      int updateBytes = update.build().getSerializedSize();
+      roomBytes = FIRST_ROOM_BYTES + updateBytes;
+      // The command, and the values of its result with a copy.
+      context.reserve(updateBytes + 2L * roomBytes);
+      return next(subject.isConditional());
+    }
+
+    private Write<Updated> next(boolean inspects) throws Exception {
+      if (count++ == ROUNDS_MAX) {
+        throw contended(subject);
+      }
       if (inspects) {
         inspect(subject, update, context);
       }
-      WriteOutcome.Applied<CommandResult.FieldsUpdated> applied =
-          context.awaitApplied(
-              partition.updateFields(
-                  new Command.UpdateFields(
-                      subject.key(),
-                      subject.sequenceId(),
-                      roomBytes,
-                      ProtoFormat.encode(update.build()))));
-      FieldUpdateOutcome outcome = applied.result().outcome();
+      Command.UpdateFields command =
+          new Command.UpdateFields(
+              subject.key(), subject.sequenceId(), roomBytes, ProtoFormat.encode(update.build()));
+      return Write.of(
+              context,
+              () -> subject.partition().updateFields(command),
+              result -> result.outcome().hasDone())
+          .map(applied -> after(applied.result().outcome(), applied.position()));
+    }
+
+    private Updated after(FieldUpdateOutcome outcome, long position) throws Exception {
       if (outcome.hasDone()) {
         return new Updated(
-            outcome.getDone(), SessionToken.of(partition.partitionId(), applied.position()));
+            outcome.getDone(), SessionToken.of(subject.partition().partitionId(), position));
       }
       if (outcome.hasRefusal()) {
         throw about(subject, OperationRefusals.of(outcome.getRefusal(), update.getOperationsMap()));
       }
-      inspects = outcome.hasConflict();
       if (outcome.hasRoomBytes()) {
         // Twice as much, because concurrent updates may make the value grow.
         int needed = outcome.getRoomBytes();
@@ -235,8 +247,12 @@ public final class OperationWrites {
         context.reserve(2L * (larger - roomBytes));
         roomBytes = larger;
       }
+      return next(outcome.hasConflict()).run();
     }
-    throw about(
+  }
+
+  private static FailureException contended(Subject subject) {
+    return about(
         subject,
         Failure.of(
                 ERROR_REASON_PARTITION_UNAVAILABLE,

@@ -2,6 +2,9 @@ package io.tideline.server.service.write;
 
 import static io.tideline.server.service.write.PlainWire.require;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.Value;
@@ -9,6 +12,7 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.write.PlainWire.NotPlain;
+import java.io.IOException;
 import java.util.Arrays;
 
 /**
@@ -75,6 +79,30 @@ final class PlainMessages {
       size = copy(sorted[i].start(), sorted[i].end(), value, size);
     }
     return value;
+  }
+
+  /** A row value of {@link #read} with one more field. */
+  static byte[] withField(byte[] row, String name, Value value, int bytesMax) throws NotPlain {
+    int fieldSize =
+        CodedOutputStream.computeStringSize(NAME, name)
+            + CodedOutputStream.computeMessageSize(VALUE, value);
+    try {
+      int oldSize =
+          CodedInputStream.newInstance(row, ENTRY_START.length, row.length - ENTRY_START.length)
+              .readRawVarint32();
+      int size = oldSize + 1 + CodedOutputStream.computeUInt32SizeNoTag(fieldSize) + fieldSize;
+      byte[] message = new byte[CodedOutputStream.computeUInt32SizeNoTag(size) + size];
+      CodedOutputStream out = CodedOutputStream.newInstance(message);
+      out.writeUInt32NoTag(size);
+      out.writeRawBytes(row, row.length - oldSize, oldSize);
+      out.writeTag(Message.FIELDS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+      out.writeUInt32NoTag(fieldSize);
+      out.writeString(NAME, name);
+      out.writeMessage(VALUE, value);
+      return new PlainMessages(new PlainWire(message), bytesMax).read();
+    } catch (IOException e) {
+      throw new AssertionError("a row value cannot be copied", e);
+    }
   }
 
   private int copy(int start, int end, byte[] value, int size) {

@@ -6,8 +6,8 @@ import com.google.protobuf.WireFormat;
 
 /**
  * Reads protobuf's wire format as far as it is <em>plain</em>, which is how protobuf writes it:
- * fields in the order of their numbers, which are below 16, and each number in its shortest form.
- * The caller asks for the fields that may come, in turn.
+ * fields in the order of their numbers, and each number in its shortest form. The caller asks for
+ * the fields that may come, in turn.
  *
  * <p>Threading: confined to one thread.
  */
@@ -56,6 +56,21 @@ final class PlainWire {
   /** As above, of text, bytes or a message. */
   boolean takesBytes(int field) {
     return takes(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+  }
+
+  /**
+   * As above, of a field from 16 to 2047, whose tag has two bytes. The others are for fields below
+   * 16.
+   */
+  boolean takesLaterBytes(int field) {
+    int tag = field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+    if (end - position >= 2
+        && bytes[position] == (byte) (tag | 0x80)
+        && bytes[position + 1] == tag >>> 7) {
+      position += 2;
+      return true;
+    }
+    return false;
   }
 
   private boolean takes(int field, int wireType) {

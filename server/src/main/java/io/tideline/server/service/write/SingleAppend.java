@@ -2,8 +2,10 @@ package io.tideline.server.service.write;
 
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.RouteHint;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.command.Command;
 import io.tideline.server.service.call.RequestReader;
 import io.tideline.server.service.error.FieldPath;
@@ -12,6 +14,7 @@ import io.tideline.server.service.validate.TimelineValidator;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /** The request of an Append, however it was read. */
 public sealed interface SingleAppend permits SingleAppend.Parsed, PlainAppend {
@@ -43,6 +46,12 @@ public sealed interface SingleAppend permits SingleAppend.Parsed, PlainAppend {
   /** The time that its entry is to bear, or {@link Command.Append#PRESENT}. */
   long appendMillis();
 
+  /** Null unless it is a member's message. */
+  @Nullable IdentifierValue sender();
+
+  /** A member's valid message as an ordinary append, with the sender in a field. */
+  SingleAppend signed(String field, Value sender, TimelineValidator validator);
+
   /** Refuses what is wrong whatever the store. */
   void validate(TimelineValidator validator);
 
@@ -68,19 +77,25 @@ public sealed interface SingleAppend permits SingleAppend.Parsed, PlainAppend {
     }
 
     @Override
+    public @Nullable IdentifierValue sender() {
+      return request.hasMemberMessage() ? request.getMemberMessage().getSender() : null;
+    }
+
+    @Override
+    public SingleAppend signed(String field, Value sender, TimelineValidator validator) {
+      Message signed = validator.withSender(request.getMemberMessage().getMessage(), field, sender);
+      return new Parsed(request.toBuilder().clearMemberMessage().setMessage(signed).build());
+    }
+
+    @Override
     public void validate(TimelineValidator validator) {
       validator.validate(request);
     }
 
     @Override
     public Command.Append command(List<IdentifierField> schema, InstantSource clock) {
-      return command(
-          request.hasTimedMessage() ? request.getTimedMessage().getMessage() : request.getMessage(),
-          schema,
-          clock);
-    }
-
-    Command.Append command(Message message, List<IdentifierField> schema, InstantSource clock) {
+      Message message =
+          request.hasTimedMessage() ? request.getTimedMessage().getMessage() : request.getMessage();
       return TimelineWrites.command(
           Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), schema),
           message,

@@ -40,6 +40,7 @@ import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.read.RowDecoder;
@@ -57,7 +58,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
-import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -146,7 +146,7 @@ public final class TimelineEdits {
 
   /** Answers a call where the entry's partition is led. */
   private interface Here {
-    Reply answer(EditTarget target) throws Exception;
+    Write<Reply> plan(EditTarget target) throws Exception;
   }
 
   /** An entry as it was read. */
@@ -162,6 +162,10 @@ public final class TimelineEdits {
       int revision, long changeSequenceId, Effect effect, ByteString sessionToken) {}
 
   public Reply update(UpdateRequest request, CallContext context) throws Exception {
+    return planUpdate(request, context).run();
+  }
+
+  public Write<Reply> planUpdate(UpdateRequest request, CallContext context) throws Exception {
     validator.validate(request);
     if (request.getOperationsCount() > 0 || request.hasMode()) {
       operations.requireActive();
@@ -192,23 +196,21 @@ public final class TimelineEdits {
         target -> update(request, target, context));
   }
 
-  private Reply update(UpdateRequest request, EditTarget target, CallContext context)
+  private Write<Reply> update(UpdateRequest request, EditTarget target, CallContext context)
       throws Exception {
-    Edited edited =
-        edit(
-            target,
-            present -> updated(request, target, present.entry(), context),
-            EditRequest.of(request),
-            context);
-    return Reply.of(
-        UpdateResponse.newBuilder()
-            .setRevision(edited.revision())
-            .setChangeSequenceId(edited.changeSequenceId())
-            .setSessionToken(edited.sessionToken())
-            .build());
+    Change change = present -> updated(request, target, present.entry(), context);
+    return edit(target, change, EditRequest.of(request), context)
+        .map(
+            edited ->
+                Reply.of(
+                    UpdateResponse.newBuilder()
+                        .setRevision(edited.revision())
+                        .setChangeSequenceId(edited.changeSequenceId())
+                        .setSessionToken(edited.sessionToken())
+                        .build()));
   }
 
-  private Reply operate(UpdateRequest request, EditTarget target, CallContext context)
+  private Write<Reply> operate(UpdateRequest request, EditTarget target, CallContext context)
       throws Exception {
     FieldUpdate.Builder update =
         FieldUpdate.newBuilder()
@@ -234,16 +236,19 @@ public final class TimelineEdits {
               target.requireUpdatable(request, present.entry(), context);
               return Command.ReplaceEntry.fingerprint(present.kind(), present.value());
             });
-    OperationWrites.Updated updated = operations.apply(subject, update, locks, context);
-    return updated.reply(
-        UpdateResponse.newBuilder()
-            .setRevision((int) updated.done().getRevision())
-            .setChangeSequenceId(updated.done().getChangeSequenceId())
-            .setDuplicate(updated.done().getDuplicate())
-            .setAppendTimeMs(updated.done().getTimeMs())
-            .setSessionToken(updated.sessionToken())
-            .build(),
-        UpdateResponse.VALUES_FIELD_NUMBER);
+    return operations
+        .plan(subject, update, locks, context)
+        .map(
+            updated ->
+                updated.reply(
+                    UpdateResponse.newBuilder()
+                        .setRevision((int) updated.done().getRevision())
+                        .setChangeSequenceId(updated.done().getChangeSequenceId())
+                        .setDuplicate(updated.done().getDuplicate())
+                        .setAppendTimeMs(updated.done().getTimeMs())
+                        .setSessionToken(updated.sessionToken())
+                        .build(),
+                    UpdateResponse.VALUES_FIELD_NUMBER));
   }
 
   private Entry updated(
@@ -259,6 +264,10 @@ public final class TimelineEdits {
   }
 
   public Reply recall(RecallRequest request, CallContext context) throws Exception {
+    return planRecall(request, context).run();
+  }
+
+  public Write<Reply> planRecall(RecallRequest request, CallContext context) throws Exception {
     validator.validate(request);
     boolean keeps = request.getKeepFieldsCount() > 0;
     if (keeps) {
@@ -273,18 +282,20 @@ public final class TimelineEdits {
             keeps ? recallKeeping(request, target, context) : recall(request, target, context));
   }
 
-  private Reply recall(RecallRequest request, EditTarget target, CallContext context)
+  private Write<Reply> recall(RecallRequest request, EditTarget target, CallContext context)
       throws Exception {
-    Edited edited =
-        edit(
-            target, present -> recalled(target, present.entry()), EditRequest.of(request), context);
+    Change change = present -> recalled(target, present.entry());
+    return edit(target, change, EditRequest.of(request), context).map(TimelineEdits::recallReply);
+  }
+
+  private static Reply recallReply(Edited edited) {
     RecallResponse.Builder reply =
         RecallResponse.newBuilder().setChangeSequenceId(edited.changeSequenceId());
     edited.effect().ifKnown(reply::setChanged);
     return Reply.of(reply.setSessionToken(edited.sessionToken()).build());
   }
 
-  private Reply recallKeeping(RecallRequest request, EditTarget target, CallContext context)
+  private Write<Reply> recallKeeping(RecallRequest request, EditTarget target, CallContext context)
       throws Exception {
     FieldUpdate.Builder update =
         FieldUpdate.newBuilder()
@@ -302,13 +313,16 @@ public final class TimelineEdits {
               target.requireKeepable(present.entry(), request.getKeepFieldsList());
               return Command.ReplaceEntry.fingerprint(present.kind(), present.value());
             });
-    OperationWrites.Updated updated = operations.apply(subject, update, locks, context);
-    return Reply.of(
-        RecallResponse.newBuilder()
-            .setChangeSequenceId(updated.done().getChangeSequenceId())
-            .setChanged(updated.done().getChanged())
-            .setSessionToken(updated.sessionToken())
-            .build());
+    return operations
+        .plan(subject, update, locks, context)
+        .map(
+            updated ->
+                Reply.of(
+                    RecallResponse.newBuilder()
+                        .setChangeSequenceId(updated.done().getChangeSequenceId())
+                        .setChanged(updated.done().getChanged())
+                        .setSessionToken(updated.sessionToken())
+                        .build()));
   }
 
   private static Entry recalled(EditTarget target, Entry present) {
@@ -316,42 +330,49 @@ public final class TimelineEdits {
     return Recalls.apply(present, List.of());
   }
 
-  public Reply delete(DeleteRequest request, CallContext context) throws Exception {
+  public Write<Reply> planDelete(DeleteRequest request, CallContext context) throws Exception {
     validator.validate(request);
     return whereItIsLed(
         EntryCall.of(request),
         TimelineServiceGrpc.getDeleteMethod(),
         request,
         context,
-        target -> delete(request, target, context));
+        target -> delete(request, target, 0, context));
   }
 
-  private Reply delete(DeleteRequest request, EditTarget target, CallContext context)
-      throws Exception {
+  private Write<Reply> delete(
+      DeleteRequest request, EditTarget target, int round, CallContext context) {
+    requireRoundLeft(round, target);
     Command.DeleteEntry command =
         new Command.DeleteEntry(
             target.key(),
             target.id(),
             announcement(request.getAnnounce(), target, ChangeType.CHANGE_TYPE_DELETED),
             request.getRequestId().getBytes(StandardCharsets.UTF_8));
-    for (int round = 0; round < ROUNDS_MAX; round++) {
-      WriteOutcome.Applied<EditResult> applied =
-          context.awaitApplied(target.partition().deleteEntry(command));
-      switch (applied.result()) {
-        case EditResult.Done done -> {
-          DeleteResponse.Builder reply =
-              DeleteResponse.newBuilder().setChangeSequenceId(done.changeSequenceId());
-          done.effect().ifKnown(reply::setChanged);
-          return Reply.of(reply.setSessionToken(target.token(applied.position())).build());
-        }
-        case EditResult.NoIdForAnnouncement noId -> throw cannotAnnounce(target).toException();
-        // Throws unless there is one by now.
-        case EditResult.Missing missing -> requireDeletable(target, context);
-        case EditResult.Conflict conflict ->
-            throw target.reused(request.getRequestId()).toException();
-      }
-    }
-    throw contended(target).toException();
+    return Write.of(
+            context,
+            () -> target.partition().deleteEntry(command),
+            EditResult.Done.class::isInstance)
+        .map(
+            applied ->
+                switch (applied.result()) {
+                  case EditResult.Done done -> deleteReply(done, target.token(applied.position()));
+                  case EditResult.NoIdForAnnouncement _ ->
+                      throw cannotAnnounce(target).toException();
+                  case EditResult.Missing _ -> {
+                    requireDeletable(target, context); // Throws unless there is one by now.
+                    yield delete(request, target, round + 1, context).run();
+                  }
+                  case EditResult.Conflict _ ->
+                      throw target.reused(request.getRequestId()).toException();
+                });
+  }
+
+  private static Reply deleteReply(EditResult.Done done, ByteString token) {
+    DeleteResponse.Builder reply =
+        DeleteResponse.newBuilder().setChangeSequenceId(done.changeSequenceId());
+    done.effect().ifKnown(reply::setChanged);
+    return Reply.of(reply.setSessionToken(token).build());
   }
 
   public Reply deleteTimeline(DeleteTimelineRequest request, CallContext context) throws Exception {
@@ -385,13 +406,13 @@ public final class TimelineEdits {
    * Answers a call about an entry, or passes it on: what an edit makes of an entry depends on what
    * it is, so it is decided where that can be read.
    */
-  private <Q extends com.google.protobuf.Message> Reply whereItIsLed(
+  private <Q extends com.google.protobuf.Message> Write<Reply> whereItIsLed(
       EntryCall call, MethodDescriptor<Q, ?> method, Q request, CallContext context, Here here)
       throws Exception {
     EditTarget target = target(call, context);
     Optional<Reply> elsewhere =
         forwarding.write(target.store().partitionOf(target.key()), method, request, context);
-    return elsewhere.isPresent() ? elsewhere.get() : here.answer(target);
+    return elsewhere.isPresent() ? Write.done(elsewhere.get()) : here.plan(target);
   }
 
   private EditTarget target(EntryCall call, CallContext context) {
@@ -412,78 +433,90 @@ public final class TimelineEdits {
     return target;
   }
 
-  private Edited edit(EditTarget target, Change change, EditRequest request, CallContext context)
+  private Write<Edited> edit(
+      EditTarget target, Change change, EditRequest request, CallContext context) throws Exception {
+    return locks.exclusive(
+        target.partition().partitionId(),
+        target.key(),
+        context,
+        () -> edit(target, change, request, 0, context));
+  }
+
+  private Write<Edited> edit(
+      EditTarget target, Change change, EditRequest request, int round, CallContext context)
       throws Exception {
+    requireRoundLeft(round, target);
     byte[] requestId = request.id().getBytes(StandardCharsets.UTF_8);
     OptionalLong fingerprint =
         operations.versions().isActiveHere(ClusterVersion.V0_5)
             ? OptionalLong.of(request.fingerprint())
             : OptionalLong.empty();
-    Lock lock = locks.of(target.partition().partitionId(), target.key());
-    context.awaitLock(lock);
-    try {
-      for (int round = 0; round < ROUNDS_MAX; round++) {
-        Present present;
-        Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
-        try (ReadView view = reads.view(target.partition())) {
-          RememberedEdit first =
-              RememberedEdit.find(
-                      view, target.key(), target.id(), requestId, fingerprint.isPresent())
-                  .orElse(null);
-          if (first != null) {
-            if (!request.repeats(first)) {
-              throw target.reused(request.id()).toException();
-            }
-            return new Edited(
-                first.revision(), first.changeSequenceId(), first.effect(), reads.token());
-          }
-          present = present(view, target, context);
+
+    Present present;
+    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
+    try (ReadView view = reads.view(target.partition())) {
+      RememberedEdit first =
+          RememberedEdit.find(view, target.key(), target.id(), requestId, fingerprint.isPresent())
+              .orElse(null);
+      if (first != null) {
+        if (!request.repeats(first)) {
+          throw target.reused(request.id()).toException();
         }
-        Entry entry = change.of(present);
-        long expected = Command.ReplaceEntry.fingerprint(present.kind(), present.value());
-        boolean isRecall = request.type() == ChangeType.CHANGE_TYPE_RECALLED;
-        // Else its bytes stay: encoded again, they could differ and count as a change.
-        boolean changes = entry.getRevision() != present.entry().getRevision();
-        if (isRecall
-            && round > 0
-            && changes
-            && operations.versions().isActiveHere(ClusterVersion.V0_4)) {
-          expected = Command.ReplaceEntry.NOT_RECALLED;
-          entry = entry.toBuilder().clearRevision().build();
-        }
-        WriteOutcome.Applied<EditResult> applied =
-            context.awaitApplied(
-                target
-                    .partition()
-                    .replaceEntry(
-                        new Command.ReplaceEntry(
-                            target.key(),
-                            target.id(),
-                            expected,
-                            present.kind(),
-                            changes ? StoredEntry.encode(entry) : present.value(),
-                            announcement(request.announces(), target, request.type()),
-                            isRecall,
-                            requestId,
-                            fingerprint)));
-        switch (applied.result()) {
-          case EditResult.Done done -> {
-            return new Edited(
-                entry.getRevision(),
-                done.changeSequenceId(),
-                done.effect(),
-                target.token(applied.position()));
-          }
-          case EditResult.NoIdForAnnouncement noId -> throw cannotAnnounce(target).toException();
-          // Edited or removed since it was read, perhaps by an earlier attempt of this request.
-          case EditResult.Conflict conflict -> {}
-          case EditResult.Missing missing -> {}
-        }
+        return Write.done(
+            new Edited(first.revision(), first.changeSequenceId(), first.effect(), reads.token()));
       }
-    } finally {
-      lock.unlock();
+      present = present(view, target, context);
     }
-    throw contended(target).toException();
+    Entry entry = change.of(present);
+    long expected = Command.ReplaceEntry.fingerprint(present.kind(), present.value());
+    boolean isRecall = request.type() == ChangeType.CHANGE_TYPE_RECALLED;
+    // Else its bytes stay: encoded again, they could differ and count as a change.
+    boolean changes = entry.getRevision() != present.entry().getRevision();
+    if (isRecall
+        && round > 0
+        && changes
+        && operations.versions().isActiveHere(ClusterVersion.V0_4)) {
+      expected = Command.ReplaceEntry.NOT_RECALLED;
+      entry = entry.toBuilder().clearRevision().build();
+    }
+    int revision = entry.getRevision();
+    Command.ReplaceEntry command =
+        new Command.ReplaceEntry(
+            target.key(),
+            target.id(),
+            expected,
+            present.kind(),
+            changes ? StoredEntry.encode(entry) : present.value(),
+            announcement(request.announces(), target, request.type()),
+            isRecall,
+            requestId,
+            fingerprint);
+    return Write.of(
+            context,
+            () -> target.partition().replaceEntry(command),
+            EditResult.Done.class::isInstance)
+        .map(
+            applied ->
+                switch (applied.result()) {
+                  case EditResult.Done done ->
+                      new Edited(
+                          revision,
+                          done.changeSequenceId(),
+                          done.effect(),
+                          target.token(applied.position()));
+                  case EditResult.NoIdForAnnouncement _ ->
+                      throw cannotAnnounce(target).toException();
+                  // Edited or removed since it was read, perhaps by an earlier attempt of this
+                  // request.
+                  case EditResult.Conflict _, EditResult.Missing _ ->
+                      edit(target, change, request, round + 1, context).run();
+                });
+  }
+
+  private static void requireRoundLeft(int round, EditTarget target) {
+    if (round == ROUNDS_MAX) {
+      throw contended(target).toException();
+    }
   }
 
   private static void requireDeletable(EditTarget target, CallContext context) throws Exception {

@@ -14,7 +14,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.AppendResponse;
-import io.tideline.proto.v1.MemberMessage;
+import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.PutResponse;
@@ -33,6 +33,7 @@ import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
@@ -73,59 +74,46 @@ public final class TimelineWrites {
     this.clock = clock;
   }
 
-  /** A valid append and its partition. Nothing is written yet. */
-  public record Routed(StoreDescriptor store, Partition partition, Command.Append command) {
-
-    /** The answer to it, once it is applied at this position of the log. */
-    public Reply reply(AppendResult.Appended appended, long position) {
-      return Reply.of(response(appended, token(partition, position)));
-    }
-
-    /** Why it wrote nothing at this position of the log. */
-    public Failure failure(AppendResult refused, long position) {
-      return toFailure(refused, FieldPath.ROOT, store, Identifiers.decode(command.timeline()))
-          .withSessionToken(token(partition, position));
-    }
-  }
-
-  public Reply append(SingleAppend request, CallContext context) throws Exception {
-    Routed append = route(request, context);
-    Partition partition = context.writesTo(append.partition());
-    // A request that was held up may have been repeated elsewhere, and its key forgotten since.
-    context.refuseIfOver();
-    WriteOutcome.Applied<AppendResult> applied =
-        context.awaitApplied(partition.append(append.command()));
-    return switch (applied.result()) {
-      case AppendResult.Appended appended -> append.reply(appended, applied.position());
-      case AppendResult refused -> throw append.failure(refused, applied.position()).toException();
-    };
-  }
-
-  /** Checks an append and finds its partition. It may be repeated, and may be an attempt. */
-  public Routed route(SingleAppend request, CallContext context) {
+  public Write<Reply> planAppend(SingleAppend request, CallContext context) {
     request.validate(validator);
     StoreDescriptor store = stores.requireWritable(request.store(), context);
     requireAppends(store);
     if (request.appendMillis() != Command.Append.PRESENT) {
       times.require(store, FieldPath.ROOT, request.appendMillis(), context);
     }
+    IdentifierValue sender = request.sender();
     Command.Append command =
-        request instanceof SingleAppend.Parsed parsed && parsed.request().hasMemberMessage()
-            ? ofMember(parsed, context)
-            : request.command(store.schema(), clock);
-    return new Routed(store, stores.route(store, command.timeline(), request.route()), command);
+        sender == null
+            ? request.command(store.schema(), clock)
+            : ofMember(request, sender, context);
+    Partition partition =
+        context.writesTo(stores.route(store, command.timeline(), request.route()));
+    // A request that was held up may have been repeated elsewhere, and its key forgotten since.
+    context.refuseIfOver();
+    return Write.of(context, () -> partition.append(command))
+        .map(
+            applied ->
+                appendReply(
+                    store, command, applied.result(), token(partition, applied.position())));
   }
 
-  private Command.Append ofMember(SingleAppend.Parsed append, CallContext context) {
+  private static Reply appendReply(
+      StoreDescriptor store, Command.Append command, AppendResult result, ByteString token) {
+    if (result instanceof AppendResult.Appended appended) {
+      return Reply.of(response(appended, token));
+    }
+    throw toFailure(result, FieldPath.ROOT, store, Identifiers.decode(command.timeline()))
+        .withSessionToken(token)
+        .toException();
+  }
+
+  private Command.Append ofMember(
+      SingleAppend append, IdentifierValue member, CallContext context) {
     StoreDescriptor store = stores.requireConversations(append.store(), context);
-    MemberMessage sent = append.request().getMemberMessage();
-    byte[] sender = Identifiers.encodeField(SENDER, sent.getSender(), stores.userField(store));
-    Message message =
-        validator.withSender(
-            sent.getMessage(),
-            store.options().getDelivery().getSenderField(),
-            InboxRows.valueOf(sent.getSender()));
-    Command.Append command = append.command(message, store.schema(), clock);
+    byte[] sender = Identifiers.encodeField(SENDER, member, stores.userField(store));
+    String field = store.options().getDelivery().getSenderField();
+    Command.Append command =
+        append.signed(field, InboxRows.valueOf(member), validator).command(store.schema(), clock);
     Check.bytes(
         SENDER,
         sender.length,
@@ -262,7 +250,7 @@ public final class TimelineWrites {
     return failure.withStore(store.name()).withTimeline(timeline);
   }
 
-  public Reply put(PutRequest request, CallContext context) throws Exception {
+  public Write<Reply> planPut(PutRequest request, CallContext context) {
     validator.validate(request);
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     if (store.options().getSequenceMode() != SequenceMode.SEQUENCE_MODE_MANUAL) {
@@ -271,15 +259,22 @@ public final class TimelineWrites {
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
-    WriteOutcome.Applied<PutResult> applied =
-        context.awaitApplied(
-            partition.put(
-                new Command.Put(
-                    key,
-                    request.getSequenceId(),
-                    request.getOverwrite(),
-                    StoredEntry.KIND_MESSAGE,
-                    StoredEntry.ofMessage(request.getMessage()))));
+    Command.Put command =
+        new Command.Put(
+            key,
+            request.getSequenceId(),
+            request.getOverwrite(),
+            StoredEntry.KIND_MESSAGE,
+            StoredEntry.ofMessage(request.getMessage()));
+    return Write.of(context, () -> partition.put(command))
+        .map(applied -> putReply(request, store, partition, applied));
+  }
+
+  private static Reply putReply(
+      PutRequest request,
+      StoreDescriptor store,
+      Partition partition,
+      WriteOutcome.Applied<PutResult> applied) {
     return switch (applied.result()) {
       case PutResult.Done done ->
           Reply.of(

@@ -1,11 +1,13 @@
 package io.tideline.server.service.write;
 
+import io.tideline.lsm.MemoryOnly;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Write;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReadWriteLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 
 /**
@@ -21,25 +23,51 @@ public final class UpdateLocks {
   /** Of a partition: enough that updates of different timelines seldom share one. */
   private static final int LOCKS = 64;
 
-  private final Map<Long, ReadWriteLock[]> byPartition = new ConcurrentHashMap<>();
+  /** A lock is a semaphore, because another thread may finish a write. This is all of one. */
+  private static final int ALL_PERMITS = Integer.MAX_VALUE;
 
-  /** The lock for the updates of a timeline. */
-  public Lock of(long partitionId, byte[] timeline) {
-    return both(partitionId, timeline).writeLock();
+  private final Map<Long, Semaphore[]> byPartition = new ConcurrentHashMap<>();
+
+  /** Plans a write under the timeline's lock, which it holds until it has finished. */
+  public <T> Write<T> exclusive(
+      long partitionId, byte[] timeline, CallContext context, Callable<Write<T>> plan)
+      throws Exception {
+    return locked(of(partitionId, timeline), ALL_PERMITS, context, plan);
   }
 
   /**
-   * That lock as the write lock. Operations that read nothing share the read lock, because a stream
-   * of them would overtake an edit or a recall every time.
+   * For operations that read nothing. They share the lock; without it, a stream of them would
+   * overtake an edit or a recall every time.
    */
-  ReadWriteLock both(long partitionId, byte[] timeline) {
-    ReadWriteLock[] locks = byPartition.computeIfAbsent(partitionId, id -> make());
+  <T> Write<T> shared(
+      long partitionId, byte[] timeline, CallContext context, Callable<Write<T>> plan)
+      throws Exception {
+    return locked(of(partitionId, timeline), 1, context, plan);
+  }
+
+  private static <T> Write<T> locked(
+      Semaphore lock, int permits, CallContext context, Callable<Write<T>> plan) throws Exception {
+    context.awaitPermits(lock, permits);
+    try {
+      Write<T> write = plan.call();
+      if (MemoryOnly.isGivenUp()) {
+        throw MemoryOnly.giveUp(); // The attempt would drop the write, and with it the lock.
+      }
+      return write.andFinally(() -> lock.release(permits));
+    } catch (Throwable e) {
+      lock.release(permits);
+      throw e;
+    }
+  }
+
+  Semaphore of(long partitionId, byte[] timeline) {
+    Semaphore[] locks = byPartition.computeIfAbsent(partitionId, id -> make());
     return locks[Math.floorMod(Arrays.hashCode(timeline), LOCKS)];
   }
 
-  private static ReadWriteLock[] make() {
-    return Stream.generate(() -> new ReentrantReadWriteLock(true))
+  private static Semaphore[] make() {
+    return Stream.generate(() -> new Semaphore(ALL_PERMITS, true))
         .limit(LOCKS)
-        .toArray(ReadWriteLock[]::new);
+        .toArray(Semaphore[]::new);
   }
 }

@@ -19,21 +19,37 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.GatedFileSystem;
 import io.tideline.proto.v1.AppendResponse;
+import io.tideline.proto.v1.CommitCursorsRequest;
+import io.tideline.proto.v1.CommitCursorsResponse;
+import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.FieldOperation;
+import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.MultiplexCall;
 import io.tideline.proto.v1.MultiplexError;
 import io.tideline.proto.v1.MultiplexReply;
+import io.tideline.proto.v1.MultiplexRequest;
+import io.tideline.proto.v1.PutMetaRequest;
+import io.tideline.proto.v1.PutMetaResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SplitPartitionRequest;
+import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
@@ -61,6 +77,7 @@ final class MultiplexTest {
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final String CALL_BYTES = "tideline_calls_in_flight_bytes ";
   private static final String CALLS = "tideline_multiplex_calls_total ";
+  private static final Value ONE = Value.newBuilder().setInt64Value(1).build();
   private static final GatedFileSystem DISK = new GatedFileSystem(new RealFileSystem());
 
   @TempDir private static Path directory;
@@ -150,6 +167,149 @@ final class MultiplexTest {
     assertThat(metric(node, timed) - before).isEqualTo(100);
   }
 
+  private static MultiplexCall commit(String... timelines) {
+    CommitCursorsRequest.Builder request = CommitCursorsRequest.newBuilder().setStore("im");
+    for (String name : timelines) {
+      request
+          .addCursorsBuilder()
+          .setTimeline(TestNode.timeline(name))
+          .setReader("r")
+          .setSequenceId(1);
+    }
+    return TestStream.of(CursorServiceGrpc.getCommitCursorsMethod(), request.build());
+  }
+
+  private static UpdateRequest.Builder updating(String timeline) {
+    return UpdateRequest.newBuilder()
+        .setStore("im")
+        .setTimeline(TestNode.timeline(timeline))
+        .setSequenceId(1);
+  }
+
+  private static MultiplexCall edit(String timeline, String field) {
+    return TestStream.of(
+        TimelineServiceGrpc.getUpdateMethod(), updating(timeline).putSetFields(field, ONE).build());
+  }
+
+  private static Entry first(String timeline) {
+    return node.timelines().scan(scan("im", timeline).getScan()).getEntries(0);
+  }
+
+  @Test
+  void writesOfDifferentMethodsShareALogEntry() throws Exception {
+    PutMetaRequest put =
+        PutMetaRequest.newBuilder()
+            .setStore("im")
+            .setTimeline(TestNode.timeline("c"))
+            .setFields(TestNode.message("m"))
+            .build();
+    try (TestStream stream = TestStream.open(node.channel())) {
+      List<MultiplexReply> replies =
+          stream.callAll(
+              List.of(
+                  append("im", "c", "m"),
+                  commit("a-first"),
+                  TestStream.of(MetaServiceGrpc.getPutMetaMethod(), put)));
+
+      CommitCursorsResponse moved = CommitCursorsResponse.parseFrom(replies.get(1).getResponse());
+      assertThat(moved.getResults(0).getCursor().getSequenceId()).isOne();
+      assertThat(replies.getFirst().getAppend().getSessionToken())
+          .isEqualTo(moved.getSessionToken())
+          .isEqualTo(PutMetaResponse.parseFrom(replies.getLast().getResponse()).getSessionToken());
+    }
+  }
+
+  @Test
+  void everyCarriedMethodRefusesAnEmptyRequestAsAlone() {
+    try (TestStream stream = TestStream.open(node.channel())) {
+      assertThat(stream.methods())
+          .contains(
+              "tideline.v1.InboxService/SyncInbox", "tideline.v1.SearchService/SearchMessages");
+      for (String name : stream.methods()) {
+        var plain =
+            MethodDescriptor.newBuilder(PeerCalls.BYTES, PeerCalls.BYTES)
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName(name)
+                .build();
+        assertSame(
+            stream.call(empty(name)).getError(),
+            catchThrowableOfType(
+                StatusRuntimeException.class,
+                () ->
+                    ClientCalls.blockingUnaryCall(
+                        node.channel(), plain, CallOptions.DEFAULT, new byte[0])));
+      }
+      for (String name :
+          List.of("", "tideline.v1.TimelineService/Tail", "tideline.v1.StoreService/ListStores")) {
+        assertThat(reason(stream.call(empty(name)))).isEqualTo(ERROR_REASON_NOT_IMPLEMENTED);
+      }
+    }
+  }
+
+  private static MultiplexCall empty(String method) {
+    return MultiplexCall.newBuilder().setMethod(method).setRequest(ByteString.EMPTY).build();
+  }
+
+  @Test
+  void editsOfOneEntryLoseNothingThoughSomeNeedASecondRound() {
+    node.append("im", "edited", "x".repeat(20_000)); // More than an operation's first room.
+    List<MultiplexCall> edits = new ArrayList<>();
+    FieldOperation set = FieldOperation.newBuilder().setSet(ONE).build();
+    for (int i = 0; i < 5; i++) {
+      edits.add(
+          TestStream.of(
+              TimelineServiceGrpc.getUpdateMethod(),
+              updating("edited").putOperations("operated" + i, set).build()));
+      edits.add(edit("edited", "set" + i));
+    }
+    try (TestStream stream = TestStream.open(node.channel())) {
+      assertThat(stream.callAll(edits)).allMatch(MultiplexReply::hasResponse);
+    }
+    assertThat(first("edited").getMessage().getFieldsCount()).isEqualTo(11);
+  }
+
+  @Test
+  void writesThatAreGivenUpSaySoAndKeepNoLock() throws Exception {
+    node.append("im", "locked", "m");
+    try (TestStream stream = TestStream.open(node.channel())) {
+      try (GatedFileSystem.Gate gate = DISK.holdNextForce(_ -> isLogWriter());
+          TestStream leaving = TestStream.open(node.channel())) {
+        var _ = leaving.send(List.of(edit("locked", "left")));
+        await().atMost(LONG).pollDelay(Duration.ZERO).until(gate::isHolding);
+
+        MultiplexReply late =
+            stream.call(commit("a-first", "z-first").toBuilder().setTimeoutMs(400).build());
+
+        // On a busy machine, the deadline may pass before it is proposed.
+        if (reason(late) != ERROR_REASON_DEADLINE_EXCEEDED) {
+          assertThat(CommitCursorsResponse.parseFrom(late.getResponse()).getResultsList())
+              .hasSize(2)
+              .allMatch(
+                  one -> one.getError().getDetail().getReason() == ERROR_REASON_OUTCOME_UNKNOWN);
+        }
+      }
+      assertThat(stream.call(edit("locked", "next")).hasResponse()).isTrue();
+    }
+  }
+
+  @Test
+  void aCallThatIsCancelledInTheQueueDoesNothing() {
+    try (TestStream stream = TestStream.open(node.channel())) {
+      MultiplexCall.Builder call = append("im", "cancelled", "m").toBuilder();
+      stream.sendRaw(
+          MultiplexRequest.newBuilder()
+              .addCalls(call.setId(1))
+              .addCalls(call.setId(2))
+              .addCancelledIds(1)
+              .addCancelledIds(9)
+              .build()
+              .toByteArray());
+
+      assertThat(reason(patiently(stream.replyTo(1)))).isEqualTo(ERROR_REASON_DEADLINE_EXCEEDED);
+      assertThat(patiently(stream.replyTo(2)).getAppend().getSequenceId()).isOne();
+    }
+  }
+
   @Test
   void aKeyCountsOnTheStreamAndOffIt() {
     for (String text : List.of("small", "large".repeat(10_000))) {
@@ -207,7 +367,7 @@ final class MultiplexTest {
               switch (call.getCallCase()) {
                 case APPEND -> node.timelines().append(call.getAppend());
                 case SCAN -> node.timelines().scan(call.getScan());
-                case SYNC, CALL_NOT_SET -> node.timelines().sync(call.getSync());
+                case SYNC, REQUEST, CALL_NOT_SET -> node.timelines().sync(call.getSync());
               };
         });
   }

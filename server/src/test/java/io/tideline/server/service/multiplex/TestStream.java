@@ -2,10 +2,12 @@ package io.tideline.server.service.multiplex;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tideline.proto.v1.MultiplexCall;
@@ -33,6 +35,7 @@ public final class TestStream implements AutoCloseable {
   private final CompletableFuture<Boolean> accepted = new CompletableFuture<>();
   private final CompletableFuture<Boolean> goingAway = new CompletableFuture<>();
   private final CompletableFuture<StatusRuntimeException> end = new CompletableFuture<>();
+  private volatile Metadata responseHeaders = new Metadata();
   private long lastId;
 
   /** Opens one that takes all replies. */
@@ -52,6 +55,7 @@ public final class TestStream implements AutoCloseable {
         new ClientCall.Listener<>() {
           @Override
           public void onHeaders(Metadata headers) {
+            responseHeaders = headers;
             accepted.complete(true);
           }
 
@@ -113,6 +117,13 @@ public final class TestStream implements AutoCloseable {
     return patiently(accepted);
   }
 
+  /** Those that the node says it carries. */
+  List<String> methods() {
+    assertThat(isAccepted()).isTrue();
+    var key = Metadata.Key.of("tideline-multiplex-methods", Metadata.ASCII_STRING_MARSHALLER);
+    return List.of(responseHeaders.get(key).split(",", -1));
+  }
+
   /** Waits until the node says so, or for the end. */
   public boolean isGoingAway() {
     return patiently(goingAway);
@@ -144,6 +155,13 @@ public final class TestStream implements AutoCloseable {
     MultiplexCall.Builder call = MultiplexCall.newBuilder();
     call.getScanBuilder().setStore(store).setTimeline(TestNode.timeline(timeline));
     return call.build();
+  }
+
+  public static <Q extends MessageLite> MultiplexCall of(MethodDescriptor<Q, ?> method, Q request) {
+    return MultiplexCall.newBuilder()
+        .setMethod(method.getFullMethodName())
+        .setRequest(request.toByteString())
+        .build();
   }
 
   /** Of whole timelines. */

@@ -173,10 +173,12 @@ final class WriteScatterTest {
   }
 
   private WriteScatter.Answer<String> answer(WriteScatter<String> scatter) throws Exception {
-    return scatter.answer(
-        this::write,
-        (items, index, _) -> items.get(index),
-        error -> ErrorMapper.fromItemError(error).reason().name().replace("ERROR_REASON_", ""));
+    return scatter
+        .planAnswer(
+            this::write,
+            (items, index, _) -> items.get(index),
+            error -> ErrorMapper.fromItemError(error).reason().name().replace("ERROR_REASON_", ""))
+        .run();
   }
 
   /** The first item names the outcome. */

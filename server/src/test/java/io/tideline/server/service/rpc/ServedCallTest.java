@@ -88,8 +88,17 @@ final class ServedCallTest {
 
   @Test
   void theHandlerKnowsTheConnection() throws Exception {
-    assertThat(admitted((_, _) -> REPLY).<Object>prepare((_, context) -> context.connection()))
-        .isEqualTo(CALLER);
+    List<Object> connections = new ArrayList<>();
+
+    var _ =
+        admitted(
+                (_, context) -> {
+                  connections.add(context.connection());
+                  return REPLY;
+                })
+            .attempt();
+
+    assertThat(connections).containsExactly(CALLER);
   }
 
   @Test

@@ -19,6 +19,7 @@ import io.tideline.server.service.Samples;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.CallMemory;
 import io.tideline.server.service.call.Handler;
+import io.tideline.server.service.call.WriteHandler;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.records.CursorWrites;
 import io.tideline.server.service.records.MetaBatches;
@@ -51,15 +52,15 @@ final class LateWritesTest {
     BatchAppendRequest.Builder request = BatchAppendRequest.newBuilder().setStore(store.name());
     request.addItemsBuilder().setTimeline(timeline("c")).setMessage(message("m"));
     BatchWrites writes = new BatchWrites(node.stores(), validator, times, clock);
-    assertRefused(writes::append, new Batch.Parsed(request.build()));
+    assertPlanRefused(writes::planAppend, new Batch.Parsed(request.build()));
   }
 
   @Test
   void aFanOut() throws Exception {
     FanOutRequest.Builder request = FanOutRequest.newBuilder().setInboxStore(store.name());
     request.setMessageKey("k").setMessage(message("m")).addInboxes(timeline("u"));
-    assertRefused(
-        new FanOutWrites(node.stores(), validator, times, clock)::fanOut, request.build());
+    assertPlanRefused(
+        new FanOutWrites(node.stores(), validator, times, clock)::planFanOut, request.build());
   }
 
   @Test
@@ -83,7 +84,11 @@ final class LateWritesTest {
     request.addItemsBuilder().setTimeline(timeline("c")).setFields(message("m"));
     MetaBatches batches =
         new MetaBatches(node.stores(), null, node.versions(), new MetaValidator(messages));
-    assertRefused(batches::put, request.build());
+    assertPlanRefused(batches::planPut, request.build());
+  }
+
+  private <Q> void assertPlanRefused(WriteHandler<Q> handler, Q request) throws Exception {
+    assertRefused(handler, request);
   }
 
   private <Q> void assertRefused(Handler<Q> handler, Q request) throws Exception {

@@ -113,6 +113,40 @@ final class PlainBatchTest {
     assertThat(plain).as("seed %d", seed).isBetween(ROUNDS / 50, ROUNDS * 9 / 20);
   }
 
+  @Test
+  void messagesOfMembersMeanTheSameToo() throws Exception {
+    oddness = 80;
+    int plain = 0;
+    for (int round = 0; round < ROUNDS / 10; round++) {
+      BatchAppendRequest batch = BatchAppendRequest.parseFrom(request());
+      if (batch.getItemsCount() > 0) {
+        ByteString sent = ofMember(firstOf(batch));
+        plain += isPlainAndTheSameAlone(round % 4 == 0 ? damage(sent) : sent) ? 1 : 0;
+      }
+    }
+    assertThat(plain).as("seed %d", seed).isGreaterThan(ROUNDS / 250);
+  }
+
+  @Test
+  void theSenderReplacesAFieldOfItsNameAndCountsForTheSize() throws Exception {
+    schema = Samples.schema(TYPES[0]);
+    Message forged =
+        Message.newBuilder().putFields("b", Value.newBuilder().setInt64Value(1).build()).build();
+    for (Message message : List.of(forged, Samples.messageOfSize(MESSAGE_BYTES_MAX))) {
+      AppendRequest append = firstOf(BatchAppendRequest.parseFrom(batch(1, message)));
+      assertThat(isPlainAndTheSameAlone(ofMember(append))).isTrue();
+    }
+  }
+
+  private static ByteString ofMember(AppendRequest append) {
+    AppendRequest.Builder sent = append.toBuilder().clearMessage();
+    sent.getMemberMessageBuilder()
+        .setMessage(append.getMessage())
+        .getSenderBuilder()
+        .setStringValue("ana");
+    return sent.build().toByteString();
+  }
+
   private static AppendRequest firstOf(BatchAppendRequest batch) {
     AppendRequest.Builder single = AppendRequest.newBuilder();
     for (var source : List.of(batch, batch.getItems(0))) {
@@ -144,9 +178,18 @@ final class PlainBatchTest {
 
   private List<Object> meaning(SingleAppend append) {
     try {
-      append.validate(new TimelineValidator(new MessageValidator(MESSAGE_BYTES_MAX, () -> {})));
+      TimelineValidator validator =
+          new TimelineValidator(new MessageValidator(MESSAGE_BYTES_MAX, () -> {}));
+      append.validate(validator);
+      SingleAppend signed =
+          append.sender() == null
+              ? append
+              : append.signed(
+                  "b",
+                  Value.newBuilder().setBytesValue(append.sender().toByteString()).build(),
+                  validator);
       byte[] logged =
-          CommandFormat.encode(new CommandBatch(0, List.of(append.command(schema, CLOCK))));
+          CommandFormat.encode(new CommandBatch(0, List.of(signed.command(schema, CLOCK))));
       return List.of(append.store(), append.route(), ByteString.copyFrom(logged));
     } catch (FailureException refused) {
       return List.of(ErrorMapper.toItemError(refused.failure()));

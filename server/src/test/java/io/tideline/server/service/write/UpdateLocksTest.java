@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HashSet;
 import java.util.Set;
-import java.util.concurrent.locks.Lock;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 
 /** Whose updates wait for whose. */
@@ -13,7 +13,7 @@ final class UpdateLocksTest {
   @Test
   void updatesOfOnePartitionNeverWaitForThoseOfAnother() {
     UpdateLocks locks = new UpdateLocks();
-    Set<Lock> held = new HashSet<>();
+    Set<Semaphore> held = new HashSet<>();
     for (int i = 0; i < 10_000; i++) {
       held.add(locks.of(1, timeline(i)));
     }

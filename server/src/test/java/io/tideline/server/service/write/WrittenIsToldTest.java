@@ -89,7 +89,8 @@ final class WrittenIsToldTest {
     }
     Reply reply =
         new BatchWrites(stores, validator, times, clock)
-            .append(new Batch.Parsed(request.build()), context);
+            .planAppend(new Batch.Parsed(request.build()), context)
+            .run();
     assertThat(BatchAppendResponse.parseFrom(bytes(reply)).getResultsList())
         .hasSize(ITEMS)
         .allMatch(result -> result.hasOk());
@@ -107,7 +108,9 @@ final class WrittenIsToldTest {
       request.addInboxes(timeline("u" + i));
     }
     Reply reply =
-        new FanOutWrites(stores, validator, times, clock).fanOut(request.build(), context);
+        new FanOutWrites(stores, validator, times, clock)
+            .planFanOut(request.build(), context)
+            .run();
     assertThat(FanOutResponse.parseFrom(bytes(reply)).getInboxesList())
         .hasSize(ITEMS)
         .allMatch(result -> result.hasOk());

@@ -1,0 +1,167 @@
+package io.tideline.server.service;
+
+import io.grpc.ServerServiceDefinition;
+import io.tideline.proto.internal.v1.NodeDeliveryServiceGrpc;
+import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
+import io.tideline.proto.internal.v1.NodeMemberServiceGrpc;
+import io.tideline.proto.internal.v1.NodeRepairServiceGrpc;
+import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
+import io.tideline.proto.v1.DeliveryServiceGrpc;
+import io.tideline.proto.v1.ErasureServiceGrpc;
+import io.tideline.proto.v1.InboxServiceGrpc;
+import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.UserServiceGrpc;
+import io.tideline.server.service.admin.ErasureCalls;
+import io.tideline.server.service.backlog.BacklogCalls;
+import io.tideline.server.service.backlog.DeliveryWaits;
+import io.tideline.server.service.device.InboxCalls;
+import io.tideline.server.service.device.MemberReads;
+import io.tideline.server.service.erase.CleanupJobs;
+import io.tideline.server.service.erase.EraseCalls;
+import io.tideline.server.service.erase.Handlers;
+import io.tideline.server.service.member.Adoptions;
+import io.tideline.server.service.member.ConversationTtls;
+import io.tideline.server.service.member.MemberCalls;
+import io.tideline.server.service.member.RosterListing;
+import io.tideline.server.service.member.Rosters;
+import io.tideline.server.service.person.UserHistory;
+import io.tideline.server.service.person.UserLists;
+import io.tideline.server.service.records.CursorRemovals;
+import io.tideline.server.service.rpc.ServiceTable;
+import io.tideline.server.service.tail.Tails;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Binds the methods for members, delivery, devices, users and their erasure. */
+final class MessengerServices {
+
+  final CleanupJobs cleanups;
+  private final Rosters rosters;
+  private final RosterListing rosterListing;
+  private final DeliveryWaits waits;
+  private final NodeParts node;
+  private final SharedHandlers shared;
+
+  MessengerServices(NodeParts node, SharedHandlers shared) {
+    this.node = node;
+    this.shared = shared;
+    this.cleanups = new CleanupJobs(node.jobs(), node.runner().memory(), node.monotonic());
+    this.rosters = new Rosters(shared.stores, shared.forwarding);
+    this.rosterListing = new RosterListing(shared.stores, shared.forwarding);
+    this.waits =
+        new DeliveryWaits(
+            node.catalog(),
+            node.router(),
+            node.members(),
+            node.calls(),
+            node.courier(),
+            node.monotonic());
+  }
+
+  List<ServerServiceDefinition> definitions(Tails tails) {
+    return Stream.of(memberServices(), deliveryServices(tails), userServices())
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private List<ServerServiceDefinition> memberServices() {
+    return List.of(
+        new ServiceTable(MemberServiceGrpc.getServiceDescriptor(), node.runner(), true)
+            .on(
+                MemberServiceGrpc.getChangeMembersMethod(),
+                new MemberCalls(shared.stores, rosters, waits, shared.messages)::change)
+            .onRead(MemberServiceGrpc.getListMembersMethod(), rosters::list)
+            .on(
+                MemberServiceGrpc.getSetConversationTtlMethod(),
+                new ConversationTtls(shared.stores, shared.forwarding, node.clock())::set)
+            .on(MemberServiceGrpc.getListConversationTtlsMethod(), rosterListing::listTtls)
+            .on(
+                MemberServiceGrpc.getAdoptMembersMethod(),
+                new Adoptions(shared.stores, shared.metas)::adopt)
+            .build(),
+        new ServiceTable(NodeRosterServiceGrpc.getServiceDescriptor(), node.runner(), true)
+            .on(NodeRosterServiceGrpc.getReadRosterMethod(), rosters::readForNode)
+            .on(NodeRosterServiceGrpc.getListRostersMethod(), rosterListing::listForNode)
+            .build());
+  }
+
+  private List<ServerServiceDefinition> deliveryServices(Tails tails) {
+    BacklogCalls backlog =
+        new BacklogCalls(
+            shared.stores,
+            node.router(),
+            node.members(),
+            node.calls(),
+            node.courier(),
+            waits,
+            shared.repairs);
+    MemberReads memberReads = new MemberReads(shared.stores, shared.forwarding, node.clock());
+    InboxCalls inboxes =
+        new InboxCalls(
+            shared.stores,
+            shared.gate,
+            shared.sync,
+            shared.metas,
+            memberReads,
+            tails,
+            node.clock());
+    return List.of(
+        new ServiceTable(DeliveryServiceGrpc.getServiceDescriptor(), node.runner(), true)
+            .on(DeliveryServiceGrpc.getAwaitDeliveryMethod(), backlog::await)
+            .on(DeliveryServiceGrpc.getDescribeBacklogMethod(), backlog::describe)
+            .build(),
+        new ServiceTable(NodeDeliveryServiceGrpc.getServiceDescriptor(), node.runner(), true)
+            .on(NodeDeliveryServiceGrpc.getPollDeliveryMethod(), waits::poll)
+            .build(),
+        new ServiceTable(InboxServiceGrpc.getServiceDescriptor(), node.runner(), true)
+            .onRead(InboxServiceGrpc.getSyncInboxMethod(), inboxes::sync, inboxes::sync)
+            .onStream(InboxServiceGrpc.getTailInboxMethod(), inboxes::tail, inboxes::tail)
+            .build(),
+        new ServiceTable(NodeMemberServiceGrpc.getServiceDescriptor(), node.runner(), true)
+            .on(NodeMemberServiceGrpc.getReadAsMemberMethod(), memberReads::readAsMember)
+            .build(),
+        new ServiceTable(NodeRepairServiceGrpc.getServiceDescriptor(), node.runner(), true)
+            .on(NodeRepairServiceGrpc.getInspectMethod(), shared.inspections::inspect)
+            .build());
+  }
+
+  private List<ServerServiceDefinition> userServices() {
+    ErasureCalls erasures = new ErasureCalls(node.catalog(), shared.stores, node.eraser());
+    EraseCalls erase =
+        new EraseCalls(
+            new Handlers(
+                shared.stores,
+                erasures,
+                shared.compactions,
+                rosters,
+                rosterListing,
+                waits,
+                shared.metas,
+                shared.listing,
+                shared.reads,
+                shared.edits,
+                new CursorRemovals(shared.stores, shared.forwarding, shared.versions)),
+            cleanups);
+    UserHistory userHistory =
+        new UserHistory(shared.stores, shared.gate, rosters, shared.reads, node.clock());
+    UserLists userLists =
+        new UserLists(shared.stores, shared.gate, shared.conversations, shared.walks);
+    return List.of(
+        new ServiceTable(UserServiceGrpc.getServiceDescriptor(), node.runner(), true)
+            .onRead(UserServiceGrpc.getReadHistoryMethod(), userHistory::read, userHistory::read)
+            .onRead(
+                UserServiceGrpc.getListUserConversationsMethod(), userLists::list, userLists::list)
+            .onRead(
+                UserServiceGrpc.getTotalUnreadMethod(),
+                userLists::totalUnread,
+                userLists::totalUnread)
+            .on(UserServiceGrpc.getEraseUserMethod(), erase::eraseUser)
+            .build(),
+        new ServiceTable(ErasureServiceGrpc.getServiceDescriptor(), node.runner(), false)
+            .on(ErasureServiceGrpc.getEraseMethod(), erase::erase)
+            .build(),
+        new ServiceTable(NodeErasureServiceGrpc.getServiceDescriptor(), node.runner(), false)
+            .on(NodeErasureServiceGrpc.getClearFilesMethod(), erasures::clearFiles)
+            .build());
+  }
+}

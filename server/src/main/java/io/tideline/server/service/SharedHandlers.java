@@ -1,0 +1,79 @@
+package io.tideline.server.service;
+
+import io.tideline.manager.ClusterVersion;
+import io.tideline.server.service.admin.ClusterNodes;
+import io.tideline.server.service.admin.CompactCalls;
+import io.tideline.server.service.conversation.ConversationCalls;
+import io.tideline.server.service.conversation.MembershipWalks;
+import io.tideline.server.service.conversation.Summaries;
+import io.tideline.server.service.read.SyncReads;
+import io.tideline.server.service.read.TimelineListing;
+import io.tideline.server.service.read.TimelineReads;
+import io.tideline.server.service.records.MetaListing;
+import io.tideline.server.service.repair.Inspections;
+import io.tideline.server.service.repair.RepairStatus;
+import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.StoreProtos;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.user.Memberships;
+import io.tideline.server.service.user.UserGate;
+import io.tideline.server.service.validate.MessageValidator;
+import io.tideline.server.service.validate.MetaValidator;
+import io.tideline.server.service.validate.TimelineValidator;
+import io.tideline.server.service.write.OperationWrites;
+import io.tideline.server.service.write.TimelineEdits;
+
+/** The handlers and helpers that several services use. A node has one of each. */
+final class SharedHandlers {
+
+  final StoreProtos protos;
+  final Stores stores;
+  final VersionGate versions;
+  final Forwarding forwarding;
+  final ClusterNodes cluster;
+  final MessageValidator messages;
+  final TimelineValidator validator;
+  final OperationWrites operations;
+  final TimelineReads reads;
+  final SyncReads sync;
+  final TimelineListing listing;
+  final MetaListing metas;
+  final TimelineEdits edits;
+  final Summaries summaries;
+  final ConversationCalls conversations;
+  final MembershipWalks walks;
+  final Memberships memberships;
+  final UserGate gate;
+  final Inspections inspections;
+  final RepairStatus repairs;
+  final CompactCalls compactions;
+
+  SharedHandlers(NodeParts node) {
+    protos = new StoreProtos(node.catalog(), node.localReplicas(), node.members(), node.info());
+    stores =
+        new Stores(node.catalog(), node.router(), node.localReplicas(), node.members(), protos);
+    versions = new VersionGate(node.catalog(), stores);
+    forwarding = new Forwarding(node.members(), node.calls()::call, node.monotonic());
+    cluster = new ClusterNodes(node.catalog(), node.localReplicas(), node.members(), node.peers());
+    messages =
+        new MessageValidator(
+            node.messageBytesMax(), () -> versions.require(ClusterVersion.V0_4, "a JSON value"));
+    validator = new TimelineValidator(messages);
+    operations = new OperationWrites(versions, messages.bytesMax());
+    reads = new TimelineReads(stores, forwarding, validator);
+    sync = new SyncReads(stores, forwarding, validator);
+    listing = new TimelineListing(stores, forwarding, validator);
+    metas = new MetaListing(stores, forwarding, new MetaValidator(messages));
+    edits = new TimelineEdits(stores, forwarding, validator, messages, operations);
+    summaries = new Summaries(stores, forwarding);
+    conversations = new ConversationCalls(stores, forwarding, summaries, versions, node.clock());
+    walks = new MembershipWalks(stores, forwarding, summaries);
+    memberships = new Memberships(metas, node.clock(), node.door().membershipBytes());
+    gate = new UserGate(node.catalog(), stores, memberships, node.clock());
+    inspections = new Inspections(node.catalog(), stores, forwarding);
+    repairs = new RepairStatus(node.catalog(), inspections);
+    compactions =
+        new CompactCalls(node.jobs(), node.reclaimer(), node.members(), node.peers(), stores);
+  }
+}

@@ -1,13 +1,16 @@
 package io.tideline.client;
 
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.tideline.proto.v1.SearchServiceGrpc;
+import io.tideline.proto.v1.TimelineServiceGrpc;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One request sent once: as a call of its own ({@link UnaryAttempt}) or on a stream that it shares
- * ({@link StreamedAttempt}). The outcome is told exactly once, on a thread of the client's
- * executor.
+ * ({@link StreamedAttempt}). The outcome is told exactly once, on a thread of the client's executor
+ * or on the {@link WaitingThread}.
  */
 interface Attempt {
 
@@ -36,6 +39,20 @@ interface Attempt {
      * @return whether it shall go on all the same; if not, it fails
      */
     boolean keeps(Attempt attempt);
+
+    /** Has the {@link WaitingThread} tell the outcome; false if there is none. */
+    default boolean handsToWaiter(Runnable telling) {
+      return false;
+    }
+  }
+
+  /**
+   * Whether others may be answered long before it: it may write to ten thousand timelines, or
+   * search a whole store.
+   */
+  static boolean takesLong(MethodDescriptor<?, ?> method) {
+    return method.equals(TimelineServiceGrpc.getFanOutMethod())
+        || SearchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
   }
 
   void cancel();

@@ -9,6 +9,9 @@ abstract class CallFuture<T> extends CompletableFuture<T> {
   /** Called after the dependent stages have run, and possibly more than once. */
   abstract void cancelled();
 
+  /** Notes who waits for it; false if that thread can do nothing for it. */
+  abstract boolean awaitedBy(WaitingThread thread);
+
   @Override
   public boolean cancel(boolean mayInterruptIfRunning) {
     boolean isCancelled = super.cancel(mayInterruptIfRunning);

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Makes calls: sends, waits, retries what may be retried until the deadline, and fails with a
  * {@link TidelineException}. All services of the client call through here.
  *
- * <p>Thread-safe. Futures are completed on the channel's executor, on the timer or, after {@link
- * #close}, on the closing thread.
+ * <p>Thread-safe. Futures are completed on the channel's executor, on a {@link WaitingThread}, on
+ * the timer or, after {@link #close}, on the closing thread.
  */
 final class Caller {
 
@@ -240,6 +240,9 @@ final class Caller {
   static <T extends @Nullable Object> T await(
       CompletableFuture<T> future, boolean isWrite, Function<TidelineException, T> onInterruption) {
     try {
+      if (future instanceof CallFuture<?> call) {
+        WaitingThread.serve(call);
+      }
       return future.get();
     } catch (InterruptedException e) {
       future.cancel(true);

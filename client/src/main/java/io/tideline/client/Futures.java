@@ -93,6 +93,11 @@ final class Futures {
           void cancelled() {
             source.cancel(true);
           }
+
+          @Override
+          boolean awaitedBy(WaitingThread thread) {
+            return source instanceof CallFuture<?> call && call.awaitedBy(thread);
+          }
         };
     CompletableFuture<T> unusedStage =
         source.whenComplete(

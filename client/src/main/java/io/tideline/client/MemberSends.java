@@ -1,9 +1,7 @@
 package io.tideline.client;
 
-import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.AwaitDeliveryRequest;
 import io.tideline.proto.v1.DeliveryServiceGrpc;
-import io.tideline.proto.v1.MemberMessage;
 import java.util.concurrent.CompletableFuture;
 
 /** Appends whose sender must be a member, and the wait for their delivery. */
@@ -37,22 +35,7 @@ record MemberSends(ClientCore core, CallSettings settings) {
   }
 
   private byte[] request(AppendItem item, String sender) {
-    AppendRequest.Builder request =
-        AppendRequest.newBuilder()
-            .setStore(item.timeline().store())
-            .setTimeline(WireValues.toWire(item.timeline().identifier()))
-            .setMemberMessage(
-                MemberMessage.newBuilder()
-                    .setMessage(WireValues.toWire(item.message()))
-                    .setSender(WireNames.toWire(sender)));
-    item.messageKey().ifPresent(request::setMessageKey);
-    item.firstAttemptTime()
-        .ifPresent(
-            first ->
-                request
-                    .setFirstAttemptTimeMs(first.toEpochMilli())
-                    .setSendTimeMs(core.caller().clock().epochMillis()));
-    return request.build().toByteArray();
+    return WireBatches.single(item, core.caller().clock().epochMillis(), WireNames.toWire(sender));
   }
 
   /** An older node discards a member's message, and misses the plain one. */

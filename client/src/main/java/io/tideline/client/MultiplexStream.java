@@ -5,12 +5,16 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -19,16 +23,18 @@ import org.jspecify.annotations.Nullable;
  * One stream of the method Multiplex, and the attempts that wait for their replies on it.
  *
  * <p><b>Writing.</b> On a quiet stream the caller writes its call at once. On a busy one, writing
- * is a task of the client's executor. That task queues behind the replies that are being handed
- * out, so the calls which their callbacks make leave in one message, without a timer. While the
- * node does not read, calls stay here unsent.
+ * is a task of whoever hands out the replies: the client's executor, or the network's thread if all
+ * went to blocked callers. That task queues behind the replies that are being handed out, so the
+ * calls which their callbacks make leave in one message, without a timer. While the node does not
+ * read, calls stay here unsent.
  *
  * <p><b>Lifetime.</b> Opening, open, retired, ended. A retired stream takes no calls, and ends with
  * the last that it has. One timer serves all deadlines and the stream's age.
  *
  * <p><b>Threading.</b> gRPC calls the listener on a network thread, which only hands tasks to the
- * executor. {@code writing} guards the gRPC call and is taken before {@code this}, which guards the
- * rest. Whoever takes an attempt out of {@code waiting} gives it its outcome.
+ * executor and to {@link WaitingThread}s. {@code writing} guards the gRPC call and is taken before
+ * {@code this}, which guards the rest. Whoever takes an attempt out of {@code waiting} gives it its
+ * outcome.
  */
 final class MultiplexStream extends ClientCall.Listener<ByteString> {
 
@@ -88,9 +94,16 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   /** Written before the stream is open. */
   private volatile Peers.@Nullable Peer node;
 
+  /** Those that the node has named. Written before the stream is open. */
+  private volatile Set<String> methods = Set.of();
+
+  /** The network's thread, if it has handed out all replies of the last message itself. */
+  private volatile @Nullable Executor handingOut;
+
   // Guarded by this.
   private final Map<Long, StreamedAttempt<?>> waiting = new HashMap<>();
   private final Queue<StreamedAttempt<?>> unsent = new ArrayDeque<>();
+  private final Queue<Long> cancelledIds = new ArrayDeque<>();
   private long lastId;
   private boolean isWriteDue;
   private boolean hasReplied;
@@ -140,6 +153,10 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
     return state == State.OPEN;
   }
 
+  boolean carries(WireMultiplex.Kind<?> kind) {
+    return kind.name().isEmpty() || methods.contains(kind.name());
+  }
+
   /** Sends the attempt, or returns false if the stream takes no calls any more. */
   boolean offer(StreamedAttempt<?> attempt) {
     boolean writesNow;
@@ -161,9 +178,18 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
     if (writesNow) {
       write();
     } else if (writesLater) {
-      executor.execute(this::writeDue);
+      writeLater();
     }
     return true;
+  }
+
+  private void writeLater() {
+    Executor network = handingOut;
+    try {
+      (network == null ? executor : network).execute(this::writeDue);
+    } catch (RejectedExecutionException closed) {
+      executor.execute(this::writeDue);
+    }
   }
 
   /** An attempt is about to tell its outcome. */
@@ -188,11 +214,11 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
         return;
       }
       while (!isHalfClosed && call.isReady()) {
-        List<StreamedAttempt<?>> calls = takeUnsent();
-        if (calls.isEmpty()) {
+        byte[] message = nextMessage();
+        if (message == null) {
           break;
         }
-        call.sendMessage(WireMultiplex.request(calls, clock.nanoTime()));
+        call.sendMessage(message);
       }
       if (state == State.RETIRED) {
         windUp();
@@ -200,15 +226,28 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
     }
   }
 
+  private byte @Nullable [] nextMessage() {
+    List<StreamedAttempt<?>> calls = takeUnsent();
+    return calls.isEmpty() ? takeCancellation() : WireMultiplex.request(calls, clock.nanoTime());
+  }
+
+  private synchronized byte @Nullable [] takeCancellation() {
+    List<Long> ids = new ArrayList<>();
+    while (!cancelledIds.isEmpty() && ids.size() < MESSAGE_CALLS) {
+      ids.add(cancelledIds.remove());
+    }
+    return ids.isEmpty() ? null : WireMultiplex.cancellation(ids);
+  }
+
   private synchronized List<StreamedAttempt<?>> takeUnsent() {
     List<StreamedAttempt<?>> calls = new ArrayList<>(Math.min(unsent.size(), MESSAGE_CALLS));
     int bytesLeft = MESSAGE_BYTES_MAX;
     while (!unsent.isEmpty()
         && calls.size() < MESSAGE_CALLS
-        && unsent.element().request().length <= bytesLeft) {
+        && unsent.element().size() <= bytesLeft) {
       StreamedAttempt<?> attempt = unsent.remove();
       if (waiting.containsKey(attempt.id)) {
-        bytesLeft -= attempt.request().length;
+        bytesLeft -= attempt.size();
         attempt.isSent = true;
         calls.add(attempt);
       }
@@ -249,20 +288,28 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
     executor.execute(this::write);
   }
 
-  /** Fails an attempt that has no outcome yet. The node is not told, and its reply is ignored. */
+  /** Fails an attempt that has no outcome yet. Its reply is ignored. */
   void abandon(StreamedAttempt<?> attempt, Status status) {
     boolean isUnfit;
+    boolean tellsNode;
     synchronized (this) {
       if (waiting.remove(attempt.id) == null) {
         return;
       }
       isUnfit = !hasReplied && status.getCode() == Status.Code.DEADLINE_EXCEEDED;
+      tellsNode =
+          attempt.isSent && !methods.isEmpty() && attempt.deadlineNanoTime() - clock.nanoTime() > 0;
+      if (tellsNode) {
+        cancelledIds.add(attempt.id);
+      }
     }
     if (isUnfit) {
       retire(UNFIT_PAUSE_NANOS);
     }
     fail(attempt, status);
-    windUpIfRetired();
+    if (tellsNode || state == State.RETIRED) {
+      executor.execute(this::write);
+    }
   }
 
   private void fail(StreamedAttempt<?> attempt, Status status) {
@@ -321,6 +368,7 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   public synchronized void onHeaders(Metadata accepted) {
     if (state == State.OPENING) {
       node = peers.at(call.getAttributes());
+      methods = WireMultiplex.methodsIn(accepted);
       retireNanoTime = clock.nanoTime() + LIFE_NANOS;
       lookAt(retireNanoTime);
       state = State.OPEN;
@@ -329,7 +377,7 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
 
   @Override
   public synchronized void onReady() {
-    if (!unsent.isEmpty()) {
+    if (!unsent.isEmpty() || !cancelledIds.isEmpty()) {
       executor.execute(this::write);
     }
   }
@@ -341,21 +389,33 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
       retire(PAUSE_NANOS);
       failUnsent();
     }
-    List<Runnable> outcomes = new ArrayList<>(response.replies().size());
+    handOut(response.replies());
+    windUpIfRetired();
+  }
+
+  private void handOut(List<WireMultiplex.Reply> replies) {
+    List<Runnable> outcomes = new ArrayList<>();
     long now = clock.nanoTime();
-    synchronized (this) {
-      for (WireMultiplex.Reply reply : response.replies()) {
-        hasReplied = true;
-        StreamedAttempt<?> attempt = waiting.remove(reply.id());
-        if (attempt != null) {
-          outcomes.add(() -> attempt.replied(reply, now));
+    for (WireMultiplex.Reply reply : replies) {
+      StreamedAttempt<?> attempt = takeAnswered(reply.id());
+      if (attempt != null) {
+        Runnable outcome = () -> attempt.replied(reply, now);
+        if (!attempt.handsToWaiter(outcome)) {
+          outcomes.add(outcome);
         }
       }
     }
+    // gRPC does not tell a call its network thread, but calls the listener there.
+    handingOut =
+        outcomes.isEmpty() && !replies.isEmpty() ? ThreadExecutorMap.currentExecutor() : null;
     // A task for each, since a callback may block. All at once, so that the write which the first
     // one asks for queues behind the last.
     executor.executeAll(outcomes);
-    windUpIfRetired();
+  }
+
+  private synchronized @Nullable StreamedAttempt<?> takeAnswered(long id) {
+    hasReplied = true;
+    return waiting.remove(id);
   }
 
   private synchronized void failUnsent() {

@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  *
  * @param appends whether appends may share a stream
- * @param reads whether scans and syncs may
+ * @param others whether the other everyday calls may
  * @param ownToken of calls whose settings have none
  */
 record Multiplexing(
     boolean appends,
-    boolean reads,
+    boolean others,
     ClusterBinding binding,
     @Nullable BearerToken ownToken,
     List<ListenedRequests> listeners) {
@@ -66,9 +66,8 @@ record Multiplexing(
       Attempt.Outcome<R> outcome) {
     WireMultiplex.Kind<R> kind = WireMultiplex.kindOf(method);
     if (kind == null
-        || !(method.equals(WireBatches.APPEND) ? appends : reads)
-        || !(request instanceof byte[] encoded)
-        || encoded.length > WireMultiplex.REQUEST_BYTES_MAX
+        || !(method.equals(WireBatches.APPEND) ? appends : others)
+        || WireMultiplex.sizeOf(request) > WireMultiplex.REQUEST_BYTES_MAX
         || settings.deadlineNanos() <= 0) {
       return null;
     }
@@ -82,11 +81,12 @@ record Multiplexing(
     NodeStreams node = way.streams() == null ? caller.channels().nextNode(isBusy) : way.streams();
     MultiplexStream stream =
         node == null ? null : node.accepted(new Headers(token, binding.generation()), isBusy);
-    if (stream == null || (bearer != null && !bearer.isStill(token))) {
+    if (stream == null || !stream.carries(kind) || (bearer != null && !bearer.isStill(token))) {
       return null;
     }
     StreamedAttempt<R> attempt =
-        new StreamedAttempt<>(stream, kind, encoded, settings, bearer, listeners, outcome);
+        new StreamedAttempt<>(
+            stream, kind, WireMultiplex.encode(request), settings, bearer, listeners, outcome);
     return attempt.start() ? attempt : null;
   }
 }

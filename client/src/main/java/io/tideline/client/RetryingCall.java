@@ -44,8 +44,15 @@ final class RetryingCall<Q, R, T> implements Attempt.Outcome<R>, Caller.Call {
           end();
           cancelAttempts();
         }
+
+        @Override
+        boolean awaitedBy(WaitingThread thread) {
+          waiter = thread;
+          return true;
+        }
       };
 
+  private volatile @Nullable WaitingThread waiter;
   private int attempts;
   private boolean maybeWritten;
 
@@ -206,6 +213,12 @@ final class RetryingCall<Q, R, T> implements Attempt.Outcome<R>, Caller.Call {
       told = e;
     }
     future.completeExceptionally(told);
+  }
+
+  @Override
+  public boolean handsToWaiter(Runnable telling) {
+    WaitingThread thread = waiter;
+    return thread != null && thread.takes(telling);
   }
 
   @Override

@@ -70,6 +70,20 @@ final class StreamedAttempt<R> implements Attempt {
     return kind.field();
   }
 
+  /** As {@link WireMultiplex.Kind#name}. */
+  String name() {
+    return kind.name();
+  }
+
+  /** What it takes of a message, but for a few numbers. */
+  int size() {
+    return request.length + name().length() + traceparent().length();
+  }
+
+  boolean handsToWaiter(Runnable telling) {
+    return outcome.handsToWaiter(telling);
+  }
+
   byte[] request() {
     return request;
   }
@@ -97,7 +111,12 @@ final class StreamedAttempt<R> implements Attempt {
   public void giveUpIfLeftAlone(long nowNanoTime) {
     Peers peers = stream.peers();
     String neglect =
-        peers.neglect(stream.node(), beginNanoTime, settings.patienceNanos(), false, nowNanoTime);
+        peers.neglect(
+            stream.node(),
+            beginNanoTime,
+            settings.patienceNanos(),
+            Attempt.takesLong(kind.method()),
+            nowNanoTime);
     if (neglect != null) {
       peers.ended(this);
       if (!outcome.keeps(this)) {
@@ -127,7 +146,7 @@ final class StreamedAttempt<R> implements Attempt {
     ByteString body = reply.body();
     try {
       if (reply.field() == kind.field()) {
-        return kind.decode().from(body);
+        return kind.decode(body);
       }
       throw reply.field() == WireMultiplex.ERROR
           ? WireMultiplex.error(body)

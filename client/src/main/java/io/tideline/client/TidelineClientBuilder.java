@@ -108,7 +108,7 @@ public final class TidelineClientBuilder {
   }
 
   /**
-   * Whether the appends, scans and syncs of a busy client share one stream to each node; true by
+   * Whether the reads, writes and searches of a busy client share one stream to each node; true by
    * default.
    *
    * <p>A call of its own costs more than an append or a read from memory. Results, errors and
@@ -120,7 +120,7 @@ public final class TidelineClientBuilder {
     return this;
   }
 
-  /** Whether {@link #multiplex} covers scans and syncs as well as appends; true by default. */
+  /** Whether {@link #multiplex} covers more than single appends; true by default. */
   public TidelineClientBuilder gatherReads(boolean enabled) {
     this.gatherReads = enabled;
     return this;

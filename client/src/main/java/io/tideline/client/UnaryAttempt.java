@@ -8,8 +8,6 @@ import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.tideline.proto.v1.SearchServiceGrpc;
-import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -44,10 +42,6 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> implements Attempt
   private final Way way;
   private final long patienceNanos;
 
-  /**
-   * Whether others may be answered long before it: it may write to ten thousand timelines, or
-   * search a whole store.
-   */
   private final boolean takesLong;
 
   private final Outcome<R> outcome;
@@ -70,9 +64,7 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> implements Attempt
       Way way, MethodDescriptor<Q, R> method, CallSettings settings, Outcome<R> outcome) {
     this.way = way;
     this.patienceNanos = settings.patienceNanos();
-    this.takesLong =
-        method.equals(TimelineServiceGrpc.getFanOutMethod())
-            || SearchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
+    this.takesLong = Attempt.takesLong(method);
     this.outcome = outcome;
     CallOptions options =
         settings

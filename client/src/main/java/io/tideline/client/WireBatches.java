@@ -31,6 +31,7 @@ import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.AppendResponse;
 import io.tideline.proto.v1.BatchAppendResponse;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.MemberMessage;
 import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelineServiceGrpc;
@@ -38,6 +39,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes appends and their batches to the bytes that protobuf would write, without its objects: an
@@ -115,7 +117,7 @@ final class WireBatches {
 
   /** A {@code BatchAppendItem}. */
   static byte[] item(AppendItem item) {
-    return encode(item, OF_ITEM, "", 0);
+    return encode(item, OF_ITEM, "", 0, null);
   }
 
   /**
@@ -124,15 +126,25 @@ final class WireBatches {
    * @param now what the clock shows that first attempts are noted by
    */
   static byte[] single(AppendItem item, long now) {
-    return encode(
-        item, OF_SINGLE, item.timeline().store(), item.firstAttemptTime().isPresent() ? now : 0);
+    return single(item, now, null);
+  }
+
+  /** As above; with a sender, of a member's message. That has no time of its own. */
+  static byte[] single(AppendItem item, long now, @Nullable IdentifierValue sender) {
+    long sendMillis = item.firstAttemptTime().isPresent() ? now : 0;
+    return encode(item, OF_SINGLE, item.timeline().store(), sendMillis, sender);
   }
 
   /**
    * @param store empty for an item of a batch
    * @param sendMillis 0 for none
    */
-  private static byte[] encode(AppendItem item, Numbers numbers, String store, long sendMillis) {
+  private static byte[] encode(
+      AppendItem item,
+      Numbers numbers,
+      String store,
+      long sendMillis,
+      @Nullable IdentifierValue sender) {
     List<Value> timeline = item.timeline().identifier().values();
     String key = item.messageKey().orElse("");
     long firstMillis = item.firstAttemptTime().orElse(Instant.EPOCH).toEpochMilli();
@@ -145,13 +157,20 @@ final class WireBatches {
         appendMillis == 0
             ? 0
             : fieldSize(messageSize) + computeInt64Size(APPEND_TIME_MS_FIELD_NUMBER, appendMillis);
+    int memberSize =
+        sender == null ? 0 : fieldSize(messageSize) + fieldSize(sender.getSerializedSize());
+    // The tag of a member's message has two bytes.
+    int contentSize =
+        sender != null
+            ? 1 + fieldSize(memberSize)
+            : fieldSize(appendMillis == 0 ? messageSize : timedSize);
     int size =
         (store.isEmpty() ? 0 : computeStringSize(AppendRequest.STORE_FIELD_NUMBER, store))
             + (sendMillis == 0
                 ? 0
                 : computeInt64Size(AppendRequest.SEND_TIME_MS_FIELD_NUMBER, sendMillis))
             + fieldSize(timelineSize)
-            + fieldSize(appendMillis == 0 ? messageSize : timedSize)
+            + contentSize
             + (key.isEmpty() ? 0 : computeStringSize(numbers.key(), key))
             + (hasLast ? computeSInt64Size(numbers.last(), last) : 0)
             + (firstMillis == 0 ? 0 : computeInt64Size(numbers.first(), firstMillis));
@@ -163,7 +182,7 @@ final class WireBatches {
       }
       begin(out, numbers.timeline(), timelineSize);
       writeTimeline(out, timeline);
-      if (appendMillis == 0) {
+      if (appendMillis == 0 && sender == null) {
         begin(out, numbers.message(), messageSize);
         writeMessage(out, item.message());
       }
@@ -179,7 +198,12 @@ final class WireBatches {
       if (sendMillis != 0) {
         out.writeInt64(AppendRequest.SEND_TIME_MS_FIELD_NUMBER, sendMillis);
       }
-      if (appendMillis != 0) {
+      if (sender != null) {
+        begin(out, AppendRequest.MEMBER_MESSAGE_FIELD_NUMBER, memberSize);
+        begin(out, MemberMessage.MESSAGE_FIELD_NUMBER, messageSize);
+        writeMessage(out, item.message());
+        out.writeMessage(MemberMessage.SENDER_FIELD_NUMBER, sender);
+      } else if (appendMillis != 0) {
         begin(out, numbers.timed(), timedSize);
         begin(out, TimedMessage.MESSAGE_FIELD_NUMBER, messageSize);
         writeMessage(out, item.message());

@@ -8,22 +8,31 @@ import static com.google.protobuf.CodedOutputStream.computeUInt64Size;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
 import com.google.protobuf.WireFormat;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tideline.proto.v1.AppendResponse;
+import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.DeliveryServiceGrpc;
+import io.tideline.proto.v1.InboxServiceGrpc;
+import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.MultiplexCall;
 import io.tideline.proto.v1.MultiplexError;
 import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.proto.v1.MultiplexRequest;
 import io.tideline.proto.v1.MultiplexResponse;
+import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.proto.v1.UserServiceGrpc;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -40,25 +49,53 @@ final class WireMultiplex {
   /** A larger request is worth a call of its own, and would hold up those behind it. */
   static final int REQUEST_BYTES_MAX = 16 << 10;
 
-  /** Reads a reply. */
-  interface Decoder<R> {
-    R from(ByteString reply) throws IOException;
-  }
+  private static final Metadata.Key<String> METHODS =
+      Metadata.Key.of("tideline-multiplex-methods", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** Calls of other services never open a stream. */
+  private static final Set<String> SERVICES =
+      Set.of(
+          TimelineServiceGrpc.SERVICE_NAME,
+          MetaServiceGrpc.SERVICE_NAME,
+          CursorServiceGrpc.SERVICE_NAME,
+          MemberServiceGrpc.SERVICE_NAME,
+          DeliveryServiceGrpc.SERVICE_NAME,
+          InboxServiceGrpc.SERVICE_NAME,
+          UserServiceGrpc.SERVICE_NAME,
+          SearchServiceGrpc.SERVICE_NAME);
 
   /**
    * A method that a stream carries.
    *
    * @param field of its request in a call, and of its response in a reply
    */
-  record Kind<R>(MethodDescriptor<byte[], R> method, int field, Decoder<R> decode) {}
+  record Kind<R>(MethodDescriptor<?, R> method, int field) {
+
+    /**
+     * What a call has as its method; empty for one with a field of its own, which all nodes know.
+     */
+    String name() {
+      return field == MultiplexCall.REQUEST_FIELD_NUMBER ? method.getFullMethodName() : "";
+    }
+
+    @SuppressWarnings("unchecked") // Each case makes what the marshaller would.
+    R decode(ByteString reply) throws IOException {
+      MethodDescriptor.Marshaller<R> marshaller = method.getResponseMarshaller();
+      if (marshaller instanceof MethodDescriptor.PrototypeMarshaller<R> typed
+          && typed.getMessagePrototype() instanceof MessageLite prototype) {
+        return (R) prototype.getParserForType().parseFrom(reply);
+      }
+      return EntryPages.BYTES.equals(marshaller) ? (R) reply : marshaller.parse(reply.newInput());
+    }
+  }
 
   static final Kind<AppendResponse> APPEND =
-      new Kind<>(WireBatches.APPEND, MultiplexCall.APPEND_FIELD_NUMBER, AppendResponse::parseFrom);
+      new Kind<>(WireBatches.APPEND, MultiplexCall.APPEND_FIELD_NUMBER);
 
   private static final Kind<?>[] KINDS = {
     APPEND,
-    new Kind<>(WireReads.SCAN, MultiplexCall.SCAN_FIELD_NUMBER, reply -> reply),
-    new Kind<>(WireReads.SYNC, MultiplexCall.SYNC_FIELD_NUMBER, reply -> reply)
+    new Kind<>(WireReads.SCAN, MultiplexCall.SCAN_FIELD_NUMBER),
+    new Kind<>(WireReads.SYNC, MultiplexCall.SYNC_FIELD_NUMBER)
   };
 
   /** The field of a reply that is a failure. */
@@ -76,6 +113,7 @@ final class WireMultiplex {
   private static final int APPENDED = MultiplexReply.APPEND_FIELD_NUMBER << 3 | DELIMITED;
   private static final int SCANNED = MultiplexReply.SCAN_FIELD_NUMBER << 3 | DELIMITED;
   private static final int SYNCED = MultiplexReply.SYNC_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int RESPONSE = MultiplexReply.RESPONSE_FIELD_NUMBER << 3 | DELIMITED;
   private static final int PASSED_ON = MultiplexReply.PASSED_ON_FIELD_NUMBER << 3 | VARINT;
   private static final int ROUTE = MultiplexReply.ROUTE_FIELD_NUMBER << 3 | DELIMITED;
 
@@ -97,7 +135,31 @@ final class WireMultiplex {
         return (Kind<R>) kind;
       }
     }
-    return null;
+    return SERVICES.contains(method.getServiceName()) && !method.equals(WireReads.WIDE_SYNC)
+        ? new Kind<>(method, MultiplexCall.REQUEST_FIELD_NUMBER)
+        : null;
+  }
+
+  /** The methods that a node's headers name. Older nodes name none. */
+  static Set<String> methodsIn(Metadata headers) {
+    String names = headers.get(METHODS);
+    return names == null ? Set.of() : Set.copyOf(List.of(names.split(",", -1)));
+  }
+
+  /** Of a request, which is either encoded or a message. */
+  static int sizeOf(Object request) {
+    return request instanceof byte[] encoded
+        ? encoded.length
+        : ((MessageLite) request).getSerializedSize();
+  }
+
+  static byte[] encode(Object request) {
+    return request instanceof byte[] encoded ? encoded : ((MessageLite) request).toByteArray();
+  }
+
+  /** A MultiplexRequest that cancels calls. */
+  static byte[] cancellation(List<Long> ids) {
+    return MultiplexRequest.newBuilder().addAllCancelledIds(ids).build().toByteArray();
   }
 
   /** A MultiplexRequest, in which each call has the time that is left to it. */
@@ -116,6 +178,9 @@ final class WireMultiplex {
         out.writeUInt64(MultiplexCall.ID_FIELD_NUMBER, call.id);
         out.writeUInt32(MultiplexCall.TIMEOUT_MS_FIELD_NUMBER, timeoutMillis(call, nowNanoTime));
         out.writeByteArray(call.field(), call.request());
+        if (!call.name().isEmpty()) {
+          out.writeString(MultiplexCall.METHOD_FIELD_NUMBER, call.name());
+        }
         if (!call.traceparent().isEmpty()) {
           out.writeString(MultiplexCall.TRACEPARENT_FIELD_NUMBER, call.traceparent());
         }
@@ -131,6 +196,9 @@ final class WireMultiplex {
     return computeUInt64Size(MultiplexCall.ID_FIELD_NUMBER, call.id)
         + computeUInt32Size(MultiplexCall.TIMEOUT_MS_FIELD_NUMBER, timeoutMillis(call, nowNanoTime))
         + computeByteArraySize(call.field(), call.request())
+        + (call.name().isEmpty()
+            ? 0
+            : CodedOutputStream.computeStringSize(MultiplexCall.METHOD_FIELD_NUMBER, call.name()))
         + (call.traceparent().isEmpty()
             ? 0
             : CodedOutputStream.computeStringSize(
@@ -172,7 +240,7 @@ final class WireMultiplex {
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case ID -> id = in.readUInt64();
-        case FAILED, APPENDED, SCANNED, SYNCED -> {
+        case FAILED, APPENDED, SCANNED, SYNCED, RESPONSE -> {
           field = WireFormat.getTagFieldNumber(tag);
           int length = in.readRawVarint32();
           in.skipRawBytes(length);

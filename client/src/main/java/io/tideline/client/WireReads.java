@@ -36,7 +36,7 @@ final class WireReads {
       encoded(TimelineServiceGrpc.getSyncMethod());
 
   /** The same method, for a sync that no stream carries. */
-  private static final MethodDescriptor<byte[], ByteString> WIDE_SYNC =
+  static final MethodDescriptor<byte[], ByteString> WIDE_SYNC =
       encoded(TimelineServiceGrpc.getSyncMethod());
 
   /** The reply to a sync of more timelines would hold up those behind it on a stream. */

@@ -402,6 +402,13 @@ final class MultiplexingTest {
   }
 
   @Test
+  void aNodeThatNamesNoMethodsGetsTheOthersAsPlainCalls() {
+    openStream();
+
+    assertThat(isStreamed(() -> client.heads("chat", List.of(ROOM.identifier())))).isFalse();
+  }
+
+  @Test
   void aLargeRequestIsACallOfItsOwn() {
     openStream();
     Message large = Message.of("text", "x".repeat(WireMultiplex.REQUEST_BYTES_MAX));

@@ -15,8 +15,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -46,14 +48,18 @@ final class BusyClientTest {
   /** Appends that have succeeded on a stream. */
   private final AtomicInteger streamed = new AtomicInteger();
 
+  private final Set<String> streamedMethods = ConcurrentHashMap.newKeySet();
+
   /** By design a listener is told the same of both kinds of call, so this looks at who tells. */
   private void count(String method, String status) {
     String teller = StreamedAttempt.class.getName();
-    if (method.endsWith("/Append")
-        && status.equals("OK")
+    if (status.equals("OK")
         && StackWalker.getInstance()
             .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(teller)))) {
-      streamed.incrementAndGet();
+      streamedMethods.add(method.substring(method.indexOf('/') + 1));
+      if (method.endsWith("/Append")) {
+        streamed.incrementAndGet();
+      }
     }
   }
 
@@ -111,6 +117,58 @@ final class BusyClientTest {
           .extracting(Entry::message)
           .containsExactly(message);
     }
+  }
+
+  @Test
+  void theCallsOfAMessengerShareTheStream() throws Exception {
+    List<String> everyday =
+        List.of(
+            "ChangeMembers",
+            "ListMembers",
+            "Append",
+            "AwaitDelivery",
+            "SyncInbox",
+            "TotalUnread",
+            "ListUserConversations",
+            "CommitCursors",
+            "Update",
+            "Recall",
+            "ReadHistory");
+    try (TestCluster cluster = TestCluster.start(directory, 1);
+        TidelineClient client =
+            connect(TidelineClient.builder().addresses(cluster.grpcAddress(0)));
+        ExecutorService threads = Executors.newCachedThreadPool()) {
+      Messenger messenger = client.messenger("chat").createStores();
+      AtomicInteger users = new AtomicInteger();
+      Callable<Object> chat =
+          Executors.callable(() -> chat(messenger, "user" + users.incrementAndGet()));
+      await()
+          .atMost(LONG)
+          .until(
+              () -> {
+                for (Future<?> caller : threads.invokeAll(Collections.nCopies(CALLERS, chat))) {
+                  caller.get();
+                }
+                return streamedMethods.containsAll(everyday);
+              });
+    }
+  }
+
+  private static void chat(Messenger messenger, String user) {
+    String room = "room of " + user;
+    messenger.join(room, user, "ana");
+    assertThat(messenger.members(room)).containsExactly("ana", user);
+    long id = messenger.send(room, "ana", HELLO).sequenceId();
+    messenger.awaitDelivery(room, id);
+    assertThat(messenger.sync(user, DevicePosition.START).events()).isNotEmpty();
+    assertThat(messenger.conversations(user)).hasSize(1);
+    assertThat(messenger.unread(user).messages()).isOne();
+    messenger.markRead(room, user, id);
+    assertThat(messenger.unread(user).messages()).isZero();
+    messenger.react(room, id, user, "+1");
+    messenger.edit(room, id, Message.of("text", "edited"));
+    messenger.recall(room, id);
+    assertThat(messenger.history(user, room).entries().getFirst().recalled()).isTrue();
   }
 
   @Test

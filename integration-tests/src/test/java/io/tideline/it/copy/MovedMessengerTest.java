@@ -87,6 +87,12 @@ final class MovedMessengerTest {
     assertThat(moved.sync("bob", DevicePosition.START).events())
         .map(event -> event.entry().orElseThrow().message().getString("text"))
         .containsExactly(Optional.of("seen"), Optional.empty());
+    if (way.equals("copy")) {
+      moved.setTtl("team", week.multipliedBy(2));
+      String again = "store copy %s --as %s --from %s --endpoint %3$s --timeout 2m";
+      assertThat(InProcessCli.run(1, again.formatted(chat.store(), moved.store(), endpoint())))
+          .contains("another TTL");
+    }
   }
 
   @Test

@@ -149,6 +149,11 @@ final class Ancestry {
     return written(timeline, "has reader " + copied.reader() + " further than the source");
   }
 
+  /** Of a target that has had delivery: its users may have set the TTL. */
+  ToolException ttlDiffers(Identifier conversation) {
+    return written(conversation, "has another TTL than the source's, and delivery has begun here");
+  }
+
   /** After all of the target was seen. */
   void checkRelated() {
     if (hasContent && !hasCopiedContent) {

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -125,13 +126,22 @@ final class CopyJob {
   }
 
   private void copyTtls(ConversationHistory from, PieceBatches batches) {
-    TtlQueue copied = new TtlQueue(client.history().conversations(target.name()), prefix);
-    Consumer<StoreItem.Ttl> remove = ended -> batches.addTtl(ended.timeline(), Duration.ZERO);
+    ConversationHistory to = client.history().conversations(target.name());
+    boolean isInUse = to.hasEverDelivered();
+    BiConsumer<Identifier, Duration> set =
+        (conversation, ttl) -> {
+          if (isInUse) {
+            throw ancestry.ttlDiffers(conversation);
+          }
+          batches.addTtl(conversation, ttl);
+        };
+    TtlQueue copied = new TtlQueue(to, prefix);
+    Consumer<StoreItem.Ttl> remove = ended -> set.accept(ended.timeline(), Duration.ZERO);
     for (Map.Entry<Identifier, Duration> ttl : from.ttls(prefix)) {
       copied.drainWhile(conversation -> conversation.compareTo(ttl.getKey()) < 0, remove);
       StoreItem.Ttl present = copied.pollIf(ttl.getKey()::equals);
       if (present == null || !present.ttl().equals(ttl.getValue())) {
-        batches.addTtl(ttl.getKey(), ttl.getValue());
+        set.accept(ttl.getKey(), ttl.getValue());
       }
     }
     copied.drainWhile(_ -> true, remove);

@@ -28,6 +28,7 @@ public final class PieceBatches {
   private final Map<Identifier, Duration> ttls = new HashMap<>();
   private int items;
   private long bytes;
+  private boolean takesEditIds;
 
   /** The sum of all batches that were sent. */
   private CompletableFuture<LoadResult> sent =
@@ -53,6 +54,17 @@ public final class PieceBatches {
 
   /** With the id of each edited message's last edit. */
   public void add(TimelinePiece piece, Map<Long, Long> edits) {
+    if (!edits.isEmpty() && !takesEditIds) {
+      // A node before 0.5 would drop them in silence, but refuses this call.
+      var _ =
+          client
+              .history()
+              .conversations(store)
+              .ttls(piece.timeline().values())
+              .iterator()
+              .hasNext();
+      takesEditIds = true;
+    }
     editIds.computeIfAbsent(piece.timeline(), _ -> new HashMap<>()).putAll(edits);
     add(piece);
   }

@@ -111,7 +111,7 @@ public final class Leftovers {
         path,
         store,
         "an unused store",
-        "is %s, which has %s. To begin anew, drop and purge both inboxes and memberships; to keep them, restore or load their conversations first"
-            .formatted(store, content));
+        "is %s, which has %s. To begin anew, drop and purge both inboxes and memberships; to keep them, restore or load their conversations first. A loaded store needs the annotation %s, which load and copy give to the stores that they create"
+            .formatted(store, content, HAD_DELIVERY));
   }
 }

@@ -11,6 +11,7 @@ import io.tideline.proto.v1.Value;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.identifier.IdentifierTooLargeException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -80,16 +81,14 @@ public record InboxRows(List<String> identifierFields) {
     return ProtoFormat.encode(row.setOrigin(origin).build());
   }
 
-  /** The conversation's entry that a COPY was made of. */
-  public Entry original(Entry copy) {
-    Entry.Builder entry =
-        copy.toBuilder()
-            .clearOrigin()
-            .setSequenceId(copy.getOrigin().getSequenceId())
-            .setAppendTimeMs(copy.getOrigin().getAppendTimeMs());
-    Message.Builder fields = entry.getMessageBuilder().removeFields(SEQUENCE_ID_FIELD);
-    identifierFields.forEach(fields::removeFields);
-    return entry.build();
+  /** The names of the fields that a COPY has and its original lacks, in UTF-8. */
+  public byte[][] addedFields() {
+    byte[][] names = new byte[identifierFields.size() + 1][];
+    for (int i = 0; i < identifierFields.size(); i++) {
+      names[i] = identifierFields.get(i).getBytes(StandardCharsets.UTF_8);
+    }
+    names[identifierFields.size()] = SEQUENCE_ID_FIELD.getBytes(StandardCharsets.UTF_8);
+    return names;
   }
 
   /**

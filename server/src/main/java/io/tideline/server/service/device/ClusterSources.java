@@ -13,11 +13,11 @@ import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.SyncResponse;
-import io.tideline.proto.v1.SyncResult;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
+import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.records.MetaListing;
@@ -37,6 +37,9 @@ final class ClusterSources implements Sources, AutoCloseable {
   /** How long a conversation that does not answer may delay the rest of a reply. */
   private static final long CONVERSATION_MILLIS_MAX = 5_000;
 
+  /** Heap of a row with its origin and its event, but for their bytes. */
+  private static final int ROW_BYTES = 320;
+
   private static final ObjectSize SYNCED = ObjectSize.of(SyncResponse.getDescriptor());
 
   /** The node's handlers. None of their methods used here asks for the caller's right. */
@@ -54,7 +57,7 @@ final class ClusterSources implements Sources, AutoCloseable {
   }
 
   @Override
-  public SyncResult inbox(long after, int limit, int bytesMax) throws Exception {
+  public InboxPage inbox(long after, int limit, int bytesMax) throws Exception {
     StoreDescriptor store = device.stores().inboxes();
     SyncRequest request =
         SyncRequest.newBuilder()
@@ -69,14 +72,14 @@ final class ClusterSources implements Sources, AutoCloseable {
             .build();
     Reply reply =
         readers.inboxes().read(request, store, SyncReads.CoverageCut.NONE, context).reply();
-    // Twice: a copy's event has a map of fields of its own.
-    context.reserve(2 * SYNCED.measure(reply.bytes(), reply.size()));
-    SyncResult result =
-        SyncResponse.parser().parseFrom(reply.bytes(), 0, reply.size()).getResults(0);
-    if (result.hasError()) {
-      throw Sources.failure("the inbox", result.getError()).toException();
+    WireFields results = new WireFields(reply.bytes(), 0, reply.size());
+    InboxPage page = InboxPage.of(results.find(SyncResponse.RESULTS_FIELD_NUMBER).inner());
+    if (!page.rows().isEmpty()) {
+      long parsed =
+          page.hasForeignRows() ? SYNCED.measure(reply.bytes(), reply.size()) : reply.size();
+      context.reserve(parsed + (long) ROW_BYTES * page.rows().size());
     }
-    return result;
+    return page;
   }
 
   @Override

@@ -5,7 +5,6 @@ import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.ItemError;
 import io.tideline.server.service.error.Failure;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +12,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The events of one reply, and the first failure that kept any out. */
 final class EventPage {
-  private record Timed(long timeMillis, DeviceEvent event) {}
+  private record Timed(long timeMillis, Event event) implements Comparable<Timed> {
+    @Override
+    public int compareTo(Timed other) {
+      return Long.compare(timeMillis, other.timeMillis);
+    }
+  }
 
   private final Room room;
   private final List<Timed> events = new ArrayList<>();
@@ -34,7 +38,11 @@ final class EventPage {
    * @param conversation empty for a DIRECT event
    */
   boolean add(ByteString conversation, DeviceEvent event, long timeMillis) {
-    if (!room.take(event)) {
+    return add(conversation, new Event.Parsed(event), timeMillis);
+  }
+
+  boolean add(ByteString conversation, Event event, long timeMillis) {
+    if (!room.take(event.size())) {
       return false;
     }
     events.add(new Timed(newestMillis.merge(conversation, timeMillis, Math::max), event));
@@ -52,10 +60,12 @@ final class EventPage {
   }
 
   /** By time. Those of one conversation stay in the order in which they were added. */
-  List<DeviceEvent> events() {
-    return events.stream()
-        .sorted(Comparator.comparingLong(Timed::timeMillis))
-        .map(Timed::event)
-        .toList();
+  List<Event> events() {
+    events.sort(null);
+    List<Event> sorted = new ArrayList<>(events.size());
+    for (Timed timed : events) {
+      sorted.add(timed.event());
+    }
+    return sorted;
   }
 }

@@ -6,6 +6,7 @@ import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.call.OpenStream;
 import io.tideline.server.service.call.Outbound;
 import io.tideline.server.service.error.Check;
@@ -18,6 +19,7 @@ import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.tail.InboxFeed;
 import io.tideline.server.service.tail.Tails;
 import io.tideline.server.service.user.UserGate;
+import java.io.IOException;
 import java.time.InstantSource;
 
 /** InboxService, for accounts and end users. Holds no state. */
@@ -29,6 +31,8 @@ public final class InboxCalls {
 
   /** Heap for each byte of a position: parsed, changed and encoded again. */
   private static final int POSITION_GROWTH = 16;
+
+  private static final ObjectSize RESPONSE = ObjectSize.of(SyncInboxResponse.getDescriptor());
 
   private final Stores stores;
   private final UserGate gate;
@@ -55,7 +59,8 @@ public final class InboxCalls {
     Room room = new Room(limitOf(request), Limits.PAGE_BYTES_DEFAULT);
     Device device = admit(request, context);
     try (ClusterSources sources = new ClusterSources(readers, device, context)) {
-      return Reply.of(begin(request, device, sources).next(room), context);
+      byte[] reply = encode(begin(request, device, sources).next(room), context);
+      return new Reply(reply, reply.length);
     }
   }
 
@@ -79,10 +84,18 @@ public final class InboxCalls {
     var _ = SyncReads.requireSame(device.stores().inboxes(), inboxStoreId);
     try (ClusterSources sources = new ClusterSources(readers, device, context)) {
       Pull pull = begin(request, device, sources);
-      SyncInboxResponse reply = pull.next(new Room(request.getLimit(), TAIL_READ_BYTES_MAX));
+      byte[] reply = encode(pull.next(new Room(request.getLimit(), TAIL_READ_BYTES_MAX)), context);
+      context.reserve(RESPONSE.measure(reply, reply.length));
       return new InboxFeed.Pulled(
-          reply, device.stores().conversations(), pull.position().followed());
+          SyncInboxResponse.parseFrom(reply),
+          device.stores().conversations(),
+          pull.position().followed());
     }
+  }
+
+  private static byte[] encode(PullReply reply, CallContext context) throws IOException {
+    context.reserve(reply.size());
+    return reply.encode();
   }
 
   private static int limitOf(SyncInboxRequest request) {

@@ -1,7 +1,6 @@
 package io.tideline.server.service.device;
 
 import static io.tideline.proto.v1.DeviceEventKind.DEVICE_EVENT_KIND_DIRECT;
-import static io.tideline.proto.v1.DeviceEventKind.DEVICE_EVENT_KIND_MESSAGE;
 import static io.tideline.proto.v1.OriginKind.ORIGIN_KIND_COPY;
 import static io.tideline.proto.v1.OriginKind.ORIGIN_KIND_FOLLOW;
 
@@ -10,15 +9,12 @@ import io.tideline.proto.internal.v1.MemberEvent;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.v1.DeviceEvent;
-import io.tideline.proto.v1.Entry;
-import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.Origin;
-import io.tideline.proto.v1.SyncResult;
+import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.delivery.InboxRows;
-import io.tideline.server.service.validate.Identifiers;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,20 +29,44 @@ import org.jspecify.annotations.Nullable;
  * gap in the device.
  */
 final class InboxWalk {
+  /** A conversation that rows of the page name. */
+  private static final class Conversation {
+    final ByteString key;
+
+    /** An encoded TimelineId. */
+    final byte[] name;
+
+    /** The id after which it is read. The copies through it are sent as they are. */
+    long copiedThrough;
+
+    /** How far it is read; 0 if its copies suffice. */
+    long readThrough;
+
+    @Nullable Excerpt excerpt;
+
+    Conversation(ByteString key, byte[] name, long copiedThrough) {
+      this.key = key;
+      this.name = name;
+      this.copiedThrough = copiedThrough;
+    }
+  }
+
   /**
-   * @param origin null if the row stands only for itself
+   * @param conversation null if the row stands only for itself
    */
-  private record Row(Entry entry, @Nullable Origin origin) {}
+  private record Row(
+      InboxRow stored, Origin origin, @Nullable Conversation conversation, boolean isTrustedCopy) {}
 
   private final Device device;
   private final Sources sources;
   private final Position position;
   private final EventPage page;
   private final InboxRows format;
-  private final Map<ByteString, Excerpt> excerpts = new HashMap<>();
+  private final byte[][] addedFields;
+  private final Map<ByteString, Conversation> named = new HashMap<>();
 
-  /** The id after which each conversation is read. The copies through it are sent as they are. */
-  private final Map<ByteString, Long> copiedThrough = new HashMap<>();
+  /** Those whose copies do not suffice, in the order of need. */
+  private final List<Conversation> needed = new ArrayList<>();
 
   InboxWalk(Device device, Sources sources, Position position, EventPage page) {
     this.device = device;
@@ -54,132 +74,138 @@ final class InboxWalk {
     this.position = position;
     this.page = page;
     this.format = device.stores().rows();
+    this.addedFields = format.addedFields();
   }
 
-  /** Whether the device then has all that the inbox had. */
-  boolean take(SyncResult inbox) throws Exception {
-    if (inbox.getEntriesCount() > 0 && page.room().isFull()) {
-      return false;
+  /** Whether the device then has all that the rows stand for. */
+  boolean take(List<InboxRow> inbox) throws Exception {
+    List<Row> rows = new ArrayList<>(inbox.size());
+    for (InboxRow stored : inbox) {
+      Row row = rowOf(stored);
+      plan(row);
+      rows.add(row);
     }
-    List<Row> rows = inbox.getEntriesList().stream().map(this::rowOf).toList();
-    readConversations(rows);
+    readConversations();
     for (Row row : rows) {
-      Origin origin = row.origin();
-      if (!(origin == null ? takeDirect(row.entry()) : take(row.entry(), origin))) {
+      Conversation conversation = row.conversation();
+      if (!(conversation == null ? takeDirect(row.stored()) : take(row, conversation))) {
         return false;
       }
-      position.passInbox(row.entry().getSequenceId());
+      position.passInbox(row.stored().sequenceId());
     }
-    position.passInbox(inbox.getCoverage().getNextSequenceId() - 1);
-    return !inbox.getCoverage().getHasMore();
+    return true;
   }
 
-  private Row rowOf(Entry entry) {
-    List<IdentifierField> schema = device.stores().conversations().schema();
+  private Row rowOf(InboxRow stored) throws IOException {
+    Origin origin = stored.origin();
+    if (origin == null) {
+      origin = format.originOf(stored.parse()).orElse(Origin.getDefaultInstance());
+    }
+    // The original of an expired copy may live on: its TTL may have been raised since.
+    boolean isTrustedCopy =
+        origin.getKind() == ORIGIN_KIND_COPY
+            && !position.doubts(stored.sequenceId())
+            && !hasExpired(origin);
+    Conversation conversation = named.get(origin.getConversation());
     return new Row(
-        entry,
-        format
-            .originOf(entry)
-            .filter(origin -> Position.isConversation(origin.getConversation(), schema))
-            .orElse(null));
+        stored,
+        origin,
+        conversation != null ? conversation : addConversation(origin.getConversation()),
+        isTrustedCopy);
   }
 
-  /** One read for each conversation whose copies do not suffice, in the order of need. */
-  private void readConversations(List<Row> rows) throws Exception {
-    Map<ByteString, MemberRead> reads = new LinkedHashMap<>();
-    for (Row row : rows) {
-      Origin origin = row.origin();
-      if (origin == null || origin.getKind() == ORIGIN_KIND_FOLLOW) {
-        continue;
-      }
-      ByteString conversation = origin.getConversation();
-      long id = origin.getSequenceId();
-      long after = copiedThrough.computeIfAbsent(conversation, position::idOf);
-      MemberRead planned = reads.get(conversation);
-      // A copy may be older than a recall that the device has passed.
-      if (planned == null
-          && id == after + 1
-          && isTrustedCopy(row.entry())
-          && id > position.removalsAfter(conversation)) {
-        copiedThrough.put(conversation, id);
-      } else if (id > (planned == null ? after : planned.getThrough())) {
-        reads.put(
-            conversation,
-            MemberRead.newBuilder()
-                .setConversation(conversation)
-                .setAfter(after)
-                .setThrough(id)
-                .build());
-      }
+  /** Null if the key is no conversation of the store. */
+  private @Nullable Conversation addConversation(ByteString key) {
+    TimelineId name = Position.conversationOf(key, device.stores().conversations().schema());
+    if (name == null) {
+      return null;
     }
-    Iterator<MemberPage> pages =
-        sources.conversations(List.copyOf(reads.values()), page.room()).iterator();
-    reads
-        .keySet()
-        .forEach(key -> excerpts.put(key, new Excerpt(key, pages.next(), position, page)));
+    Conversation conversation = new Conversation(key, name.toByteArray(), position.idOf(key));
+    named.put(key, conversation);
+    return conversation;
   }
 
-  /** The original of an expired copy may live on: its TTL may have been raised since. */
-  private boolean isTrustedCopy(Entry row) {
-    return row.getOrigin().getKind() == ORIGIN_KIND_COPY
-        && !position.doubts(row.getSequenceId())
-        && !hasExpired(row.getOrigin());
+  private void plan(Row row) {
+    Conversation conversation = row.conversation();
+    if (conversation == null || row.origin().getKind() == ORIGIN_KIND_FOLLOW) {
+      return;
+    }
+    long id = row.origin().getSequenceId();
+    if (conversation.readThrough != 0) {
+      conversation.readThrough = Math.max(conversation.readThrough, id);
+    } else if (id == conversation.copiedThrough + 1
+        && row.isTrustedCopy()
+        && id > position.removalsAfter(conversation.key)) {
+      // Any other copy may be older than a recall that the device has passed.
+      conversation.copiedThrough = id;
+    } else if (id > conversation.copiedThrough) {
+      conversation.readThrough = id;
+      needed.add(conversation);
+    }
   }
 
-  private boolean takeDirect(Entry row) {
+  private void readConversations() throws Exception {
+    List<MemberRead> reads = new ArrayList<>(needed.size());
+    for (Conversation conversation : needed) {
+      reads.add(
+          MemberRead.newBuilder()
+              .setConversation(conversation.key)
+              .setAfter(conversation.copiedThrough)
+              .setThrough(conversation.readThrough)
+              .build());
+    }
+    List<MemberPage> pages = sources.conversations(reads, page.room());
+    for (int i = 0; i < needed.size(); i++) {
+      needed.get(i).excerpt = new Excerpt(needed.get(i).key, pages.get(i), position, page);
+    }
+  }
+
+  private boolean takeDirect(InboxRow row) throws IOException {
+    // A row with an origin was delivered for an earlier store with other identifiers.
+    if (!device.getsDirect() || row.origin() != null) {
+      return true;
+    }
     DeviceEvent event =
         DeviceEvent.newBuilder()
             .setKind(DEVICE_EVENT_KIND_DIRECT)
-            .setSequenceId(row.getSequenceId())
-            .setEntry(row)
+            .setSequenceId(row.sequenceId())
+            .setEntry(row.parse())
             .build();
-    // A row with an origin was delivered for an earlier store with other identifiers.
-    return !device.getsDirect()
-        || row.hasOrigin()
-        || page.add(ByteString.EMPTY, event, row.getAppendTimeMs());
+    return page.add(ByteString.EMPTY, event, row.timeMillis());
   }
 
-  private boolean take(Entry row, Origin origin) throws Exception {
-    ByteString conversation = origin.getConversation();
-    long id = origin.getSequenceId();
-    if (origin.getKind() == ORIGIN_KIND_FOLLOW) {
-      position.followed().add(conversation);
+  private boolean take(Row row, Conversation conversation) throws Exception {
+    long id = row.origin().getSequenceId();
+    if (row.origin().getKind() == ORIGIN_KIND_FOLLOW) {
+      position.followed().add(conversation.key);
       return true;
     }
-    if (id <= position.idOf(conversation)) {
+    if (id <= position.idOf(conversation.key)) {
       return true;
     }
-    if (isTrustedCopy(row) && id <= copiedThrough.getOrDefault(conversation, 0L)) {
-      return takeCopy(row);
+    if (row.isTrustedCopy() && id <= conversation.copiedThrough) {
+      return takeCopy(row, conversation);
     }
-    Excerpt excerpt = Objects.requireNonNull(excerpts.get(conversation));
-    if (isTrustedCopy(row) && id < excerpt.read().getFirstRetainedSequenceId()) {
+    Excerpt excerpt = Objects.requireNonNull(conversation.excerpt);
+    if (row.isTrustedCopy() && id < excerpt.read().getFirstRetainedSequenceId()) {
       // A cap has removed the original, and leaves its copies.
-      return excerpt.takeThrough(id - 1) && takeCopy(row);
+      return excerpt.takeThrough(id - 1) && takeCopy(row, conversation);
     }
     boolean lacksNotices =
-        copiedThrough.getOrDefault(conversation, 0L) + 1
-            < excerpt.read().getFirstRetainedSequenceId();
+        conversation.copiedThrough + 1 < excerpt.read().getFirstRetainedSequenceId();
     if ((lacksNotices && !takeWithdrawals(row)) || !excerpt.takeThrough(id)) {
       return false;
     }
     return id <= excerpt.read().getLastSequenceId() || takeWithdrawals(row);
   }
 
-  private boolean takeCopy(Entry row) {
-    Origin origin = row.getOrigin();
-    DeviceEvent event =
-        DeviceEvent.newBuilder()
-            .setKind(DEVICE_EVENT_KIND_MESSAGE)
-            .setConversation(Identifiers.decode(origin.getConversation().toByteArray()))
-            .setSequenceId(origin.getSequenceId())
-            .setEntry(format.original(row))
-            .setExpireTimeMs(origin.getExpireTimeMs())
-            .build();
-    if (!page.add(origin.getConversation(), event, origin.getAppendTimeMs())) {
+  private boolean takeCopy(Row row, Conversation conversation) {
+    Origin origin = row.origin();
+    Event event = new CopyEvent(row.stored(), origin, conversation.name, addedFields);
+    if (!page.add(conversation.key, event, origin.getAppendTimeMs())) {
       return false;
     }
-    position.move(origin.getConversation(), origin.getSequenceId());
+    position.move(conversation.key, origin.getSequenceId());
     return true;
   }
 
@@ -193,11 +219,11 @@ final class InboxWalk {
    * Recalls and deletions whose notices are trimmed, or follow the user's leaving. They do not move
    * the conversation's id.
    */
-  private boolean takeWithdrawals(Entry row) throws Exception {
-    ByteString conversation = row.getOrigin().getConversation();
+  private boolean takeWithdrawals(Row row) throws Exception {
+    ByteString conversation = row.origin().getConversation();
     int sent = position.sentTargets();
     List<Long> targets =
-        row.getOrigin().getRemovedSequenceIdsList().stream().distinct().skip(sent).toList();
+        row.origin().getRemovedSequenceIdsList().stream().distinct().skip(sent).toList();
     if (targets.isEmpty() || page.room().isFull()) {
       return targets.isEmpty();
     }
@@ -212,7 +238,7 @@ final class InboxWalk {
       return false;
     }
     for (MemberEvent next : read.getEventsList()) {
-      if (!page.add(conversation, next.getEvent(), row.getAppendTimeMs())) {
+      if (!page.add(conversation, next.getEvent(), row.stored().timeMillis())) {
         return false;
       }
       position.sentTargets(sent + targets.indexOf(next.getSequenceId()) + 1);

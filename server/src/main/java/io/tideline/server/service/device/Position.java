@@ -2,27 +2,31 @@ package io.tideline.server.service.device;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 
-import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.DevicePosition;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.delivery.TaggedKeys;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where a device stands: in its inbox, and in each conversation.
@@ -38,14 +42,34 @@ final class Position {
 
   private static final FieldPath PATH = FieldPath.of("position");
 
+  /** An id that the pull has looked up. */
+  private static final class Place implements Comparable<Place> {
+    final long hash;
+    long id;
+    boolean isMoved;
+
+    Place(long hash, long id) {
+      this.hash = hash;
+      this.id = id;
+    }
+
+    @Override
+    public int compareTo(Place other) {
+      return Long.compare(hash, other.hash);
+    }
+  }
+
+  /** The two ids of a conversation. */
+  private record Places(Place messages, Place removals) {}
+
   private final long deliveryId;
   private final DevicePosition given;
   private final DevicePosition.Builder next;
   private final SequencedSet<ByteString> followed;
-  private final Map<ByteString, Long> hashes = new HashMap<>();
+  private final Map<ByteString, Places> places = new HashMap<>();
 
-  /** The ids that replace the given ones, by hash. Most pulls move few of many. */
-  private final TreeMap<Long, Long> moved = new TreeMap<>();
+  /** The ids that replace the given ones. Most pulls move few of many. */
+  private final TreeSet<Place> moved = new TreeSet<>();
 
   private Position(long deliveryId, DevicePosition given) {
     this.deliveryId = deliveryId;
@@ -74,12 +98,13 @@ final class Position {
   }
 
   private static DevicePosition parse(ByteString bytes) {
-    ByteString body = bytes.substring(0, Math.max(0, bytes.size() - Integer.BYTES));
-    if (!bytes.endsWith(checksum(body))) {
+    byte[] sealed = bytes.toByteArray();
+    int size = sealed.length - Integer.BYTES;
+    if (size < 0 || ByteBuffer.wrap(sealed).getInt(size) != checksum(sealed, size)) {
       throw damaged(bytes);
     }
     try {
-      return DevicePosition.parseFrom(body);
+      return DevicePosition.parser().parseFrom(sealed, 0, size);
     } catch (InvalidProtocolBufferException notAPosition) {
       throw damaged(bytes);
     }
@@ -98,7 +123,7 @@ final class Position {
     return isId(position.getInboxAfter())
         && position.getSentTargets() >= 0
         && position.getFollowedCount() <= CONVERSATIONS_MAX
-        && position.getFollowedList().stream().allMatch(key -> isConversation(key, schema))
+        && areConversations(position.getFollowedList(), schema)
         && (position.getFallBackFrom().isEmpty()
             || isConversation(position.getFallBackFrom(), schema));
   }
@@ -107,9 +132,23 @@ final class Position {
     return id >= 0 && id < Long.MAX_VALUE;
   }
 
+  private static boolean areConversations(List<ByteString> keys, List<IdentifierField> schema) {
+    for (ByteString key : keys) {
+      if (!isConversation(key, schema)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   static boolean isConversation(ByteString key, List<IdentifierField> schema) {
+    return conversationOf(key, schema) != null;
+  }
+
+  /** Null if the key is no identifier of this schema. */
+  static @Nullable TimelineId conversationOf(ByteString key, List<IdentifierField> schema) {
     byte[] bytes = key.toByteArray();
-    return IdentifierCodec.isOf(bytes, schema) && IdentifierCodec.border(bytes).isPresent();
+    return IdentifierCodec.isOf(bytes, schema) ? IdentifierCodec.border(bytes).orElse(null) : null;
   }
 
   private static FailureException damaged(ByteString bytes) {
@@ -125,44 +164,53 @@ final class Position {
         why + "; give that of this device's last reply, or none to begin again");
   }
 
-  private static ByteString checksum(ByteString body) {
+  private static int checksum(byte[] bytes, int size) {
     CRC32C crc = new CRC32C();
-    crc.update(body.asReadOnlyByteBuffer());
-    return ByteString.copyFrom(Ints.toByteArray((int) crc.getValue()));
+    crc.update(bytes, 0, size);
+    return (int) crc.getValue();
   }
 
   /** The last id that the device has of a conversation; 0 for none. */
   long idOf(ByteString conversation) {
-    return idAt(hashOf(conversation));
+    return placesOf(conversation).messages().id;
   }
 
   /** After its user has left, the device has the recalls and deletions through this id; else 0. */
   long removalsAfter(ByteString conversation) {
-    return idAt(~hashOf(conversation));
+    return placesOf(conversation).removals().id;
   }
 
   void passRemovals(ByteString conversation, long throughId) {
     if (throughId > 0) {
-      moved.put(~hashOf(conversation), throughId);
+      move(placesOf(conversation).removals(), throughId);
     }
-  }
-
-  private long idAt(long hash) {
-    Long id = moved.get(hash);
-    if (id != null) {
-      return id;
-    }
-    int index = Collections.binarySearch(given.getConversationsList(), hash);
-    return index < 0 ? 0 : given.getSequenceIds(index);
   }
 
   void move(ByteString conversation, long id) {
-    moved.put(hashOf(conversation), id);
+    move(placesOf(conversation).messages(), id);
   }
 
-  private long hashOf(ByteString conversation) {
-    return hashes.computeIfAbsent(
-        conversation, key -> TaggedKeys.hash(deliveryId, key.toByteArray()).asLong());
+  private void move(Place place, long id) {
+    place.id = id;
+    if (!place.isMoved) {
+      place.isMoved = true;
+      moved.add(place);
+    }
+  }
+
+  private Places placesOf(ByteString conversation) {
+    Places found = places.get(conversation);
+    if (found == null) {
+      long hash = TaggedKeys.hash(deliveryId, conversation.toByteArray()).asLong();
+      found = new Places(givenAt(hash), givenAt(~hash));
+      places.put(conversation, found);
+    }
+    return found;
+  }
+
+  private Place givenAt(long hash) {
+    int index = Collections.binarySearch(given.getConversationsList(), hash);
+    return new Place(hash, index < 0 ? 0 : given.getSequenceIds(index));
   }
 
   /** The large groups in the order of their turns. Changes of the set change the position. */
@@ -258,21 +306,23 @@ final class Position {
 
   /** The bytes that a device gets. */
   static ByteString seal(DevicePosition position) {
-    ByteString body = position.toByteString();
-    return body.concat(checksum(body));
+    int size = position.getSerializedSize();
+    byte[] sealed = Arrays.copyOf(position.toByteArray(), size + Integer.BYTES);
+    ByteBuffer.wrap(sealed).putInt(size, checksum(sealed, size));
+    return UnsafeByteOperations.unsafeWrap(sealed);
   }
 
   private void mergeIds() {
     next.clearConversations().clearSequenceIds();
     int count = given.getConversationsCount();
     int index = 0;
-    for (Map.Entry<Long, Long> move : moved.entrySet()) {
-      for (; index < count && given.getConversations(index) <= move.getKey(); index++) {
-        if (given.getConversations(index) < move.getKey()) {
+    for (Place place : moved) {
+      for (; index < count && given.getConversations(index) <= place.hash; index++) {
+        if (given.getConversations(index) < place.hash) {
           add(given.getConversations(index), given.getSequenceIds(index));
         }
       }
-      add(move.getKey(), move.getValue());
+      add(place.hash, place.id);
     }
     for (; index < count; index++) {
       add(given.getConversations(index), given.getSequenceIds(index));

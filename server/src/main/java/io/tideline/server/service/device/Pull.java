@@ -6,7 +6,6 @@ import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.SyncInboxResponse;
-import io.tideline.proto.v1.SyncResult;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
 import java.util.ArrayList;
@@ -69,7 +68,7 @@ final class Pull {
   }
 
   /** Fails only if it cannot get on at all. What cannot be read leaves {@code has_more} set. */
-  SyncInboxResponse next(Room room) throws Exception {
+  PullReply next(Room room) throws Exception {
     if (!position.isOf(device.storesHash())) {
       restart();
     }
@@ -89,15 +88,13 @@ final class Pull {
     if (failure != null && after.equals(given)) {
       throw failure.toException();
     }
-    return SyncInboxResponse.newBuilder()
-        .addAllEvents(page.events())
-        .setPosition(after)
-        .setHasMore(!isComplete)
-        .build();
+    return new PullReply(
+        page.events(),
+        SyncInboxResponse.newBuilder().setPosition(after).setHasMore(!isComplete).build());
   }
 
   private Coverage restart() throws Exception {
-    Coverage inbox = sources.inbox(0, 1, 1).getCoverage();
+    Coverage inbox = sources.inbox(0, 1, 1).coverage();
     position.restart(device, inbox);
     return inbox;
   }
@@ -135,26 +132,30 @@ final class Pull {
     long after = position.inboxAfter();
     // Nearly all doubted rows are dropped.
     int rowsMax = position.doubts(after + 1) ? Limits.PAGE_ENTRIES_MAX : room.events();
-    SyncResult inbox = sources.inbox(after, rowsMax, room.bytes());
-    if (!position.isContinuedBy(inbox.getCoverage())) {
-      position.restart(device, inbox.getCoverage());
+    InboxPage inbox = sources.inbox(after, rowsMax, room.bytes());
+    if (!position.isContinuedBy(inbox.coverage())) {
+      position.restart(device, inbox.coverage());
       return false;
     }
-    if (inbox.getCoverage().getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED) {
-      position.passInbox(Math.max(after, inbox.getCoverage().getFirstRetainedSequenceId() - 1));
+    if (inbox.coverage().getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED) {
+      position.passInbox(Math.max(after, inbox.coverage().getFirstRetainedSequenceId() - 1));
     }
     boolean hasAllGroups =
         position.followed().isEmpty() || readGroups(shareOfGroups(room, inbox), page);
     int groups = position.followed().size();
-    boolean hasInbox = new InboxWalk(device, sources, position, page).take(inbox);
-    return hasInbox && hasAllGroups && position.followed().size() == groups;
+    if (!inbox.rows().isEmpty()
+        && (room.isFull() || !new InboxWalk(device, sources, position, page).take(inbox.rows()))) {
+      return false;
+    }
+    position.passInbox(inbox.coverage().getNextSequenceId() - 1);
+    return !inbox.coverage().getHasMore() && hasAllGroups && position.followed().size() == groups;
   }
 
   /** Half of the room, and what the inbox does not need. */
-  private static Room shareOfGroups(Room room, SyncResult inbox) {
+  private static Room shareOfGroups(Room room, InboxPage inbox) {
     return new Room(
-        Math.max(room.events() / 2, room.events() - inbox.getEntriesCount()),
-        Math.max(room.bytes() / 2, room.bytes() - inbox.getSerializedSize()));
+        Math.max(room.events() / 2, room.events() - inbox.rows().size()),
+        Math.max(room.bytes() / 2, room.bytes() - inbox.size()));
   }
 
   private boolean readGroups(Room share, EventPage page) throws Exception {

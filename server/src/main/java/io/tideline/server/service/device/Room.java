@@ -15,7 +15,10 @@ final class Room {
 
   /** Counts an event if it fits. */
   boolean take(DeviceEvent event) {
-    int size = event.getSerializedSize();
+    return take(event.getSerializedSize());
+  }
+
+  boolean take(int size) {
     if (isFull() || (isUsed && size > bytes)) {
       events = 0;
       return false;

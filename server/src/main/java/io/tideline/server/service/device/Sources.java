@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.v1.ItemError;
-import io.tideline.proto.v1.SyncResult;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import java.util.List;
@@ -12,7 +11,7 @@ import java.util.List;
 /** What a pull reads for one user. Every read is linearizable. */
 interface Sources {
   /** The inbox's rows after an id. */
-  SyncResult inbox(long after, int limit, int bytesMax) throws Exception;
+  InboxPage inbox(long after, int limit, int bytesMax) throws Exception;
 
   /**
    * The conversations of the user's membership records, in order.

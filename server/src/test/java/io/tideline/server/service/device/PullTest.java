@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.testing.Seeds;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.MemberEvent;
 import io.tideline.proto.internal.v1.MemberPage;
@@ -19,6 +20,8 @@ import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.EntryKind;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import io.tideline.proto.v1.SequenceMode;
@@ -26,15 +29,18 @@ import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.SyncResult;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.Samples;
+import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.validate.Identifiers;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -71,6 +77,51 @@ final class PullTest {
   }
 
   @Test
+  void aCopyBecomesItsOriginalAgain() throws Exception {
+    long seed = Seeds.seedOr(65);
+    SplittableRandom random = new SplittableRandom(seed);
+    List<DeviceEvent> expected = new ArrayList<>();
+    for (long id = 1; id <= 100; id++) {
+      Message.Builder message = Message.newBuilder();
+      for (String name : List.of("a", "conversation_", "conversation_sequence_ie", "text", "名字")) {
+        if (random.nextBoolean()) {
+          message.putFields(name, Samples.text("x".repeat(random.nextInt(100))));
+        }
+      }
+      Entry stored =
+          Entry.newBuilder()
+              .setKind(EntryKind.ENTRY_KIND_MESSAGE)
+              .setMessage(message)
+              .setRevision(random.nextInt(2))
+              .build();
+      Origin origin =
+          origin(ORIGIN_KIND_COPY, "a", id)
+              .setExpireTimeMs(random.nextInt(2) * 2L * NOW_MILLIS)
+              .build();
+      sources.rows.add(
+          Entry.newBuilder()
+              .mergeFrom(DEVICE.stores().rows().ofMessage(stored, origin))
+              .setSequenceId(id)
+              .setAppendTimeMs(NOW_MILLIS)
+              .build());
+      expected.add(
+          DeviceEvent.newBuilder()
+              .setKind(DEVICE_EVENT_KIND_MESSAGE)
+              .setConversation(Samples.timeline("a"))
+              .setSequenceId(id)
+              .setEntry(stored.toBuilder().setSequenceId(id).setAppendTimeMs(id))
+              .setExpireTimeMs(origin.getExpireTimeMs())
+              .build());
+    }
+
+    byte[] reply = new Pull(DEVICE, sources, position).next(new Room(100, 1 << 20)).encode();
+
+    assertThat(SyncInboxResponse.parseFrom(reply).getEventsList())
+        .as(Seeds.describe(seed))
+        .isEqualTo(expected);
+  }
+
+  @Test
   void theConversationDecidesWhetherAMessageHasExpired() throws Exception {
     deliver(origin(ORIGIN_KIND_COPY, "a", 1).setExpireTimeMs(NOW_MILLIS));
 
@@ -87,8 +138,7 @@ final class PullTest {
         new Device(
             new DeliveryStores(store(1), store(1), restored), DEVICE.user(), true, NOW_MILLIS);
 
-    assertThat(new Pull(later, sources, position).next(new Room(10, 1 << 20)).getEventsList())
-        .isEmpty();
+    assertThat(new Pull(later, sources, position).next(new Room(10, 1 << 20)).events()).isEmpty();
   }
 
   @Test
@@ -151,7 +201,9 @@ final class PullTest {
   }
 
   private List<String> pull(int limit) throws Exception {
-    SyncInboxResponse page = new Pull(DEVICE, sources, position).next(new Room(limit, 1 << 20));
+    SyncInboxResponse page =
+        SyncInboxResponse.parseFrom(
+            new Pull(DEVICE, sources, position).next(new Room(limit, 1 << 20)).encode());
     position = page.getPosition();
     hasMore = page.getHasMore();
     return Chat.describe(page);
@@ -198,17 +250,19 @@ final class PullTest {
     final Set<ByteString> away = new HashSet<>();
 
     @Override
-    public SyncResult inbox(long after, int limit, int bytesMax) {
+    public InboxPage inbox(long after, int limit, int bytesMax) throws IOException {
       int end = Math.min(rows.size(), (int) after + limit);
-      return SyncResult.newBuilder()
-          .addAllEntries(rows.subList((int) after, end))
-          .setCoverage(
-              Coverage.newBuilder()
-                  .setFirstRetainedSequenceId(1)
-                  .setLastSequenceId(rows.size())
-                  .setNextSequenceId(end + 1L)
-                  .setHasMore(end < rows.size()))
-          .build();
+      SyncResult result =
+          SyncResult.newBuilder()
+              .addAllEntries(rows.subList((int) after, end))
+              .setCoverage(
+                  Coverage.newBuilder()
+                      .setFirstRetainedSequenceId(1)
+                      .setLastSequenceId(rows.size())
+                      .setNextSequenceId(end + 1L)
+                      .setHasMore(end < rows.size()))
+              .build();
+      return InboxPage.of(new WireFields(result.toByteArray()));
     }
 
     @Override

@@ -1,0 +1,36 @@
+package io.tideline.server.service.device;
+
+import com.google.protobuf.CodedOutputStream;
+import io.tideline.proto.v1.SyncInboxResponse;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * A {@link SyncInboxResponse} before it is encoded.
+ *
+ * @param rest its other fields
+ */
+record PullReply(List<Event> events, SyncInboxResponse rest) {
+
+  private static final int EVENTS = SyncInboxResponse.EVENTS_FIELD_NUMBER;
+
+  int size() {
+    int size = rest.getSerializedSize();
+    for (Event event : events) {
+      size += CopyEvent.headerSize(EVENTS, event.size()) + event.size();
+    }
+    return size;
+  }
+
+  byte[] encode() throws IOException {
+    byte[] bytes = new byte[size()];
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    for (Event event : events) {
+      CopyEvent.writeHeader(EVENTS, event.size(), out);
+      event.writeTo(out);
+    }
+    rest.writeTo(out);
+    out.checkNoSpaceLeft();
+    return bytes;
+  }
+}

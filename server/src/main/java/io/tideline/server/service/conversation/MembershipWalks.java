@@ -36,10 +36,6 @@ public final class MembershipWalks {
   private final Forwarding forwarding;
   private final Summaries summaries;
 
-  public MembershipWalks(Stores stores, Forwarding forwarding) {
-    this(stores, forwarding, new Summaries(stores, forwarding));
-  }
-
   public MembershipWalks(Stores stores, Forwarding forwarding, Summaries summaries) {
     this.stores = stores;
     this.forwarding = forwarding;

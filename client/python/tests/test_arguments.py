@@ -5,7 +5,6 @@ import pytest
 
 import tideline
 from tideline import Field, InvalidRequestError, _values, inbox, query
-from tideline.v1 import types_pb2
 
 
 @pytest.mark.parametrize(
@@ -30,7 +29,7 @@ def test_values_keep_their_python_types(store, room):
 
 
 def test_a_node_that_sees_a_value_without_a_kind_is_too_old_for_json(store, room, monkeypatch):
-    monkeypatch.setattr(_values, "encode_value", lambda *_: types_pb2.Value())
+    monkeypatch.setattr(_values, "_fill_value", lambda *_: None)
     with pytest.raises(tideline.TidelineError, match=r'FEATURE_NOT_ACTIVE.*fields\["tool"]'):
         store.append(room, {"tool": None})
 

@@ -1,5 +1,6 @@
 """When a call is tried again."""
 
+import os
 import random
 import secrets
 import time
@@ -19,10 +20,26 @@ RENEWALS_MAX = 3
 # Jitter must not draw from the application's seeded generator.
 _JITTER = random.SystemRandom()
 
+_KEY_LENGTH = 22
+_KEY_STARTS = range(0, 16 * _KEY_LENGTH, _KEY_LENGTH)
+
+# Drawing random bits switches threads, so one draw makes many keys. They count only for their
+# process and hundredth of a second, so that forks and clones of a VM share none.
+_drawn: tuple[object, str, list[int]] = (None, "", [])
+
 
 def new_key() -> str:
     """A message key or request id that differs in forked processes too."""
-    return secrets.token_urlsafe(16)
+    global _drawn
+    here_and_now = os.getpid(), now_ms() // 10
+    drawn_for, text, unused = _drawn
+    try:
+        start = (unused if drawn_for == here_and_now else []).pop()  # Atomic.
+    except IndexError:
+        text = secrets.token_urlsafe(_KEY_STARTS.stop * 3 // 4)
+        start, *unused = _KEY_STARTS
+        _drawn = here_and_now, text, unused
+    return text[start : start + _KEY_LENGTH]
 
 
 def now_ms() -> int:

@@ -9,7 +9,7 @@ import grpc
 from google.protobuf import any_pb2, empty_pb2
 from google.protobuf.unknown_fields import UnknownFieldSet
 
-from tideline.v1 import error_pb2, types_pb2
+from tideline.v1 import error_pb2, timeline_pb2, types_pb2
 
 
 class TidelineError(Exception):
@@ -147,7 +147,10 @@ def closed() -> TidelineError:
 
 
 def of_call(failure: Any, kind: Kind) -> TidelineError:
-    """From a `grpc.RpcError`, whose blocking and asyncio forms share methods but no type."""
+    """From a `MultiplexError`, or a `grpc.RpcError`, whose two forms share methods but no type."""
+    if isinstance(failure, timeline_pb2.MultiplexError):
+        status = _STATUS_NAMES.get(failure.code, "UNKNOWN")
+        return _judge(status, failure.message, failure.detail, kind)
     trailers = dict(tuple(failure.trailing_metadata() or ()))
     detail = _detail(trailers.get("grpc-status-details-bin", b""))
     status, text = failure.code().name, failure.details() or ""

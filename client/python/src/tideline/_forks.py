@@ -17,4 +17,4 @@ def claim_grpc() -> None:
             "this process was forked after its parent had called Tideline, and gRPC cannot work "
             'in it; make the first call after the fork, or start processes with "spawn"'
         )
-    _user = os.getpid()
+    _user = _user or os.getpid()

@@ -2,7 +2,7 @@
 
 import asyncio
 import inspect
-from collections.abc import Awaitable, Callable, Collection
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection
 from typing import Any, TypeAlias, TypeVar
 
 import grpc
@@ -51,6 +51,55 @@ async def wait_any(tasks: Collection[Task[Any]], seconds: float | None) -> bool:
     return bool(done)
 
 
+class Latch:
+    """Is opened once, for one waiter. It costs a fraction of a task."""
+
+    __slots__ = ("_opened",)
+
+    def __init__(self) -> None:
+        self._opened = promise()
+
+    def open(self) -> None:
+        if not self._opened.done():
+            self._opened.set_result(None)
+
+    async def wait(self, seconds: float) -> None:
+        """Returns when it is open, or the time is over."""
+        loop = self._opened.get_loop()
+        tick = int((loop.time() + seconds) / _TICK) + 1
+        alarm = _alarms.get((loop, tick)) or _Alarm(loop, tick)
+        alarm.latches.add(self)
+        try:
+            await self._opened
+        finally:
+            alarm.latches.remove(self)
+            if not alarm.latches:
+                alarm.stop()
+
+
+class _Alarm:
+    """One timer for the latches whose time ends in the same tick."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop, tick: int) -> None:
+        self.latches: set[Latch] = set()
+        self._key = loop, tick
+        self._timer = loop.call_at(tick * _TICK, self._ring)
+        _alarms[self._key] = self
+
+    def stop(self) -> None:
+        self._timer.cancel()
+        _alarms.pop(self._key, None)
+
+    def _ring(self) -> None:
+        self.stop()
+        for latch in self.latches:
+            latch.open()
+
+
+_TICK = 0.005  # In seconds.
+_alarms: dict[tuple[asyncio.AbstractEventLoop, int], _Alarm] = {}
+
+
 class Replies:
     """The replies of one streaming call."""
 
@@ -97,6 +146,9 @@ class Channel:
 
     def stream(self, method: str, request: bytes, headers: Headers) -> Replies:
         return Replies(self._open().unary_stream(method)(request, metadata=headers))
+
+    def duplex(self, method: str, requests: AsyncIterator[bytes], headers: Headers) -> Replies:
+        return Replies(self._open().stream_stream(method)(requests, metadata=headers))
 
     async def close(self) -> None:
         if self._channel is not None and not _forks.is_inherited():

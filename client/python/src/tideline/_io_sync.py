@@ -2,7 +2,7 @@
 
 import threading
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterator
 from concurrent import futures
 from typing import Annotated, Any, TypeAlias, TypeVar
 
@@ -52,6 +52,23 @@ def wait_any(tasks: Collection[Task[Any]], seconds: float | None) -> bool:
     return bool(futures.wait(tasks, seconds, futures.FIRST_COMPLETED).done)
 
 
+class Latch:
+    """Is opened once, for one waiter. It costs a fraction of a task."""
+
+    __slots__ = ("_lock",)
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._lock.acquire()
+
+    def open(self) -> None:
+        self._lock.release()
+
+    def wait(self, seconds: float) -> None:
+        """Returns when it is open, or the time is over."""
+        self._lock.acquire(True, min(seconds, threading.TIMEOUT_MAX))
+
+
 class Replies:
     """The replies of one streaming call."""
 
@@ -88,6 +105,9 @@ class Channel:
 
     def stream(self, method: str, request: bytes, headers: Headers) -> Replies:
         return Replies(self._open().unary_stream(method)(request, metadata=headers))
+
+    def duplex(self, method: str, requests: Iterator[bytes], headers: Headers) -> Replies:
+        return Replies(self._open().stream_stream(method)(requests, metadata=headers))
 
     def close(self) -> None:
         if _forks.is_inherited():  # The connection is the parent's.

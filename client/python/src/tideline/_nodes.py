@@ -69,24 +69,29 @@ class Nodes:
         self.current = self.addresses[0]
         self._cluster_id = cluster_id
         self._generation = 0
-        self._lock = threading.Lock()  # Guards changes of the three fields above.
+        self._binding = self._binding_headers()
+        self._lock = threading.Lock()  # Guards changes of the four fields above.
 
     def headers(self, token: str | None) -> tuple[tuple[str, str], ...]:
-        if token is not None and not _TOKEN.fullmatch(token.strip()):
+        if token is None:
+            return self._binding
+        if not _TOKEN.fullmatch(token.strip()):
             raise ValueError(
                 "the token is empty or has characters that no token has; copy it again"
             )
-        headers = {
-            "authorization": token and f"Bearer {token.strip()}",
-            _CLUSTER_ID: self._cluster_id,
-            _GENERATION: self._generation,
-        }
-        return tuple((name, str(value)) for name, value in headers.items() if value)
+        return (("authorization", f"Bearer {token.strip()}"), *self._binding)
 
     def answered(self, headers: Mapping[str, str]) -> None:
         with self._lock:
-            self._cluster_id = self._cluster_id or headers.get(_CLUSTER_ID)
-            self._generation = max(self._generation, int(headers.get(_GENERATION, 0)))
+            cluster_id = self._cluster_id or headers.get(_CLUSTER_ID)
+            generation = max(self._generation, int(headers.get(_GENERATION, 0)))
+            if cluster_id != self._cluster_id or generation != self._generation:
+                self._cluster_id, self._generation = cluster_id, generation
+                self._binding = self._binding_headers()
+
+    def _binding_headers(self) -> tuple[tuple[str, str], ...]:
+        headers = {_CLUSTER_ID: self._cluster_id, _GENERATION: self._generation}
+        return tuple((name, str(value)) for name, value in headers.items() if value)
 
     def failed(self, address: str, error: TidelineError) -> None:
         is_away = error.status in {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"}

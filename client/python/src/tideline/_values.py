@@ -2,6 +2,7 @@
 
 import json
 import math
+from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -58,24 +59,29 @@ def _encode_float(number: float, field: str) -> float:
 
 
 def encode_value(value: object, field: str) -> types_pb2.Value:
-    match value:
-        case str():
-            return types_pb2.Value(string_value=encode_text(value, field))
-        case bool():
-            return types_pb2.Value(bool_value=value)
-        case int():
-            return types_pb2.Value(int64_value=encode_int(value, field))
-        case float():
-            return types_pb2.Value(double_value=_encode_float(value, field))
-        case bytes() | bytearray() | memoryview():
-            return types_pb2.Value(bytes_value=bytes(value))
-        case GeoPoint():
-            return types_pb2.Value(geo_point_value=encode_point(value))
-        case list() | tuple() if all(isinstance(element, str) for element in value):
-            return types_pb2.Value(string_list_value=encode_strings(value, field))
-        case _:
-            text = json.dumps(_plain(value, field, 0), ensure_ascii=False, separators=(",", ":"))
-            return types_pb2.Value(json_value=encode_text(text, field))
+    encoded = types_pb2.Value()
+    _fill_value(encoded, value, field)
+    return encoded
+
+
+def _fill_value(target: types_pb2.Value, value: object, field: str) -> None:
+    if isinstance(value, str):
+        target.string_value = encode_text(value, field)
+    elif isinstance(value, bool):
+        target.bool_value = value
+    elif isinstance(value, int):
+        target.int64_value = encode_int(value, field)
+    elif isinstance(value, float):
+        target.double_value = _encode_float(value, field)
+    elif isinstance(value, bytes | bytearray | memoryview):
+        target.bytes_value = bytes(value)
+    elif isinstance(value, GeoPoint):
+        target.geo_point_value.CopyFrom(encode_point(value))
+    elif isinstance(value, list | tuple) and all(isinstance(element, str) for element in value):
+        target.string_list_value.CopyFrom(encode_strings(value, field))
+    else:
+        text = json.dumps(_plain(value, field, 0), ensure_ascii=False, separators=(",", ":"))
+        target.json_value = encode_text(text, field)
 
 
 def _plain(value: object, field: str, depth: int) -> object:
@@ -123,17 +129,32 @@ def encode_strings(strings: Iterable[str], field: str) -> types_pb2.StringList:
     return types_pb2.StringList(values=[encode_text(string, field) for string in strings])
 
 
-def encode_fields(fields: Mapping[str, object], path: str) -> dict[str, types_pb2.Value]:
-    if not isinstance(fields, Mapping):
+def encode_fields(fields: Mapping[str, object], path: str) -> Mapping[str, types_pb2.Value]:
+    encoded: defaultdict[str, types_pb2.Value] = defaultdict(types_pb2.Value)
+    _fill_fields(encoded, fields, path)
+    return encoded
+
+
+def _fill_fields(
+    target: Mapping[str, types_pb2.Value], fields: Mapping[str, object], path: str
+) -> None:
+    if not isinstance(fields, (dict, Mapping)):
         raise TypeError(f"{path} must be a dict, not {type(fields).__name__}")
-    return {
-        encode_text(name, f"each name in {path}"): encode_value(value, f'{path}["{name}"]')
-        for name, value in fields.items()
-    }
+    names = f"each name in {path}"
+    for name, value in fields.items():
+        _fill_value(target[encode_text(name, names)], value, f'{path}["{name}"]')
 
 
 def encode_message(message: Mapping[str, object], path: str = "message") -> types_pb2.Message:
-    return types_pb2.Message(fields=encode_fields(message, f"{path}.fields"))
+    encoded = types_pb2.Message()
+    _fill_fields(encoded.fields, message, f"{path}.fields")
+    return encoded
+
+
+def fill_message(target: types_pb2.Message, message: Mapping[str, object]) -> None:
+    """Encodes in place. A constructor copies its arguments, again at each level of a request."""
+    target.SetInParent()
+    _fill_fields(target.fields, message, "message.fields")
 
 
 def decode_message(message: types_pb2.Message) -> dict[str, Any]:
@@ -142,19 +163,21 @@ def decode_message(message: types_pb2.Message) -> dict[str, Any]:
 
 
 def encode_id(timeline: TimelineId) -> identifier_pb2.TimelineId:
-    fields = timeline if isinstance(timeline, tuple) else (timeline,)
-    return identifier_pb2.TimelineId(fields=[_encode_id_field(field) for field in fields])
+    encoded = identifier_pb2.TimelineId()
+    fill_id(encoded, timeline)
+    return encoded
 
 
-def _encode_id_field(field: object) -> identifier_pb2.IdentifierValue:
-    match field:
-        case str():
-            return identifier_pb2.IdentifierValue(string_value=encode_text(field, "timeline"))
-        case int() if not isinstance(field, bool):
-            return identifier_pb2.IdentifierValue(int64_value=encode_int(field, "timeline"))
-        case bytes():
-            return identifier_pb2.IdentifierValue(bytes_value=field)
-        case _:
+def fill_id(target: identifier_pb2.TimelineId, timeline: TimelineId) -> None:
+    target.SetInParent()
+    for field in timeline if isinstance(timeline, tuple) else (timeline,):
+        if isinstance(field, str):
+            target.fields.add().string_value = encode_text(field, "timeline")
+        elif isinstance(field, int) and not isinstance(field, bool):
+            target.fields.add().int64_value = encode_int(field, "timeline")
+        elif isinstance(field, bytes):
+            target.fields.add().bytes_value = field
+        else:
             kind = type(field).__name__
             raise TypeError(f"a timeline is a str, int, bytes or a tuple of these, not {kind}")
 

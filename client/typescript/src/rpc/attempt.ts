@@ -1,17 +1,21 @@
-import type {
-  DescMessage,
-  DescMethodServerStreaming,
-  DescMethodUnary,
-  MessageInitShape,
-  MessageShape,
+import {
+  create,
+  type DescMessage,
+  type DescMethodServerStreaming,
+  type DescMethodUnary,
+  fromBinary,
+  type MessageInitShape,
+  type MessageShape,
+  toBinary,
 } from "@bufbuild/protobuf";
+import { EmptySchema } from "@bufbuild/protobuf/wkt";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { TidelineError } from "../errors.js";
-import { type CallKind, ofCall } from "./failures.js";
-import type { Connection, Link } from "./link.js";
+import { type CallKind, ofCall, ofShared } from "./failures.js";
+import type { CallContext, Connection, Link } from "./link.js";
 import type { Nodes } from "./nodes.js";
-import { parseReply, withRawReply } from "./replies.js";
+import { bytesOf, parseReply, withRawMessages } from "./replies.js";
 import { forward, within } from "./waits.js";
 
 /** One try of a call on one node. It fails with a TidelineError, or with the reason of its signal. */
@@ -36,20 +40,37 @@ export class Attempt {
     request: MessageInitShape<I>,
   ): Promise<MessageShape<O>> {
     const headers = await this.#connect(this.link.calls);
-    // For Connect, 0 means no timeout.
-    const timeoutMs = Math.max(1, Math.ceil(this.endsAt.call - performance.now()));
+    const context = { headers, signal: this.signal, endsAt: this.endsAt.call, learn: this.nodes.learn };
+    const encoded = encode(method.input, request);
+    const alone = () => this.#sendAlone(method, encoded, headers);
     try {
-      const reply = await this.link.calls.transport.unary(
-        withRawReply(method),
-        this.signal,
-        timeoutMs,
-        headers,
-        request,
-      );
-      this.nodes.learn(reply.header);
-      return parseReply(method.output, reply.message);
+      const reply = await (this.link.multiplexer?.send(method, encoded, context, alone) ?? alone());
+      if ("code" in reply) throw ofShared(reply, this.kind);
+      return parseReply(method.output, reply);
     } catch (error) {
       throw this.#decode(error);
+    }
+  }
+
+  async #sendAlone(method: DescMethodUnary, request: Uint8Array, headers: CallContext["headers"]): Promise<Uint8Array> {
+    // For Connect, 0 means no timeout.
+    const timeoutMs = Math.max(1, Math.ceil(this.endsAt.call - performance.now()));
+    const raw = fromBinary(EmptySchema, request);
+    // Connect adds a listener for each call, and many calls may share the signal.
+    const call = new AbortController();
+    const detach = forward(this.signal, call);
+    try {
+      const reply = await this.link.calls.transport.unary(
+        withRawMessages(method),
+        call.signal,
+        timeoutMs,
+        headers,
+        raw,
+      );
+      this.nodes.learn(reply.header);
+      return bytesOf(reply.message);
+    } finally {
+      detach();
     }
   }
 
@@ -66,16 +87,16 @@ export class Attempt {
       within(promise, silenceMs, this.signal, () => new ConnectError(`no heartbeat for ${silenceMs} ms`));
     try {
       const headers = await this.#connect(connection);
-      const requests = createAsyncIterable([request]);
+      const requests = createAsyncIterable([fromBinary(EmptySchema, encode(method.input, request))]);
       const reply = await heard(
-        connection.transport.stream(withRawReply(method), stream.signal, undefined, headers, requests),
+        connection.transport.stream(withRawMessages(method), stream.signal, undefined, headers, requests),
       );
       this.nodes.learn(reply.header);
       const messages = reply.message[Symbol.asyncIterator]();
       for (;;) {
         const next = await heard(messages.next());
         if (next.done) throw new ConnectError("the stream has ended", Code.Unavailable);
-        yield parseReply(method.output, next.value);
+        yield parseReply(method.output, bytesOf(next.value));
       }
     } catch (error) {
       throw this.#decode(error);
@@ -86,27 +107,37 @@ export class Attempt {
     }
   }
 
-  async #connect(connection: Connection): Promise<Headers> {
-    const headers = this.nodes.headers();
+  async #connect(connection: Connection): Promise<CallContext["headers"]> {
+    let token;
     if (this.token) {
       const late = () => new TidelineError("DEADLINE_EXCEEDED", "the token function is late", { retryable: true });
-      const token = await within(this.token, this.endsAt.call - performance.now(), this.signal, late);
-      headers.set("authorization", `Bearer ${token}`);
+      token = await within(this.token, this.endsAt.call - performance.now(), this.signal, late);
     }
     try {
       const late = () => new Error("no answer in time");
-      await within(connection.connect(), this.endsAt.connecting - performance.now(), this.signal, late);
+      this.signal.throwIfAborted();
+      if (!connection.isReady()) {
+        await within(connection.connect(), this.endsAt.connecting - performance.now(), this.signal, late);
+      }
     } catch (cause) {
       this.signal.throwIfAborted();
       const message = `no connection to ${this.link.address}: ${ConnectError.from(cause).rawMessage}`;
       throw new TidelineError("UNAVAILABLE", message, { retryable: true, cause });
     }
     this.isSent = true;
-    return headers;
+    return this.nodes.headers(token);
   }
 
   #decode(error: unknown): unknown {
     if (this.signal.aborted) return this.signal.reason;
     return error instanceof ConnectError ? ofCall(error, this.kind, this.link.address) : error;
+  }
+}
+
+function encode<I extends DescMessage>(schema: I, request: MessageInitShape<I>): Uint8Array {
+  try {
+    return toBinary(schema, create(schema, request));
+  } catch (cause) {
+    throw new TidelineError("MALFORMED_REQUEST", ConnectError.from(cause).rawMessage, { cause });
   }
 }

@@ -44,8 +44,7 @@ export class Caller {
   readonly #tokens: Tokens | undefined;
   readonly #timeoutMs: number;
   readonly #onRetry: ClientOptions["onRetry"];
-  readonly #running = new Set<AbortController>();
-  #isClosed = false;
+  readonly #closing = new AbortController();
 
   constructor(addresses: readonly string[], { tls, token, timeoutMs = 10_000, clusterId, onRetry }: ClientOptions) {
     this.#nodes = new Nodes(addresses, tls === true ? {} : tls === false ? undefined : tls, clusterId);
@@ -59,7 +58,7 @@ export class Caller {
 
   /** @internal */
   get isClosed(): boolean {
-    return this.#isClosed;
+    return this.#closing.signal.aborted;
   }
 
   /** @internal The options of a call whose node may wait for so long before it answers. */
@@ -140,27 +139,26 @@ export class Caller {
         }
       }
     } catch (error) {
-      if (!this.#isClosed) throw error;
+      if (!this.isClosed) throw error;
     } finally {
       end();
     }
   }
 
   close(): void {
-    this.#isClosed = true;
-    for (const call of this.#running) call.abort(closed());
+    this.#closing.abort(closed());
     for (const link of this.#nodes.links) link.close();
   }
 
   #begin(outer: AbortSignal | undefined) {
-    if (this.#isClosed) throw closed();
-    outer?.throwIfAborted();
+    if (this.isClosed) throw closed();
+    // A signal for each call would be a fifth of an append's cost.
+    if (!outer) return { signal: this.#closing.signal, end: () => undefined };
+    outer.throwIfAborted();
     const controller = new AbortController();
-    const detach = forward(outer, controller);
-    this.#running.add(controller);
+    const detachers = [forward(outer, controller), forward(this.#closing.signal, controller)];
     const end = () => {
-      detach();
-      this.#running.delete(controller);
+      for (const detach of detachers) detach();
     };
     return { signal: controller.signal, end };
   }

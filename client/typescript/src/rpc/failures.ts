@@ -2,6 +2,7 @@
 import { Code, type ConnectError } from "@connectrpc/connect";
 import { type Reason, TidelineError } from "../errors.js";
 import { type ErrorDetail, ErrorDetailSchema, ErrorReason } from "../gen/tideline/v1/error_pb.js";
+import type { MultiplexError } from "../gen/tideline/v1/timeline_pb.js";
 import type { ItemError } from "../gen/tideline/v1/types_pb.js";
 import { keepingByteOrderMarks } from "./replies.js";
 
@@ -47,9 +48,6 @@ const VALUE = /(fields\[".*"]|\.comparison\.value)$/s;
 export function ofCall(error: ConnectError, kind: CallKind, address: string): TidelineError {
   const [detail] = keepingByteOrderMarks(() => error.findDetails(ErrorDetailSchema));
   if (detail) return ofDetail(detail, error.code, error.rawMessage, kind);
-  if (error.rawMessage.startsWith("serialize binary")) {
-    return new TidelineError("MALFORMED_REQUEST", error.rawMessage, { cause: error });
-  }
   const reason = WITHOUT_DETAIL[error.code] ?? "UNAVAILABLE";
   const code = reason === "UNAVAILABLE" ? Code.Unavailable : error.code;
   const hint = /^HTTP \d+$/.test(error.rawMessage) ? "; is this the right port of a node?" : "";
@@ -57,6 +55,12 @@ export function ofCall(error: ConnectError, kind: CallKind, address: string): Ti
     ...verdict(reason, code, kind),
     cause: error,
   });
+}
+
+/** The error of one call on a shared stream. */
+export function ofShared({ code, message, detail }: MultiplexError, kind: CallKind): TidelineError {
+  if (!detail) return new TidelineError("OTHER", message, verdict("OTHER", code, kind));
+  return ofDetail(detail, code, message, kind);
 }
 
 /** The error of one item in a reply about several. */

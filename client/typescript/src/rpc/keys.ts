@@ -3,10 +3,25 @@ import { base64Encode } from "@bufbuild/protobuf/wire";
 import { encodeText } from "../data/scalars.js";
 import { invalid, TidelineError } from "../errors.js";
 
+const KEY_BYTES = 16;
+
+/** Drawing costs the same for one key as for many. They last a millisecond, so that clones of a VM share none. */
+const drawn = { bytes: new Uint8Array(32 * KEY_BYTES), left: 0, atMs: 0 };
+
+/** Pages without TLS have no randomUUID. */
+function randomKey(): string {
+  const nowMs = Date.now();
+  if (drawn.left === 0 || drawn.atMs !== nowMs) {
+    drawn.left = crypto.getRandomValues(drawn.bytes).length;
+    drawn.atMs = nowMs;
+  }
+  drawn.left -= KEY_BYTES;
+  return base64Encode(drawn.bytes.subarray(drawn.left, drawn.left + KEY_BYTES), "url");
+}
+
 /** The caller's key, or 128 random bits. */
 export function chooseKey(given: string | undefined, field: string): string {
-  // Pages without TLS have no randomUUID.
-  if (given === undefined) return base64Encode(crypto.getRandomValues(new Uint8Array(16)), "url");
+  if (given === undefined) return randomKey();
   // For a node an empty key is none, so a retry would write twice.
   if (given === "") throw invalid("REQUIRED", field, "empty", "1 to 128 bytes, or undefined");
   return encodeText(given, field);

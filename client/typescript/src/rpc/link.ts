@@ -1,4 +1,5 @@
 import type { Transport } from "@connectrpc/connect";
+import type { Multiplexer } from "./multiplexer.js";
 
 /** Certificates and keys in PEM form: their contents, not their paths. Browsers use their own. */
 export interface TlsOptions {
@@ -10,8 +11,21 @@ export interface TlsOptions {
 }
 
 /** @internal */
+export interface CallContext {
+  /** The same object for as long as they stay the same. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly signal: AbortSignal;
+  /** On the clock of `performance.now`. */
+  readonly endsAt: number;
+  /** Takes the headers of the node's answer. */
+  readonly learn: (reply: Pick<Headers, "get">) => void;
+}
+
+/** @internal */
 export interface Connection {
   readonly transport: Transport;
+  /** Whether `connect` has nothing to do. */
+  isReady(): boolean;
   /** Rejects if the node is known to be unreachable. No request has been sent then. */
   connect(): Promise<void>;
 }
@@ -26,6 +40,8 @@ export interface Link {
   readonly isEncrypted: boolean;
   /** For calls with one reply. */
   readonly calls: Connection;
+  /** Shares a stream on that connection among them. Browsers have no such streams. */
+  readonly multiplexer?: Multiplexer;
   /** A connection with room for one more stream, until `release`. */
   reserve(): Connection & { release(): void };
   close(): void;

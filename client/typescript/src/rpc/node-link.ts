@@ -2,6 +2,7 @@ import type { SecureClientSessionOptions } from "node:http2";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { invalid } from "../errors.js";
 import type { Link, TlsOptions } from "./link.js";
+import { Multiplexer } from "./multiplexer.js";
 import { Sessions } from "./node-sessions.js";
 
 const ADDRESS = /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d{1,5}))?$/i;
@@ -29,6 +30,7 @@ export function openLink(address: string, tls: TlsOptions | undefined): Link {
     address,
     isEncrypted: tls !== undefined,
     calls,
+    multiplexer: new Multiplexer(calls.sessions),
     reserve() {
       const shared = ofTails.find(({ tails }) => tails < TAILS_PER_CONNECTION) ?? { connection: open(), tails: 0 };
       if (!ofTails.includes(shared)) ofTails.push(shared);
@@ -46,6 +48,8 @@ function openConnection(baseUrl: string, options: SecureClientSessionOptions) {
   const sessionManager = new Sessions(new URL(baseUrl).origin, options);
   return {
     transport: createGrpcTransport({ baseUrl, sessionManager }),
+    sessions: sessionManager,
+    isReady: () => sessionManager.ready !== undefined,
     async connect() {
       await sessionManager.open();
     },

@@ -16,7 +16,7 @@ const CONNECT_TIMEOUT_MS = 20_000;
 
 const IDLE_TIMEOUT_MS = 15 * 60_000;
 
-/** One HTTP/2 connection. It keeps the process alive only while it has a stream or awaits an answer. */
+/** One HTTP/2 connection. It keeps the process alive only while it has a busy stream or awaits an answer. */
 export class Session {
   readonly #http2: ClientHttp2Session;
   readonly #onEnd: () => void;
@@ -62,6 +62,11 @@ export class Session {
     return this.#heardAt > 0;
   }
 
+  /** Whether `check` would succeed at once. */
+  get isReady(): boolean {
+    return this.isOpen && !this.#awaited && Date.now() - this.#heardAt <= PING_INTERVAL_MS;
+  }
+
   /** Waits until the node is known to be there, or gives the reason why it is not. */
   async check(): Promise<Error | undefined> {
     if (Date.now() - this.#heardAt > PING_INTERVAL_MS) this.#ping();
@@ -70,14 +75,26 @@ export class Session {
 
   request(headers: OutgoingHttpHeaders): ClientHttp2Stream {
     const stream = this.#http2.request(headers);
+    this.hold();
+    return stream.once("close", () => {
+      this.release();
+    });
+  }
+
+  /** A stream that is busy only between `hold` and `release`. */
+  requestIdle(headers: OutgoingHttpHeaders): ClientHttp2Stream {
+    return this.#http2.request(headers);
+  }
+
+  hold(): void {
     if (this.#streams++ === 0) {
       this.#http2.ref();
       this.#keepalive.refresh();
     }
-    stream.once("close", () => {
-      if (--this.#streams === 0) this.#http2.unref();
-    });
-    return stream;
+  }
+
+  release(): void {
+    if (--this.#streams === 0) this.#http2.unref();
   }
 
   carries(stream: ClientHttp2Stream): boolean {

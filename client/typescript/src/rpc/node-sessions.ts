@@ -16,6 +16,11 @@ export class Sessions {
     private readonly options: SecureClientSessionOptions,
   ) {}
 
+  /** The connection that `open` would give without waiting. */
+  get ready(): Session | undefined {
+    return this.#newest?.isReady ? this.#newest : undefined;
+  }
+
   /** Replaces a connection that turns out to be dead, and rejects if a new one fails. */
   async open(): Promise<Session> {
     for (;;) {

@@ -1,6 +1,6 @@
 import { openLink } from "#link";
 import { invalid, promised } from "../errors.js";
-import type { Link, TlsOptions } from "./link.js";
+import type { CallContext, Link, TlsOptions } from "./link.js";
 
 const CLUSTER_ID = "tideline-cluster-id";
 const GENERATION = "tideline-generation";
@@ -15,6 +15,7 @@ export class Nodes {
   #clusterId: string | undefined;
   /** Of the newest unsafe recovery that a reply has told of. Nodes that it has fenced refuse calls that name it. */
   #generation = 0n;
+  #last: { token: string | undefined; headers: CallContext["headers"] } | undefined;
 
   constructor(addresses: readonly string[], tls: TlsOptions | undefined, clusterId: string | undefined) {
     if (addresses.length === 0) throw invalid("REQUIRED", "addresses", "empty", "at least one address");
@@ -31,16 +32,22 @@ export class Nodes {
     if (failed === this.current()) this.#index = (this.#index + 1) % this.links.length;
   }
 
-  headers(): Headers {
-    const headers = new Headers();
-    if (this.#clusterId !== undefined) headers.set(CLUSTER_ID, this.#clusterId);
-    if (this.#generation > 0n) headers.set(GENERATION, String(this.#generation));
+  headers(token: string | undefined): CallContext["headers"] {
+    if (this.#last && this.#last.token === token) return this.#last.headers;
+    const headers: Record<string, string> = {};
+    if (token !== undefined) headers.authorization = `Bearer ${token}`;
+    if (this.#clusterId !== undefined) headers[CLUSTER_ID] = this.#clusterId;
+    if (this.#generation > 0n) headers[GENERATION] = String(this.#generation);
+    this.#last = { token, headers };
     return headers;
   }
 
-  learn(reply: Headers): void {
-    this.#clusterId ??= reply.get(CLUSTER_ID) ?? undefined;
-    const generation = reply.get(GENERATION) ?? "";
-    if (/^\d+$/.test(generation) && BigInt(generation) > this.#generation) this.#generation = BigInt(generation);
-  }
+  readonly learn: CallContext["learn"] = (reply) => {
+    const clusterId = this.#clusterId ?? reply.get(CLUSTER_ID) ?? undefined;
+    const told = reply.get(GENERATION) ?? "";
+    const generation = /^\d+$/.test(told) && BigInt(told) > this.#generation ? BigInt(told) : this.#generation;
+    if (clusterId !== this.#clusterId || generation !== this.#generation) this.#last = undefined;
+    this.#clusterId = clusterId;
+    this.#generation = generation;
+  };
 }

@@ -14,13 +14,18 @@ import { Code, ConnectError } from "@connectrpc/connect";
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
 
-/** The same method, whose replies keep all their fields as unknown ones. */
-export function withRawReply<M extends DescMethod>(method: M): Omit<M, "output"> & { output: typeof EmptySchema } {
-  return { ...method, output: EmptySchema };
+type Raw<M> = Omit<M, "input" | "output"> & Record<"input" | "output", typeof EmptySchema>;
+
+/** The same method, whose requests and replies keep all their fields as unknown ones. */
+export function withRawMessages<M extends DescMethod>(method: M): Raw<M> {
+  return { ...method, input: EmptySchema, output: EmptySchema };
 }
 
-export function parseReply<O extends DescMessage>(schema: O, raw: Message<"google.protobuf.Empty">): MessageShape<O> {
-  const bytes = toBinary(EmptySchema, raw);
+export function bytesOf(raw: Message<"google.protobuf.Empty">): Uint8Array {
+  return toBinary(EmptySchema, raw);
+}
+
+export function parseReply<O extends DescMessage>(schema: O, bytes: Uint8Array): MessageShape<O> {
   try {
     return keepingByteOrderMarks(() => fromBinary(schema, bytes));
   } catch (cause) {

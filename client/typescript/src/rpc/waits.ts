@@ -23,31 +23,29 @@ async function race<T>(
   begin: (resolve: (value: T) => void, reject: (reason: unknown) => void) => () => void,
 ): Promise<T> {
   let timer: ReturnType<typeof setTimeout> | undefined;
-  let abort = (): void => undefined;
+  let detach = (): void => undefined;
   try {
     return await new Promise<T>((resolve, reject) => {
       timer = setTimeout(begin(resolve, reject), ms);
-      abort = () => {
-        reject(signal.reason as Error);
-      };
-      if (signal.aborted) abort();
-      signal.addEventListener("abort", abort);
+      detach = forward(signal, { abort: reject });
     });
   } finally {
     clearTimeout(timer);
-    signal.removeEventListener("abort", abort);
+    detach();
   }
 }
 
+type Follower = Pick<AbortController, "abort">;
+
 /** One listener serves all calls that share a signal. Node.js warns of the eleventh, and walks all to add one. */
-const followers = new WeakMap<AbortSignal, Set<AbortController>>();
+const followers = new WeakMap<AbortSignal, Set<Follower>>();
 
 function abortFollowers(this: AbortSignal): void {
   for (const controller of followers.get(this) ?? []) controller.abort(this.reason);
 }
 
 /** Aborts the controller when the signal does. Returns the function that ends this. */
-export function forward(signal: AbortSignal | undefined, controller: AbortController): () => void {
+export function forward(signal: AbortSignal | undefined, controller: Follower): () => void {
   if (!signal) return () => undefined;
   if (signal.aborted) controller.abort(signal.reason);
   const controllers = followers.get(signal) ?? new Set();

@@ -9,6 +9,7 @@ export function openLink(address: string): Link {
   }
   const calls = {
     transport: createConnectTransport({ baseUrl: address, useBinaryFormat: true }),
+    isReady: () => true,
     connect: () => Promise.resolve(),
   };
   return {

@@ -8,7 +8,15 @@ from tideline._async.calls import StoreCalls
 from tideline._attempts import Attempts, new_key
 from tideline._errors import Kind, TidelineError
 from tideline._model import Appended, FannedOut
-from tideline._values import TimelineId, encode_id, encode_ids, encode_message, encode_text
+from tideline._values import (
+    TimelineId,
+    encode_id,
+    encode_ids,
+    encode_message,
+    encode_text,
+    fill_id,
+    fill_message,
+)
 from tideline.v1 import identifier_pb2
 from tideline.v1 import timeline_pb2 as wire
 
@@ -36,11 +44,11 @@ class Appends(StoreCalls):
         """Appends one message. Pass your own `key` to repeat this safely after your own crash."""
         request = wire.AppendRequest(
             store=self._store,
-            timeline=encode_id(timeline),
-            message=encode_message(message),
             message_key=key_or_new(key),
             expected_last_sequence_id=expected_last_id,
         )
+        fill_id(request.timeline, timeline)
+        fill_message(request.message, message)
         reply = await self._caller.call(
             lambda attempts: _timed(request, attempts),
             wire.AppendResponse,

@@ -10,6 +10,7 @@ import grpc
 from google.protobuf.message import Message
 
 from tideline import _errors
+from tideline._async.link import Link
 from tideline._attempts import RENEWALS_MAX, Attempts
 from tideline._errors import Kind, TidelineError
 from tideline._io_async import Channel, Replies, Supplied, resolve, sleep
@@ -69,14 +70,18 @@ class Caller:
         self.is_closed = False
         self._token = token
         self._trust = None if tls is None else credentials(tls)
-        self._channels = {each: Channel(each, self._trust) for each in self.nodes.addresses}
+        self._links = {
+            each: Link(Channel(each, self._trust), self.nodes) for each in self.nodes.addresses
+        }
         # Address, channel and streams. A tail gives its place back by dropping its `Replies`.
         self._of_tails: list[tuple[str, Channel, WeakSet[Replies]]] = []
         self._lock = threading.Lock()  # Guards the choice of a place.
 
     async def close(self) -> None:
         self.is_closed = True
-        for channel in [*self._channels.values(), *(each for _, each, _ in self._of_tails)]:
+        for link in self._links.values():
+            await link.close()
+        for _, channel, _ in list(self._of_tails):
             await channel.close()
 
     def stream(self, address: str, request: Message, token: str | None) -> Replies:
@@ -131,16 +136,18 @@ class Caller:
             raise _errors.closed()
         address = self.nodes.current
         try:
-            reply, headers = await self._channels[address].unary(
+            reply = await self._links[address].send(
                 METHODS[request.DESCRIPTOR.full_name, False],
                 request.SerializeToString(),
-                self.nodes.headers(token),
-                attempts.limit(len(self._channels)),
+                reply_type,
+                token,
+                attempts.limit(len(self._links)),
             )
         except grpc.RpcError as failure:
             raise await self.judge(failure, address, token, attempts) from None
-        self.nodes.answered(headers)
-        return reply_type.FromString(reply)
+        if isinstance(reply, timeline_pb2.MultiplexError):
+            raise await self.judge(reply, address, token, attempts)
+        return reply
 
     async def token(self) -> str | None:
         if self._token is None or isinstance(self._token, str):
@@ -151,7 +158,11 @@ class Caller:
         return token
 
     async def judge(
-        self, failure: grpc.RpcError, address: str, token: str | None, attempts: Attempts
+        self,
+        failure: grpc.RpcError | timeline_pb2.MultiplexError,
+        address: str,
+        token: str | None,
+        attempts: Attempts,
     ) -> TidelineError:
         """The error of a failed attempt. A refused token is no refusal if there is a new one."""
         error = _errors.of_call(failure, attempts.kind)

@@ -8,10 +8,10 @@ from tideline import _errors
 from tideline._async.appends import _timed, key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._errors import InvalidRequestError, Kind, TidelineError
-from tideline._values import decode_time, encode_id, encode_message, encode_user
+from tideline._values import decode_time, encode_id, encode_text, fill_id, fill_message
 from tideline.messenger import PartitionBacklog, Sent
 from tideline.v1 import members_pb2 as wire
-from tideline.v1.timeline_pb2 import AppendRequest, AppendResponse, MemberMessage
+from tideline.v1.timeline_pb2 import AppendRequest, AppendResponse
 
 
 class Sends(StoreCalls):
@@ -29,14 +29,10 @@ class Sends(StoreCalls):
         Once this returns, the cluster delivers it. `wait` also waits for that, with a timeout of
         its own; see `Sent.wait_error`.
         """
-        request = AppendRequest(
-            store=self._store,
-            timeline=encode_id(conversation),
-            member_message=MemberMessage(
-                message=encode_message(message), sender=encode_user(sender, "sender")
-            ),
-            message_key=key_or_new(key),
-        )
+        request = AppendRequest(store=self._store, message_key=key_or_new(key))
+        fill_id(request.timeline, conversation)
+        fill_message(request.member_message.message, message)
+        request.member_message.sender.string_value = encode_text(sender, "sender")
         sent = await self._append(request)
         if wait:
             try:

@@ -125,7 +125,12 @@ final class FaultProxy implements AutoCloseable {
     }
 
     @Override
-    public ServerMethodDefinition<?, ?> lookupMethod(String name, @Nullable String authority) {
+    public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
+        String name, @Nullable String authority) {
+      // Faults are planned for plain calls, on which a client stays if it is refused a stream.
+      if (name.endsWith("/Multiplex")) {
+        return null;
+      }
       return ServerMethodDefinition.create(
           MethodDescriptor.newBuilder(Wire.BYTES, Wire.BYTES)
               .setType(MethodDescriptor.MethodType.SERVER_STREAMING)

@@ -1,0 +1,111 @@
+"""Chooses for each request to a node between a shared stream and a call of its own.
+
+A gRPC call costs several times the rest of an append. So a busy client opens a Multiplex stream,
+and uses it once the node has answered on it. An old node, or a proxy that does not stream, needs no
+case of its own: calls stay plain. A client that is not busy has no stream, thread or task.
+"""
+
+import threading
+import time
+from collections import deque
+from typing import TypeVar
+
+from google.protobuf.message import Message
+
+from tideline import _envelopes, _errors, _forks
+from tideline._async.shared_stream import PATIENCE, SharedStream
+from tideline._io_async import Channel, Headers, Task, spawn, wait_any
+from tideline._nodes import Nodes
+from tideline.v1.timeline_pb2 import MultiplexError
+
+R = TypeVar("R", bound=Message)
+
+# With so many calls in flight, a stream pays.
+_BUSY_CALLS = 3
+
+# Behind so many, a call is done sooner if it waits for a stream that is opening.
+_CROWD_CALLS = 64
+
+# A larger request would hold up those behind it.
+_REQUEST_BYTES_MAX = 16 << 10
+
+# Each token has its own. A node allows 32 on a connection, including retired ones.
+_STREAMS_MAX = 8
+
+# These wait on purpose, so they are no sign of a busy client.
+_WAITING_METHODS = ("/AwaitDelivery", "/EraseUser", "/ReadChanges")
+
+
+class Link:
+    """The calls with one reply to one node. Thread-safe."""
+
+    def __init__(self, channel: Channel, nodes: Nodes) -> None:
+        self._channel = channel
+        self._nodes = nodes
+        self._in_flight: deque[None] = deque()  # A counter that needs no lock.
+        self._lock = threading.Lock()  # Guards changes of the fields below.
+        # A stream that has failed stays for its life, which is the pause before the next.
+        self._streams: dict[Headers, SharedStream] = {}
+        self._readers: dict[Task[None], SharedStream] = {}
+        self._is_closed = False
+
+    async def send(
+        self, method: str, request: bytes, reply_type: type[R], token: str | None, seconds: float
+    ) -> R | MultiplexError:
+        """A call of its own fails with a `grpc.RpcError` instead."""
+        headers = self._nodes.headers(token)
+        is_of_end_user = token is not None and "." in token  # Nodes give them no stream.
+        if is_of_end_user or len(request) > _REQUEST_BYTES_MAX or method.endswith(_WAITING_METHODS):
+            return reply_type.FromString(await self._alone(method, request, headers, seconds))
+        self._in_flight.append(None)
+        try:
+            calls, begun = len(self._in_flight), time.monotonic()
+            if calls >= _BUSY_CALLS and (stream := self._stream(headers, begun)):
+                may_wait = calls > _CROWD_CALLS and seconds > 2 * PATIENCE
+                reply = await stream.call(method, request, seconds, may_wait)
+                if reply is not None:
+                    return _envelopes.decode_reply(reply, reply_type)
+                seconds -= time.monotonic() - begun
+            return reply_type.FromString(await self._alone(method, request, headers, seconds))
+        finally:
+            self._in_flight.pop()
+
+    async def _alone(self, method: str, request: bytes, headers: Headers, seconds: float) -> bytes:
+        if self._is_closed:
+            raise _errors.closed()
+        reply, reply_headers = await self._channel.unary(method, request, headers, seconds)
+        self._nodes.answered(reply_headers)
+        return reply
+
+    def _stream(self, headers: Headers, now: float) -> SharedStream | None:
+        _forks.claim_grpc()
+        last = self._streams.get(headers)
+        if last is not None and now < last.retires_at:
+            return last
+        with self._lock:
+            self._streams = {key: it for key, it in self._streams.items() if now < it.retires_at}
+            has_room = len(self._streams) < _STREAMS_MAX and not self._is_closed
+            if has_room and headers not in self._streams:
+                self._open(headers, SharedStream(last is None or bool(last.methods)))
+            return self._streams.get(headers)
+
+    def _open(self, headers: Headers, stream: SharedStream) -> None:
+        self._streams[headers] = stream
+        self._readers = {task: it for task, it in self._readers.items() if not task.done()}
+        try:
+            self._readers[spawn(lambda: stream.run(self._channel, headers, self._nodes))] = stream
+        except RuntimeError as no_thread:  # Plain calls need none.
+            stream.end(str(no_thread))
+
+    async def close(self) -> None:
+        if _forks.is_inherited():  # The streams and the connection are the parent's.
+            return
+        with self._lock:
+            self._is_closed = True
+        try:
+            for reader, stream in self._readers.items():
+                stream.end("the client is closed")
+                if not reader.done():
+                    await wait_any([reader], PATIENCE)
+        finally:
+            await self._channel.close()

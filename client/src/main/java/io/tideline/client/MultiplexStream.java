@@ -100,6 +100,11 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   /** The network's thread, if it has handed out all replies of the last message itself. */
   private volatile @Nullable Executor handingOut;
 
+  /**
+   * Whether a node or proxy waits for the end of the requests. If not, cancellations may follow.
+   */
+  private volatile boolean mustHalfClose;
+
   // Guarded by this.
   private final Map<Long, StreamedAttempt<?>> waiting = new HashMap<>();
   private final Queue<StreamedAttempt<?>> unsent = new ArrayDeque<>();
@@ -266,7 +271,7 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
       // A node that hangs would not end it, and closing the client would wait for that.
       isCancelled = true;
       call.cancel("the client needs the stream no more", null);
-    } else if (isAllSent && !isHalfClosed) {
+    } else if (isAllSent && mustHalfClose && !isHalfClosed) {
       isHalfClosed = true;
       call.halfClose();
     }
@@ -296,14 +301,15 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
       if (waiting.remove(attempt.id) == null) {
         return;
       }
-      isUnfit = !hasReplied && status.getCode() == Status.Code.DEADLINE_EXCEEDED;
-      tellsNode =
-          attempt.isSent && !methods.isEmpty() && attempt.deadlineNanoTime() - clock.nanoTime() > 0;
+      isUnfit =
+          !hasReplied && !attempt.takesLong() && status.getCode() == Status.Code.DEADLINE_EXCEEDED;
+      tellsNode = attempt.isSent && attempt.deadlineNanoTime() - clock.nanoTime() > 0;
       if (tellsNode) {
         cancelledIds.add(attempt.id);
       }
     }
     if (isUnfit) {
+      mustHalfClose = true;
       retire(UNFIT_PAUSE_NANOS);
     }
     fail(attempt, status);
@@ -386,6 +392,7 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   public void onMessage(ByteString message) {
     WireMultiplex.Response response = WireMultiplex.response(message);
     if (response.isGoingAway()) {
+      mustHalfClose = true;
       retire(PAUSE_NANOS);
       failUnsent();
     }

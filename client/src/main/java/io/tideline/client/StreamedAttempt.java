@@ -84,6 +84,10 @@ final class StreamedAttempt<R> implements Attempt {
     return outcome.handsToWaiter(telling);
   }
 
+  boolean takesLong() {
+    return Attempt.takesLong(kind.method());
+  }
+
   byte[] request() {
     return request;
   }
@@ -112,11 +116,7 @@ final class StreamedAttempt<R> implements Attempt {
     Peers peers = stream.peers();
     String neglect =
         peers.neglect(
-            stream.node(),
-            beginNanoTime,
-            settings.patienceNanos(),
-            Attempt.takesLong(kind.method()),
-            nowNanoTime);
+            stream.node(), beginNanoTime, settings.patienceNanos(), takesLong(), nowNanoTime);
     if (neglect != null) {
       peers.ended(this);
       if (!outcome.keeps(this)) {

@@ -341,6 +341,23 @@ final class MultiplexingTest {
   }
 
   @Test
+  void theNodeHearsOfACancellationAlsoOnAnOldStream() throws InterruptedException {
+    openStream();
+    stuck.add(hanging(client));
+    var append = hanging(client);
+    long id = lastCall().getId();
+    clock.advance(MultiplexStream.LIFE_NANOS);
+    until(() -> scan().entries().isEmpty() && streams.asked() == 2);
+
+    append.cancel(true);
+
+    until(
+        () ->
+            streams.messages().stream()
+                .anyMatch(message -> message.getCancelledIdsList().contains(id)));
+  }
+
+  @Test
   void aCancelledCallKeepsNoStreamOpen() throws InterruptedException {
     openStream();
     hanging(client).cancel(true);

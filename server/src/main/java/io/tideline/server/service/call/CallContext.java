@@ -384,6 +384,11 @@ public final class CallContext {
     }
   }
 
+  /** What its attempts have used of {@link #AT_ONCE_BYTES_MAX}. On the network's thread. */
+  public long attemptedBytes() {
+    return AT_ONCE_BYTES_MAX - Math.max(0, atOnceBytesLeft);
+  }
+
   /** Takes memory, given back when the call has ended. */
   public synchronized void reserve(long bytes) {
     work(bytes);
@@ -533,9 +538,9 @@ public final class CallContext {
     return isOfAUser() ? new Metadata() : passedOn.trailers();
   }
 
-  /** What {@link #trailers} says, as fields of a reply on a stream. Not for end users. */
+  /** What {@link #trailers} says, as fields of a reply on a stream. */
   public MultiplexReply passedOn() {
-    return passedOn.fields();
+    return isOfAUser() ? MultiplexReply.getDefaultInstance() : passedOn.fields();
   }
 
   /** The read index that the call may share with others. */

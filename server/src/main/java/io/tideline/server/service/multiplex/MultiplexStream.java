@@ -50,6 +50,9 @@ final class MultiplexStream implements DuplexStream.Listener {
   /** Writes of a turn: as many as make a log entry worth its cost. */
   private static final int TURN_WRITES_MAX = 256;
 
+  /** Edits read their entries. They may be as much work in a turn as its reads. */
+  private static final long TURN_BYTES_MAX = TURN_READS_MAX * CallContext.AT_ONCE_BYTES_MAX;
+
   /** A sync of some thirty timelines. A larger read is worth a thread. */
   private static final int LOOP_READ_BYTES_MAX = 1 << 10;
 
@@ -223,7 +226,12 @@ final class MultiplexStream implements DuplexStream.Listener {
   private void beginCalls() {
     int readsLeft = TURN_READS_MAX;
     int writesLeft = TURN_WRITES_MAX;
-    while (readsLeft > 0 && writesLeft > 0 && !queue.isEmpty() && !outbox.isFull()) {
+    long bytesLeft = TURN_BYTES_MAX;
+    while (readsLeft > 0
+        && writesLeft > 0
+        && bytesLeft > 0
+        && !queue.isEmpty()
+        && !outbox.isFull()) {
       CarriedCall call = queue.removeFirst();
       boolean isWrite = call.method.served().isWrite();
       if (call.requestBytes > (isWrite ? LOOP_WRITE_BYTES_MAX : LOOP_READ_BYTES_MAX)) {
@@ -231,6 +239,7 @@ final class MultiplexStream implements DuplexStream.Listener {
       } else if (isWrite) {
         writesLeft--;
         withTrace(call, writes::add);
+        bytesLeft -= call.context.attemptedBytes();
       } else {
         readsLeft--;
         withTrace(call, reads::add);

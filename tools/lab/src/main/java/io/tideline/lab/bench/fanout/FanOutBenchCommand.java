@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -76,7 +77,7 @@ public final class FanOutBenchCommand extends LabCommand {
       names = "--sends",
       description =
           "Instead, compare delivery by the cluster with append, list and fan-out: CPU, a tail's"
-              + " delay, memory under a backlog, and the change stream's cost.")
+              + " delay, memory under a backlog, and the change stream's cost and speed.")
   private boolean comparesSends;
 
   @Option(
@@ -196,20 +197,21 @@ public final class FanOutBenchCommand extends LabCommand {
             Duration.ofSeconds(warmUpSeconds));
     List<ObjectNode> rows = new ArrayList<>();
     try (TidelineClient client = cluster.connect(DEADLINE)) {
-      new SendBench(cluster, client, sizes, context.nanoClock())
-          .run(
-              figure -> {
-                output.note(
-                    "%s: %s, %s"
-                        .formatted(
-                            figure.what(), rounded(figure.baseline()), rounded(figure.measured())));
-                rows.add(row(figure));
-              });
+      Consumer<Figure> figures =
+          figure -> {
+            output.note(
+                "%s: %s, %s"
+                    .formatted(
+                        figure.what(), rounded(figure.baseline()), rounded(figure.measured())));
+            rows.add(row(figure));
+          };
+      new SendBench(cluster, client, sizes, context.nanoClock()).run(figures);
+      new ChangeBench(cluster, client, sizes, context.nanoClock()).run(figures);
     }
     output.list(SEND_COLUMNS, rows.stream(), "");
   }
 
-  private static ObjectNode row(SendBench.Figure figure) {
+  private static ObjectNode row(Figure figure) {
     return Json.object()
         .put("key", figure.key())
         .put("figure", figure.what())

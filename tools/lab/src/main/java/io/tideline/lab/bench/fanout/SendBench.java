@@ -8,7 +8,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.JavaHeap;
-import io.tideline.lab.bench.ProcessSample;
+import io.tideline.server.log.GroupLogOptions;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,51 +18,43 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /**
  * Compares a send by one call with one by three calls, on the same nodes and in alternating slices.
  */
 final class SendBench {
-  private static final int SLICES = 2;
   private static final int MESSAGES = 1_024;
   private static final int BIG_GROUP = 500;
 
   /** As many as the fan-outs of this size have. */
   private static final int BIG_GROUP_CALLERS = 8;
 
+  private static final int BUSY_GROUP = 200;
+  private static final int BUSY_GROUP_MESSAGES = 2_000;
+  private static final int INBOX_WRITES_GOAL = 40_000;
+
   private static final int BACKLOG_FACTOR = 10;
+  private static final int FILLER_BYTES = 64 << 10;
 
   /** Lets the nodes' threads fall asleep between two timed messages. */
   private static final Duration IDLE = Duration.ofMillis(5);
 
   record Settings(
-      int partitions, int users, int valueBytes, int callers, Duration length, Duration warmUp) {}
+      int partitions, int users, int valueBytes, int callers, Duration length, Duration warmUp) {
 
-  /**
-   * @param key names it in JSON
-   */
-  record Figure(String key, String what, double baseline, double measured) {}
-
-  private interface Slice {
-    /** Returns how many calls it has made, once the nodes have done their work. */
-    long run(Duration length) throws InterruptedException;
-  }
-
-  /** What the slices of one contender add up to. */
-  private static final class Cost {
-    long calls;
-    long cpuMillis;
-
-    double micros() {
-      return 1e3 * cpuMillis / calls;
+    /** Spreads so many numbered timelines evenly over the partitions. */
+    StoreSpec.Builder store(String name, int timelines) {
+      StoreSpec.Builder spec =
+          StoreSpec.builder(name).identifierField("user", IdentifierType.STRING);
+      for (long i = 1; i < partitions; i++) {
+        spec.splitPoint(Identifier.of(BenchStore.name((int) (i * timelines / partitions))));
+      }
+      return spec;
     }
   }
 
@@ -81,26 +73,22 @@ final class SendBench {
     this.settings = settings;
     this.nanoClock = nanoClock;
     this.messages = BenchStore.messages(MESSAGES, settings.valueBytes);
-    client.stores().create(storeOfUsers(ThreeCalls.INBOXES).ttl(Sender.INBOX_TTL).build());
-    client.stores().create(storeOfUsers(OneCall.INBOXES).ttl(Sender.INBOX_TTL).build());
+    client
+        .stores()
+        .create(settings.store(ThreeCalls.INBOXES, settings.users).ttl(Sender.INBOX_TTL).build());
+    client
+        .stores()
+        .create(settings.store(OneCall.INBOXES, settings.users).ttl(Sender.INBOX_TTL).build());
     this.three = new ThreeCalls(client);
     this.one = new OneCall(client);
   }
 
-  private StoreSpec.Builder storeOfUsers(String name) {
-    StoreSpec.Builder spec = StoreSpec.builder(name).identifierField("user", IdentifierType.STRING);
-    for (long i = 1; i < settings.partitions; i++) {
-      spec.splitPoint(
-          Identifier.of(BenchStore.name((int) (i * settings.users / settings.partitions))));
-    }
-    return spec;
-  }
-
   /** Tells each figure as soon as it is known. */
   void run(Consumer<Figure> figures) throws IOException, InterruptedException {
+    CpuComparison cpu = new CpuComparison(cluster);
     List<Group> pairs = found(Group.of(2, settings.users));
     figures.accept(
-        compare(
+        cpu.compare(
             "send_2_cpu_us",
             "CPU us of a send to 2: three calls, one call",
             settings.warmUp.multipliedBy(2),
@@ -110,14 +98,16 @@ final class SendBench {
     // These callers wait for delivery. Otherwise a backlog would build up, and make larger batches.
     List<Group> big = found(Group.of(BIG_GROUP, settings.users));
     figures.accept(
-        compare(
+        cpu.compare(
             "send_500_cpu_us",
             "CPU us of a send to 500: three calls, one call",
             settings.warmUp.dividedBy(2),
             settings.length.dividedBy(2),
             sends(three, three::send, big, BIG_GROUP_CALLERS),
             sends(one, one::sendAndWait, big, BIG_GROUP_CALLERS)));
+    figures.accept(inboxWrites());
     figures.accept(tailDelay());
+    fillLogCache();
     int entries = pairs.size();
     figures.accept(
         new Figure(
@@ -125,82 +115,45 @@ final class SendBench {
             "heap MiB with a backlog: %d entries, %d".formatted(entries, BACKLOG_FACTOR * entries),
             heapMebibytes(pairs, entries),
             heapMebibytes(pairs, BACKLOG_FACTOR * entries)));
-    figures.accept(
-        compare(
-            "changes_cpu_us",
-            "CPU us of an append: change stream off, on",
-            settings.warmUp.dividedBy(2),
-            settings.length.dividedBy(2),
-            appends(storeOfUsers("changes_off").build()),
-            appends(storeOfUsers("changes_on").changes(Duration.ofDays(1)).build())));
   }
 
   private List<Group> found(List<Group> groups) throws InterruptedException {
     for (Sender sender : List.of(three, one)) {
-      call(settings.callers, i -> i < groups.size(), i -> sender.found(groups.get(i)));
+      Callers.call(settings.callers, i -> i < groups.size(), i -> sender.found(groups.get(i)));
       sender.finish();
     }
     return groups;
   }
 
-  private Slice sends(
+  private CpuComparison.Slice sends(
       Sender sender, BiConsumer<Group, Message> send, List<Group> groups, int callers) {
     Random random = new Random(1);
     return length -> {
       long calls =
-          call(
+          Callers.call(
               callers,
-              during(length),
+              Callers.during(nanoClock, length),
               i -> send.accept(groups.get(random.nextInt(groups.size())), message(i)));
       sender.finish();
       return calls;
     };
   }
 
-  private Slice appends(StoreSpec store) {
-    client.stores().create(store);
-    Random random = new Random(1);
-    return length ->
-        call(
-            settings.callers,
-            during(length),
-            i ->
-                client.append(
-                    TimelineKey.of(store.name(), BenchStore.name(random.nextInt(settings.users))),
-                    message(i)));
-  }
-
-  private Figure compare(
-      String key, String what, Duration warmUp, Duration length, Slice baseline, Slice measured)
-      throws IOException, InterruptedException {
-    for (int i = 0; i < SLICES; i++) {
-      measured.run(warmUp.dividedBy(SLICES));
-      baseline.run(warmUp.dividedBy(SLICES));
-    }
-    Cost before = new Cost();
-    Cost after = new Cost();
-    // In this order, a node that is still getting faster favours neither.
-    measure(baseline, length, before);
-    measure(measured, length, after);
-    measure(measured, length, after);
-    measure(baseline, length, before);
-    return new Figure(key, what, before.micros(), after.micros());
-  }
-
-  /** Leaves out the JIT compilers, which a warm node no longer runs. */
-  private void measure(Slice slice, Duration length, Cost cost)
-      throws IOException, InterruptedException {
-    ProcessSample start = sample();
-    cost.calls += slice.run(length.dividedBy(SLICES));
-    ProcessSample end = sample();
-    cost.cpuMillis += end.cpuMillis() - start.cpuMillis();
-    end.threadCpuMillisSince(start)
-        .forEach(
-            (thread, millis) -> cost.cpuMillis -= thread.contains("CompilerThre") ? millis : 0);
-  }
-
-  private ProcessSample sample() throws IOException {
-    return ProcessSample.ofNodes(cluster).stream().reduce(ProcessSample::plus).orElseThrow();
+  /** From the first send until the last message is in all inboxes. */
+  private Figure inboxWrites() throws InterruptedException {
+    Group group = Group.of(BUSY_GROUP, settings.users).getFirst();
+    one.found(group);
+    long start = nanoClock.getAsLong();
+    Callers.call(
+        settings.callers, i -> i < BUSY_GROUP_MESSAGES - 1, i -> one.send(group, message(i)));
+    one.sendAndWait(group, message(0));
+    long nanos = nanoClock.getAsLong() - start;
+    one.finish();
+    return new Figure(
+        "inbox_writes_per_second",
+        "inbox writes/s of one group of 200: goal, measured",
+        INBOX_WRITES_GOAL,
+        1e9 * BUSY_GROUP * BUSY_GROUP_MESSAGES / nanos);
   }
 
   private Figure tailDelay() throws InterruptedException {
@@ -210,12 +163,12 @@ final class SendBench {
     try (Sender.Device plain = three.tail("reader");
         Sender.Device device = one.tail("reader");
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      IntPredicate warming = during(settings.warmUp);
+      IntPredicate warming = Callers.during(nanoClock, settings.warmUp);
       for (int i = 0; warming.test(i); i++) {
         delayMicros(three, pair, plain, threads);
         delayMicros(one, pair, device, threads);
       }
-      IntPredicate measuring = during(settings.length.dividedBy(2));
+      IntPredicate measuring = Callers.during(nanoClock, settings.length.dividedBy(2));
       for (int i = 0; measuring.test(i); i++) {
         Thread.sleep(IDLE);
         before.recordValue(delayMicros(three, pair, plain, threads));
@@ -248,6 +201,15 @@ final class SendBench {
     return TimeUnit.NANOSECONDS.toMicros(nanos);
   }
 
+  /** Until the log's cache is full, the heap grows with every write, delivered or not. */
+  private void fillLogCache() {
+    client.stores().create(settings.store("filler", settings.users).build());
+    Message filler = BenchStore.messages(1, FILLER_BYTES).getFirst();
+    for (long bytes = 0; bytes < GroupLogOptions.DEFAULT.cacheBytes(); bytes += FILLER_BYTES) {
+      client.append(TimelineKey.of("filler", "filler"), filler);
+    }
+  }
+
   /**
    * Builds a backlog while the inbox store is dropped. The larger live heap counts: then, or once
    * delivery has resumed.
@@ -255,7 +217,7 @@ final class SendBench {
   private double heapMebibytes(List<Group> groups, int entries)
       throws IOException, InterruptedException {
     client.stores().drop(OneCall.INBOXES);
-    call(
+    Callers.call(
         settings.callers,
         i -> i < entries,
         i -> one.send(groups.get(i % groups.size()), message(i)));
@@ -276,29 +238,5 @@ final class SendBench {
 
   private Message message(int number) {
     return messages.get(number % MESSAGES);
-  }
-
-  /** Allows the first call in any case, since no figure follows from none. */
-  private IntPredicate during(Duration length) {
-    long end = nanoClock.getAsLong() + length.toNanos();
-    return number -> number == 0 || nanoClock.getAsLong() < end;
-  }
-
-  /** Has callers make numbered calls while those are allowed, and returns how many they made. */
-  private static long call(int callers, IntPredicate allowed, IntConsumer call) {
-    AtomicInteger next = new AtomicInteger();
-    Runnable caller =
-        () -> {
-          for (int i = next.getAndIncrement(); allowed.test(i); i = next.getAndIncrement()) {
-            call.accept(i);
-          }
-        };
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      Stream.generate(() -> CompletableFuture.runAsync(caller, threads))
-          .limit(callers)
-          .toList()
-          .forEach(CompletableFuture::join);
-    }
-    return next.get() - (long) callers; // Each caller's last number was refused.
   }
 }

@@ -131,6 +131,11 @@ class RealNodeTest {
     typed(ExitCode.USAGE, "changes posts --position=?");
     assertThat(typed(ExitCode.OK, "consumer list posts")).contains("push");
     assertThat(typed(ExitCode.OK, "consumer delete posts push")).contains("Deleted");
+    assertThat(run("changes", "posts", "--position=AAAA").err()).contains("without --position");
+    typed(ExitCode.OK, "store alter posts --changes off");
+    assertThat(run("changes", "posts", "--no-follow").err())
+        .contains("--changes 3d", "store describe posts")
+        .doesNotContain("version");
   }
 
   @Tag("slow")

@@ -100,15 +100,22 @@ public final class ClientErrors {
       case RATE_LIMITED ->
           "Try again, with a longer --timeout; 'tideline account list' shows the limits.";
       case FEATURE_NOT_ACTIVE ->
-          refused.field().equals("enforce")
-              ? "'tideline access check' shows the mode of each node."
-              : refused.limit().equals(MasterKey.FILE)
-                  ? "See \"Access keys\" in docs/operating/security.md."
-                  : "'tideline cluster status' shows the version of each node.";
+          switch (refused.field()) {
+            case "enforce" -> "'tideline access check' shows the mode of each node.";
+            case "store" ->
+                "See the store's options: 'tideline store describe " + refused.store() + "'.";
+            default ->
+                refused.limit().equals(MasterKey.FILE)
+                    ? "See \"Access keys\" in docs/operating/security.md."
+                    : "'tideline cluster status' shows the version of each node.";
+          };
       case ERASURE_BLOCKED ->
           "'tideline cluster health' warns until it is complete. A node that is gone for good must be removed.";
       case BACKUP_FAILED -> "Earlier backups are untouched; see docs/operating/backups.md.";
-      case INVALID_TOKEN -> "Repeat the command that gave the token, with nothing else changed.";
+      case INVALID_TOKEN ->
+          refused.field().equals("position")
+              ? "Give a position that the same command has printed, or begin again without --position."
+              : "Repeat the command that gave the token, with nothing else changed.";
       case DISK_FULL -> "Free space on the node's disk; it accepts writes again by itself.";
       case NOT_IMPLEMENTED ->
           "Does --endpoint name the gRPC port of a Tideline node? If so, its version cannot do this yet.";

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -87,25 +88,26 @@ public final class CursorClient {
   /** As {@link #commitAll}, without waiting. */
   public CompletableFuture<List<CursorResult>> commitAllAsync(
       String store, String reader, Map<Identifier, Long> positions) {
-    List<Map.Entry<Identifier, Long>> moves = moves(positions);
-    CommitCursorsRequest request =
-        CommitCursorsRequest.newBuilder()
-            .setStore(store)
-            .addAllCursors(toWire(reader, moves))
-            .build();
     long begun = caller.clock().nanoTime();
     AtomicBoolean isRetry = new AtomicBoolean();
-    return move(
+    return moveAll(
         CursorServiceGrpc.getCommitCursorsMethod(),
-        () ->
-            isRetry.getAndSet(true)
-                ? request.toBuilder()
-                    .setRetryAgeMs(TimeUnit.NANOSECONDS.toMillis(caller.clock().nanoTime() - begun))
-                    .build()
-                : request,
         store,
-        moves,
-        settings);
+        positions,
+        moves -> {
+          CommitCursorsRequest request =
+              CommitCursorsRequest.newBuilder()
+                  .setStore(store)
+                  .addAllCursors(toWire(reader, moves))
+                  .build();
+          return () ->
+              isRetry.getAndSet(true)
+                  ? request.toBuilder()
+                      .setRetryAgeMs(
+                          TimeUnit.NANOSECONDS.toMillis(caller.clock().nanoTime() - begun))
+                      .build()
+                  : request;
+        });
   }
 
   /**
@@ -135,21 +137,19 @@ public final class CursorClient {
   public CompletableFuture<List<CursorResult>> setAllAsync(
       String store, String reader, Map<Identifier, Long> positions) {
     String requestId = core.requestIds().next();
-    return new ItemRounds<Map.Entry<Identifier, Long>, CursorResult>(
-            caller,
-            (moves, round) -> {
-              SetCursorsRequest request =
-                  SetCursorsRequest.newBuilder()
-                      .setStore(store)
-                      .addAllCursors(toWire(reader, moves))
-                      .setRequestId(requestId)
-                      .build();
-              return move(
-                  CursorServiceGrpc.getSetCursorsMethod(), () -> request, store, moves, round);
-            },
-            CursorResult::error,
-            (move, error) -> new CursorResult(new TimelineKey(store, move.getKey()), null, error))
-        .run(moves(positions), settings);
+    return moveAll(
+        CursorServiceGrpc.getSetCursorsMethod(),
+        store,
+        positions,
+        moves -> {
+          SetCursorsRequest request =
+              SetCursorsRequest.newBuilder()
+                  .setStore(store)
+                  .addAllCursors(toWire(reader, moves))
+                  .setRequestId(requestId)
+                  .build();
+          return () -> request;
+        });
   }
 
   /**
@@ -197,6 +197,20 @@ public final class CursorClient {
                     .setSequenceId(move.getValue())
                     .build())
         .toList();
+  }
+
+  /** Repeats the moves that fail for a while. {@code attempts} gives each attempt's request. */
+  private <Q> CompletableFuture<List<CursorResult>> moveAll(
+      MethodDescriptor<Q, CommitCursorsResponse> method,
+      String store,
+      Map<Identifier, Long> positions,
+      Function<List<Map.Entry<Identifier, Long>>, Supplier<Q>> attempts) {
+    return new ItemRounds<Map.Entry<Identifier, Long>, CursorResult>(
+            caller,
+            (moves, round) -> move(method, attempts.apply(moves), store, moves, round),
+            CursorResult::error,
+            (move, error) -> new CursorResult(new TimelineKey(store, move.getKey()), null, error))
+        .run(moves(positions), settings);
   }
 
   private <Q> CompletableFuture<List<CursorResult>> move(

@@ -15,6 +15,7 @@ import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.ItemError;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -76,6 +77,29 @@ class ItemRetriesTest {
     assertThat(sent.get(1).getItemsList())
         .containsExactly(sent.get(0).getItems(0), sent.get(0).getItems(2));
     assertThat(sent.get(1).getRequestId()).isNotEmpty().isEqualTo(sent.get(0).getRequestId());
+  }
+
+  @Test
+  void aCommitSendsTheCursorsOfAnUnavailablePartitionAgain() {
+    CommitCursorsResponse.Builder stored = CommitCursorsResponse.newBuilder();
+    stored.addResultsBuilder().getCursorBuilder().setSequenceId(1);
+    CommitCursorsResponse.Builder half = stored.clone();
+    half.addResultsBuilder()
+        .setError(
+            failed(Status.Code.UNAVAILABLE, ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE)
+                .getError());
+    Iterator<CommitCursorsResponse> answers = List.of(half.build(), stored.build()).iterator();
+    server.services().script("CommitCursors", request -> answers.next());
+
+    List<CursorResult> results =
+        client
+            .cursors()
+            .commitAll("chat", "ana", Map.of(Identifier.of("a"), 1L, Identifier.of("b"), 1L));
+
+    assertThat(results).extracting(result -> result.orThrow().sequenceId()).containsExactly(1L, 1L);
+    List<CommitCursorsRequest> sent =
+        server.services().received("CommitCursors", CommitCursorsRequest.class);
+    assertThat(sent.get(1).getCursorsList()).containsExactly(sent.get(0).getCursors(1));
   }
 
   @Test

@@ -193,6 +193,8 @@ class RealNodeTest {
     }
     assertThat(typed(ExitCode.OK, "store describe copy_conversations")).doesNotContain("INBOXES");
 
+    assertThat(run("messenger", "sync", "copy", "bob").err())
+        .contains("name the store of the conversations", "store describe copy_conversations");
     typed(ExitCode.OK, "messenger create copy");
     typed(ExitCode.OK, "messenger send copy team ana -f=text=noon --wait");
     assertThat(typed(ExitCode.OK, "messenger sync copy bob"))

@@ -176,7 +176,8 @@ public final class Stores {
   public static Failure noDelivery(String name) {
     return Failure.of(
             ERROR_REASON_FEATURE_NOT_ACTIVE,
-            "store %s has no delivery; set it with `tideline store alter %s --inboxes STORE --memberships STORE`"
+            ("store %s has no delivery; name the store of the conversations, or set it with"
+                    + " `tideline store alter %s --inboxes STORE --memberships STORE`")
                 .formatted(name, name))
         .withStore(name)
         .withField("store")

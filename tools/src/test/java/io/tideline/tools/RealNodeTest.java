@@ -131,6 +131,11 @@ class RealNodeTest {
     typed(ExitCode.USAGE, "changes posts --position=?");
     assertThat(typed(ExitCode.OK, "consumer list posts")).contains("push");
     assertThat(typed(ExitCode.OK, "consumer delete posts push")).contains("Deleted");
+    assertThat(run("changes", "posts", "--position=AAAA").err()).contains("without --position");
+    typed(ExitCode.OK, "store alter posts --changes off");
+    assertThat(run("changes", "posts", "--no-follow").err())
+        .contains("--changes 3d", "store describe posts")
+        .doesNotContain("version");
   }
 
   @Tag("slow")
@@ -188,6 +193,8 @@ class RealNodeTest {
     }
     assertThat(typed(ExitCode.OK, "store describe copy_conversations")).doesNotContain("INBOXES");
 
+    assertThat(run("messenger", "sync", "copy", "bob").err())
+        .contains("name the store of the conversations", "store describe copy_conversations");
     typed(ExitCode.OK, "messenger create copy");
     typed(ExitCode.OK, "messenger send copy team ana -f=text=noon --wait");
     assertThat(typed(ExitCode.OK, "messenger sync copy bob"))

@@ -38,7 +38,7 @@ record PageTokens(long storeId, ByteString scope, String subject) {
           FieldPath.of("page_token"),
           token.size() + " bytes",
           "a next_page_token of this list",
-          "is not from a list of " + subject + "; begin without one");
+          "of " + token.size() + " bytes is not from a list of " + subject + "; begin without one");
     }
     return start;
   }

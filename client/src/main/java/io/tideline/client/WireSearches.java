@@ -99,9 +99,13 @@ final class WireSearches {
         WireEntries.fromWire(hit.getEntry()),
         hit.getScore(),
         highlights(hit.getHighlightsList()),
-        hit.getBeforeList().stream().map(WireEntries::fromWire).toList(),
-        hit.getAfterList().stream().map(WireEntries::fromWire).toList(),
+        neighbours(hit.getBeforeList()),
+        neighbours(hit.getAfterList()),
         hit.getNeighboursCut());
+  }
+
+  private static List<Entry> neighbours(List<io.tideline.proto.v1.Entry> entries) {
+    return entries.isEmpty() ? List.of() : entries.stream().map(WireEntries::fromWire).toList();
   }
 
   static SearchResult<MetaHit> fromWire(String store, SearchMetaResponse response) {
@@ -118,7 +122,9 @@ final class WireSearches {
   }
 
   private static List<Highlight> highlights(List<io.tideline.proto.v1.Highlight> highlights) {
-    return highlights.stream().map(WireSearches::fromWire).toList();
+    return highlights.isEmpty()
+        ? List.of()
+        : highlights.stream().map(WireSearches::fromWire).toList();
   }
 
   private static Highlight fromWire(io.tideline.proto.v1.Highlight highlight) {

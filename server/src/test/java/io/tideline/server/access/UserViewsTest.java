@@ -51,6 +51,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -252,6 +253,25 @@ final class UserViewsTest {
       assertThat(search("bob", "word", other).getTotal()).isEqualTo(1);
       assertThat(search("ana", "word", other).getTotal()).isZero();
     }
+  }
+
+  @Test
+  void aSearchDuringWhichTheUserLeavesFindsNothingFromAfterwards() {
+    chat.join("door", "fay");
+    CompletableFuture<Void> visits =
+        CompletableFuture.runAsync(
+            () -> {
+              for (int i = 0; i < 15; i++) {
+                chat.join("door", "eve");
+                chat.send("door", "word");
+                chat.leave("door", "eve");
+                chat.send("door", "word secret");
+              }
+            });
+    do {
+      assertThat(search("eve", "secret", SearchScope.newBuilder()).getHitsList()).isEmpty();
+    } while (!visits.isDone());
+    visits.join();
   }
 
   @Test

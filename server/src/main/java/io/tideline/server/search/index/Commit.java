@@ -15,7 +15,10 @@ import java.util.Map;
 record Commit(
     long partitionId, long position, IndexSchema schema, long oldestMillis, long newestMillis) {
 
-  /** Raised with every change of {@link Fields} or of the analyzers: indexes are built again. */
+  /**
+   * Raised when a change of {@link Fields} or of the analyzers would alter answers: indexes are
+   * built again.
+   */
   private static final String FORMAT = "3";
 
   /**

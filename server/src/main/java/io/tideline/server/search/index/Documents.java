@@ -139,7 +139,12 @@ public final class Documents {
     document.add(new StringField(Fields.KEY, messageKey(timeline, sequenceId), Field.Store.NO));
     document.add(new NumericDocValuesField(Fields.ID, sequenceId));
     document.add(NumericDocValuesField.indexedField(Fields.TIME, timeMillis));
-    return readEntry(CodedInputStream.newInstance(value), document) ? document : null;
+    if (!readEntry(CodedInputStream.newInstance(value), document)) {
+      return null;
+    }
+    // Last, so that it takes no room from the message's values.
+    document.add(new NumericDocValuesField(Fields.TIMELINE_HASH, Fields.timelineHash(timeline)));
+    return document;
   }
 
   private void readIdentifier(List<IdentifierValue> identifier, List<IndexableField> document) {

@@ -28,6 +28,7 @@ import java.util.OptionalLong;
 import org.apache.lucene.search.Sort;
 import org.apache.lucene.search.SortField;
 import org.apache.lucene.util.NumericUtils;
+import org.apache.lucene.util.StringHelper;
 
 /**
  * The fields of documents, and how values are kept in them. Nothing is stored: hits are read from
@@ -37,6 +38,12 @@ public final class Fields {
 
   /** The encoded identifier: a term, and sorted doc values. */
   public static final String TIMELINE = "_timeline";
+
+  /** Of a message, {@link #timelineHash}: numeric doc values. Those indexed by 0.4 lack it. */
+  public static final String TIMELINE_HASH = "_timeline_hash";
+
+  /** Two bytes for each message. */
+  public static final int TIMELINE_HASHES = 1 << 16;
 
   /** The sequence id: numeric doc values. */
   public static final String ID = "_id";
@@ -79,6 +86,11 @@ public final class Fields {
           .withResolverStyle(ResolverStyle.STRICT);
 
   private Fields() {}
+
+  /** Below {@link #TIMELINE_HASHES}. It is on disk, so a change needs a new format. */
+  public static int timelineHash(byte[] timeline) {
+    return StringHelper.murmurhash3_x86_32(timeline, 0, timeline.length, 0) & (TIMELINE_HASHES - 1);
+  }
 
   /** The order of the documents in an index. */
   public static Sort order(IndexKind kind) {

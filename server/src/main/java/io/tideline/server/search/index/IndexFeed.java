@@ -165,16 +165,16 @@ final class IndexFeed {
   }
 
   /**
-   * The messages that a search must add to a reader, for its documents to be those of some rows.
+   * The changes that a search must add to a reader, for its documents to be those of some rows.
    * Empty if it needs a refresh.
    *
    * @param reader its position, and {@code rows} theirs
    * @param timelines that are searched; none for all
    */
-  synchronized Optional<List<RecentChanges.Append>> missing(
+  synchronized Optional<RecentChanges.Missing> missing(
       long reader, long rows, List<byte[]> timelines) {
     if (Math.max(from, lastChangedAt) <= Math.min(reader, rows)) {
-      return Optional.of(List.of());
+      return Optional.of(RecentChanges.Missing.NOTHING);
     }
     return recent == null || recent.since() != reader || rows < reader || timelines.isEmpty()
         ? Optional.empty()

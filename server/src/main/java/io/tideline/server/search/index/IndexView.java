@@ -3,8 +3,10 @@ package io.tideline.server.search.index;
 import io.tideline.lsm.ReadView;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Predicate;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.IndexReader;
+import org.apache.lucene.index.IndexableField;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,7 +22,7 @@ public final class IndexView implements AutoCloseable {
 
   private final OpenIndex index;
   private final OpenIndex.Refreshed refreshed;
-  private final List<RecentChanges.Append> missing;
+  private final RecentChanges.Missing missing;
   private final ReadView rows;
   private final Runnable releaseRows;
 
@@ -31,7 +33,7 @@ public final class IndexView implements AutoCloseable {
   IndexView(
       OpenIndex index,
       OpenIndex.Refreshed refreshed,
-      List<RecentChanges.Append> missing,
+      RecentChanges.Missing missing,
       ReadView rows,
       Runnable releaseRows) {
     this.index = index;
@@ -47,8 +49,18 @@ public final class IndexView implements AutoCloseable {
   }
 
   /** Indexes the messages that are too new for {@link #reader}. A search needs both. */
-  public List<IndexReader> newerSegments() throws IOException {
-    return RowSegments.of(missing, rows, index.schema());
+  public List<IndexReader> newerSegments(Predicate<List<IndexableField>> mayMatch)
+      throws IOException {
+    return RowSegments.of(missing.appends(), rows, index.schema(), mayMatch);
+  }
+
+  public boolean hasNewerMessages() {
+    return !missing.appends().isEmpty();
+  }
+
+  /** The searched timelines of which {@link #reader} may have documents before the first row. */
+  public List<byte[]> trimmed() {
+    return missing.trimmed();
   }
 
   public ReadView rows() {

@@ -168,7 +168,7 @@ final class PartitionIndex {
     OpenIndex index = serving;
     OpenIndex.Refreshed last = index == null ? null : index.refreshed();
     if (index != null && last != null && has(index, fields)) {
-      Optional<List<RecentChanges.Append>> missing =
+      Optional<RecentChanges.Missing> missing =
           feed.missing(last.position(), rows.state().position().index(), timelines);
       if (missing.isPresent() && last.reader().tryIncRef()) {
         return CompletableFuture.completedFuture(
@@ -511,7 +511,9 @@ final class PartitionIndex {
         if (has(index, waiter.fields())) {
           all.remove();
           refreshed.reader().incRef();
-          IndexView view = new IndexView(index, refreshed, List.of(), rows.share(), rows::close);
+          IndexView view =
+              new IndexView(
+                  index, refreshed, RecentChanges.Missing.NOTHING, rows.share(), rows::close);
           if (!waiter.view().complete(view)) {
             view.close();
           }

@@ -12,6 +12,7 @@ import org.apache.lucene.util.BytesRef;
 /**
  * What has happened to each timeline since a refresh, so that a search of some timelines can do
  * without the next one. If they have only got a few more messages, it reads those from the rows.
+ * The rows also tell what was trimmed.
  *
  * <p>A refresh serves all later searches, whereas each search pays for the messages that it reads.
  * So once searches have together spent what a refresh costs, the next one refreshes. Costs are in
@@ -39,6 +40,11 @@ final class RecentChanges {
   /** A message that the reader lacks. */
   record Append(byte[] timeline, long sequenceId) {}
 
+  /** What the reader lacks: some messages, and the trims of some timelines. */
+  record Missing(List<Append> appends, List<byte[]> trimmed) {
+    static final Missing NOTHING = new Missing(List.of(), List.of());
+  }
+
   private static final class Timeline {
     private final byte[] key;
 
@@ -46,6 +52,7 @@ final class RecentChanges {
     private final List<Append> appends = new ArrayList<>(1);
 
     private long cost;
+    private boolean isTrimmed;
 
     Timeline(byte[] key) {
       this.key = key;
@@ -93,6 +100,11 @@ final class RecentChanges {
     if (timeline.cost == 0) {
       heapBytes += TIMELINE_BYTES + timeline.key.length;
     }
+    if (change.action() == Change.Action.TRIM) {
+      timeline.cost += timeline.isTrimmed ? 0 : 1;
+      timeline.isTrimmed = true;
+      return;
+    }
     timeline.cost +=
         change.action() == Change.Action.ADD
             ? 1 + (change.value().length / COST_BYTES)
@@ -109,9 +121,10 @@ final class RecentChanges {
    *
    * @param timelines may repeat
    */
-  Optional<List<Append>> claim(List<byte[]> timelines) {
+  Optional<Missing> claim(List<byte[]> timelines) {
     Set<Timeline> seen = new HashSet<>();
     List<Append> appends = new ArrayList<>();
+    List<byte[]> trimmed = new ArrayList<>();
     long cost = 0;
     for (byte[] key : timelines) {
       Timeline timeline = changed.get(new BytesRef(key));
@@ -121,9 +134,12 @@ final class RecentChanges {
           return Optional.empty();
         }
         appends.addAll(timeline.appends);
+        if (timeline.isTrimmed) {
+          trimmed.add(timeline.key);
+        }
       }
     }
     spent += cost;
-    return Optional.of(appends);
+    return Optional.of(new Missing(appends, trimmed));
   }
 }

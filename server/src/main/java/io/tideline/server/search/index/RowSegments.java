@@ -8,6 +8,7 @@ import io.tideline.proto.v1.IndexSchema;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.apache.lucene.analysis.Analyzer;
 import org.apache.lucene.index.IndexReader;
 import org.apache.lucene.index.IndexableField;
@@ -20,7 +21,11 @@ final class RowSegments {
   private RowSegments() {}
 
   /** Leaves out messages that the rows do not show: those have expired, or came after the view. */
-  static List<IndexReader> of(List<RecentChanges.Append> appends, ReadView rows, IndexSchema schema)
+  static List<IndexReader> of(
+      List<RecentChanges.Append> appends,
+      ReadView rows,
+      IndexSchema schema,
+      Predicate<List<IndexableField>> mayMatch)
       throws IOException {
     if (appends.isEmpty()) {
       return List.of();
@@ -31,7 +36,7 @@ final class RowSegments {
     try (Analyzer analyzer = documents.newAnalyzer()) {
       for (RecentChanges.Append append : appends) {
         List<IndexableField> document = read(append, rows, documents);
-        if (document != null) {
+        if (document != null && mayMatch.test(document)) {
           segments.add(
               MemoryIndex.fromDocument(document, analyzer).createSearcher().getIndexReader());
         }

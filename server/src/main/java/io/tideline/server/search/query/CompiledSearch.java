@@ -1,16 +1,21 @@
 package io.tideline.server.search.query;
 
+import com.google.protobuf.ByteString;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.UnreadableException;
 import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.SearchPlan;
 import io.tideline.proto.internal.v1.SortValue;
+import io.tideline.proto.internal.v1.TimelineSight;
 import io.tideline.proto.v1.IndexField;
+import io.tideline.proto.v1.IndexKind;
+import io.tideline.proto.v1.SearchPage;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.search.index.Fields;
 import io.tideline.server.search.index.IndexUnavailableException;
 import io.tideline.server.search.index.IndexView;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
@@ -18,6 +23,7 @@ import java.util.function.BooleanSupplier;
 import org.apache.lucene.document.SortedDocValuesField;
 import org.apache.lucene.index.CorruptIndexException;
 import org.apache.lucene.index.ExitableDirectoryReader;
+import org.apache.lucene.index.IndexableField;
 import org.apache.lucene.index.Term;
 import org.apache.lucene.search.BooleanClause;
 import org.apache.lucene.search.BooleanQuery;
@@ -26,6 +32,7 @@ import org.apache.lucene.search.Query;
 import org.apache.lucene.search.TermInSetQuery;
 import org.apache.lucene.search.TermQuery;
 import org.apache.lucene.search.TermRangeQuery;
+import org.apache.lucene.search.TopFieldCollectorManager;
 import org.apache.lucene.util.BytesRef;
 
 /**
@@ -34,6 +41,12 @@ import org.apache.lucene.util.BytesRef;
  * <p>Threading: safe for many threads.
  */
 public final class CompiledSearch {
+
+  /** What people type has no more. */
+  private static final int PLAIN_CLAUSES_MAX = 8;
+
+  /** The rows of so many hits are read in about a millisecond. */
+  private static final int SHORT_HITS_MAX = 100;
 
   private final SearchPlan plan;
   private final SearchFields fields;
@@ -83,6 +96,29 @@ public final class CompiledSearch {
     return order.sort().needsScores();
   }
 
+  /** Whether it should be over in about a millisecond, in small steps and with little memory. */
+  public boolean isShort(IndexView index, List<byte[]> timelines) {
+    SearchPage page = plan.getHits().getPage();
+    return isPlain()
+        && wantsNewest(timelines)
+        && hits.showsRowsAsStored()
+        && page.getLimit() <= SHORT_HITS_MAX
+        && !page.getExactTotal()
+        && !index.hasNewerMessages();
+  }
+
+  /** Whether the query is a few exact terms. */
+  private boolean isPlain() {
+    return !walksTerms && clauses.bitsets() == 0 && clauses.count() <= PLAIN_CLAUSES_MAX;
+  }
+
+  private boolean wantsNewest(List<byte[]> timelines) {
+    return !plan.hasGroups()
+        && !timelines.isEmpty()
+        && timelines.size() <= NewestHits.TIMELINES_MAX
+        && order.sort().equals(Fields.order(IndexKind.INDEX_KIND_MESSAGES));
+  }
+
   /** For what partitions answer to a search for hits. */
   public HitPage newPage() {
     return new HitPage(order, plan.getHits().getPage().getLimit(), SearchLimits.PAGE_BYTES_MAX);
@@ -117,19 +153,24 @@ public final class CompiledSearch {
       TimedSearcher searcher =
           new TimedSearcher(
               index.reader(),
-              index.newerSegments(),
+              index.newerSegments(this::mayMatch),
               new Expiry(index.expireBeforeMillis()),
               walksTerms,
               clauses.count(),
               isOver);
       searcher.requireTime();
-      Query scoped = scoped(timelines);
+      List<SightQuery> visible = visible(index);
       if (plan.hasGroups()) {
         Groups groups = newGroups();
-        searcher.search(scoped, new GroupCollector(grouping, groups, searcher::requireTime));
+        searcher.search(
+            scoped(timelines, visible),
+            new GroupCollector(grouping, groups, searcher::requireTime));
         groups.writeTo(result);
       } else {
-        hits.search(searcher, scoped, index.rows(), before, result);
+        if (plan.getHits().getPage().getExactTotal()) {
+          result.setTotal(searcher.count(scoped(timelines, visible)));
+        }
+        hits.search(searcher, finder(searcher, timelines, visible), index.rows(), before, result);
       }
       return result.build();
     } catch (ExitableDirectoryReader.ExitingReaderException e) {
@@ -146,7 +187,45 @@ public final class CompiledSearch {
     }
   }
 
-  private Query scoped(List<byte[]> timelines) {
+  private boolean mayMatch(List<IndexableField> document) {
+    return clauses.count() > PLAIN_CLAUSES_MAX
+        || new RequiredWords(query, fields.used()).mayMatch(document);
+  }
+
+  /** What the user may see, and what is left by trims that the reader lacks. */
+  private List<SightQuery> visible(IndexView index) throws IOException {
+    List<SightQuery> visible = new ArrayList<>();
+    if (plan.getSightsCount() > 0) {
+      visible.add(sights);
+    }
+    List<TimelineSight> retained = new ArrayList<>();
+    for (byte[] timeline : index.trimmed()) {
+      long first = index.rows().firstRetainedSequenceId(timeline).orElse(Long.MAX_VALUE);
+      TimelineSight.Builder sight =
+          TimelineSight.newBuilder().setTimeline(ByteString.copyFrom(timeline));
+      sight.addRangesBuilder().setAfter(first - 1).setThrough(Long.MAX_VALUE);
+      retained.add(sight.build());
+    }
+    if (!retained.isEmpty()) {
+      visible.add(new SightQuery(retained));
+    }
+    return visible;
+  }
+
+  private HitSearch.Finder finder(
+      TimedSearcher searcher, List<byte[]> timelines, List<SightQuery> visible) {
+    if (wantsNewest(timelines)) {
+      return (count, after) ->
+          new NewestHits(searcher, timelines, visible, count, after)
+              .find(isPlain() ? query : null, () -> scoped(timelines, List.of()));
+    }
+    Query scoped = scoped(timelines, visible);
+    return (count, after) ->
+        searcher.search(scoped, new TopFieldCollectorManager(order.sort(), count, after, count))
+            .scoreDocs;
+  }
+
+  private Query scoped(List<byte[]> timelines, List<SightQuery> visible) {
     BooleanQuery.Builder scoped = new BooleanQuery.Builder().add(query, BooleanClause.Occur.MUST);
     if (!timelines.isEmpty()) {
       scoped.add(anyOf(timelines), BooleanClause.Occur.FILTER);
@@ -154,8 +233,8 @@ public final class CompiledSearch {
     if (!plan.getPrefix().isEmpty()) {
       scoped.add(beginningWith(plan.getPrefix().toByteArray()), BooleanClause.Occur.FILTER);
     }
-    if (plan.getSightsCount() > 0) {
-      scoped.add(sights, BooleanClause.Occur.FILTER);
+    for (SightQuery sight : visible) {
+      scoped.add(sight, BooleanClause.Occur.FILTER);
     }
     return scoped.build();
   }

@@ -1,6 +1,9 @@
 package io.tideline.server.search.query;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
@@ -29,8 +32,8 @@ import java.util.Set;
 import org.apache.lucene.search.FieldDoc;
 import org.apache.lucene.search.Query;
 import org.apache.lucene.search.ScoreDoc;
-import org.apache.lucene.search.TopFieldCollectorManager;
 import org.apache.lucene.util.BytesRef;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the hits of one partition, and reads their rows.
@@ -46,6 +49,11 @@ final class HitSearch {
     StrayDocumentException(byte[] timeline) {
       super("it has a document of " + IdentifierCodec.describe(timeline) + " without a row");
     }
+  }
+
+  /** Finds the first so many matches after a hit, in their order. */
+  interface Finder {
+    ScoreDoc[] find(int count, @Nullable FieldDoc after) throws IOException;
   }
 
   private final IndexKind kind;
@@ -72,24 +80,19 @@ final class HitSearch {
    */
   void search(
       TimedSearcher searcher,
-      Query query,
+      Finder finder,
       ReadView rows,
       List<SortValue> before,
       PartitionResult.Builder result)
       throws IOException {
-    if (plan.getPage().getExactTotal()) {
-      result.setTotal(searcher.count(query));
-    }
+
     int limit = plan.getPage().getLimit();
     if (limit == 0) {
       return;
     }
     FieldDoc after = plan.getAfterCount() == 0 ? null : order.after(plan.getAfterList());
     // One more tells whether there is a next page.
-    ScoreDoc[] found =
-        searcher.search(
-                query, new TopFieldCollectorManager(order.sort(), limit + 1, after, limit + 1))
-            .scoreDocs;
+    ScoreDoc[] found = finder.find(limit + 1, after);
     long bytes = 0;
     for (int i = 0; i < found.length; i++) {
       searcher.requireTime();
@@ -144,6 +147,9 @@ final class HitSearch {
       throws IOException {
     byte[] timeline = order.timeline(values);
     long id = order.sequenceId(values);
+    if (showsRowsAsStored()) {
+      return stored(timeline, id, order.score(values), rows);
+    }
     MessageHit.Builder hit =
         MessageHit.newBuilder().setTimeline(identifier(timeline)).setScore(order.score(values));
     VisibleIds visible = sights.of(new BytesRef(timeline));
@@ -170,6 +176,41 @@ final class HitSearch {
       }
     }
     return hit.build().toByteString();
+  }
+
+  /** Whether a hit is one whole row, without highlights and neighbours. */
+  boolean showsRowsAsStored() {
+    return !plan.getPage().getHighlight()
+        && plan.getEntriesBefore() + plan.getEntriesAfter() == 0
+        && Projector.isAll(plan.getPage().getProjection());
+  }
+
+  /** Encodes a hit without parsing its row, which is an entry without id and time. */
+  private static ByteString stored(byte[] timeline, long id, float score, ReadView rows)
+      throws IOException {
+    try (RowCursor row = rows.scan(timeline, id, id + 1, Direction.FORWARD)) {
+      if (!row.next()) {
+        throw new StrayDocumentException(timeline);
+      }
+      MessageHit head =
+          MessageHit.newBuilder().setTimeline(identifier(timeline)).setScore(score).build();
+      int entrySize =
+          CodedOutputStream.computeSInt64Size(Entry.SEQUENCE_ID_FIELD_NUMBER, id)
+              + CodedOutputStream.computeInt64Size(
+                  Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timestampMillis())
+              + row.valueSize();
+      int headerSize =
+          CodedOutputStream.computeUInt32Size(MessageHit.ENTRY_FIELD_NUMBER, entrySize);
+      byte[] hit = new byte[head.getSerializedSize() + headerSize + entrySize];
+      CodedOutputStream out = CodedOutputStream.newInstance(hit);
+      head.writeTo(out);
+      out.writeTag(MessageHit.ENTRY_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+      out.writeUInt32NoTag(entrySize);
+      out.writeSInt64(Entry.SEQUENCE_ID_FIELD_NUMBER, id);
+      out.writeInt64(Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timestampMillis());
+      row.copyValue(hit, out.getTotalBytesWritten());
+      return UnsafeByteOperations.unsafeWrap(hit);
+    }
   }
 
   /** The nearest first. */

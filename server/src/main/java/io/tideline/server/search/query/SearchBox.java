@@ -36,7 +36,11 @@ final class SearchBox {
       WordSequences sequences,
       boolean isWanted) {
     Set<Part> parts = parts(field, box);
-    if (parts.stream().allMatch(Part::isExcluded)) {
+    boolean wantsAny = false;
+    for (Part part : parts) {
+      wantsAny |= !part.isExcluded();
+    }
+    if (!wantsAny) {
       return MatchNoDocsQuery.INSTANCE;
     }
     BooleanQuery.Builder all = new BooleanQuery.Builder();
@@ -74,10 +78,10 @@ final class SearchBox {
     Set<Part> parts = new LinkedHashSet<>();
     List<SearchBoxText.Piece> pieces =
         SearchBoxText.pieces(read, Analyzers.isForChat(field.getAnalyzer()));
-    List<List<Word>> tokens =
-        pieces.stream()
-            .map(piece -> Analyzers.words(field, Chain.SEARCH_BOX, piece.text()))
-            .toList();
+    List<List<Word>> tokens = new ArrayList<>();
+    for (SearchBoxText.Piece piece : pieces) {
+      tokens.add(Analyzers.words(field, Chain.SEARCH_BOX, piece.text()));
+    }
     int last = pieces.size() - 1;
     while (last >= 0 && tokens.get(last).isEmpty()) {
       last--;

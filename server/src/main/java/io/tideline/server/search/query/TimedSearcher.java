@@ -122,6 +122,30 @@ final class TimedSearcher {
     return result;
   }
 
+  /** Collects the matches among the documents {@code [first, end)} of a segment. */
+  void search(LeafReaderContext leaf, int first, int end, Weight weight, LeafCollector hits)
+      throws IOException {
+    BulkScorer scorer = weight.bulkScorer(leaf);
+    if (scorer != null) {
+      searcher.score(scorer, hits, leaf.reader().getLiveDocs(), first, end);
+    }
+    hits.finish();
+  }
+
+  List<LeafReaderContext> segments() {
+    return searcher.getLeafContexts();
+  }
+
+  /** How many documents a segment has before the expired ones. */
+  int unexpired(LeafReaderContext leaf) throws IOException {
+    return expiry.end(leaf.reader());
+  }
+
+  /** Without scores. */
+  Weight weight(Query query) throws IOException {
+    return searcher.createWeight(searcher.rewrite(query), ScoreMode.COMPLETE_NO_SCORES, 1);
+  }
+
   long count(Query query) throws IOException {
     long count =
         expiry.equals(Expiry.NONE) ? searcher.count(query) : searcher.countUnexpired(query);
@@ -184,11 +208,7 @@ final class TimedSearcher {
       } catch (CollectionTerminatedException needsNoneOfThem) {
         return;
       }
-      BulkScorer scorer = weight.bulkScorer(leaf);
-      if (scorer != null) {
-        score(scorer, hits, leaf.reader().getLiveDocs(), first, end);
-      }
-      hits.finish();
+      TimedSearcher.this.search(leaf, first, end, weight, hits);
     }
 
     private void score(

@@ -47,7 +47,11 @@ final class WordSequences {
 
   /** Of some tokens, those that are not stems. */
   static int countWords(List<Word> tokens) {
-    return (int) tokens.stream().filter(token -> token.type() != Word.Type.STEM).count();
+    int count = 0;
+    for (Word token : tokens) {
+      count += token.type() == Word.Type.STEM ? 0 : 1;
+    }
+    return count;
   }
 
   /**
@@ -112,7 +116,11 @@ final class WordSequences {
     // One text has few enough words for any prefix.
     mark(field, query(name, words, Set.copyOf(prefixes), slop, Integer.MAX_VALUE), isWanted);
     if (words.size() == 1 || slop > 0) {
-      words.stream().filter(word -> word.type() == Word.Type.CHARACTER).forEach(prefixes::add);
+      for (Word word : words) {
+        if (word.type() == Word.Type.CHARACTER) {
+          prefixes.add(word);
+        }
+      }
     }
     Query query = query(name, words, prefixes, slop, SearchLimits.EXPANSIONS_MAX);
     if (words.size() == 1) {

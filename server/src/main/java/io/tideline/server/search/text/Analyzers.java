@@ -3,9 +3,13 @@ package io.tideline.server.search.text;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.TextAnalyzer;
 import java.io.IOException;
+import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.lucene.analysis.Analyzer;
@@ -31,16 +35,16 @@ public final class Analyzers {
 
   private record Use(TextRules rules, Chain chain) {}
 
-  private static final Map<Use, Analyzer> CHAT = new ConcurrentHashMap<>();
+  private static final Map<Use, ListAnalyzer> CHAT = new ConcurrentHashMap<>();
 
-  private static final Analyzer STANDARD =
+  private static final ListAnalyzer STANDARD =
       new ListAnalyzer(
           () -> {
             Tokenizer words = new StandardTokenizer();
             return new Analyzer.TokenStreamComponents(words, new LowerCaseFilter(words));
           });
 
-  private static final Analyzer WHITESPACE =
+  private static final ListAnalyzer WHITESPACE =
       new ListAnalyzer(() -> new Analyzer.TokenStreamComponents(new WhitespaceTokenizer()));
 
   private Analyzers() {}
@@ -51,6 +55,10 @@ public final class Analyzers {
    * @param field as the catalog has it, here and below
    */
   public static Analyzer of(IndexField field, Chain chain) {
+    return shared(field, chain);
+  }
+
+  private static ListAnalyzer shared(IndexField field, Chain chain) {
     return switch (field.getAnalyzer()) {
       case TEXT_ANALYZER_DEFAULT, TEXT_ANALYZER_NGRAM ->
           CHAT.computeIfAbsent(new Use(TextRules.of(field), chain), Analyzers::chat);
@@ -60,7 +68,7 @@ public final class Analyzers {
     };
   }
 
-  private static Analyzer chat(Use use) {
+  private static ListAnalyzer chat(Use use) {
     return new ListAnalyzer(
         () -> {
           ChatTokenizer words = new ChatTokenizer(use.chain(), use.rules());
@@ -79,7 +87,11 @@ public final class Analyzers {
   public static List<Word> words(IndexField field, Chain chain, String text) {
     List<Word> words = new ArrayList<>();
     boolean hasTypes = isForChat(field.getAnalyzer());
-    try (TokenStream tokens = of(field, chain).tokenStream("", text)) {
+    ListAnalyzer analyzer = shared(field, chain);
+    Analyzer.TokenStreamComponents parts =
+        Objects.requireNonNullElseGet(analyzer.idle.poll(), analyzer.components);
+    parts.getSource().accept(new StringReader(text));
+    try (TokenStream tokens = parts.getTokenStream()) {
       CharTermAttribute term = tokens.addAttribute(CharTermAttribute.class);
       PositionIncrementAttribute increment = tokens.addAttribute(PositionIncrementAttribute.class);
       TypeAttribute type = tokens.addAttribute(TypeAttribute.class);
@@ -96,6 +108,7 @@ public final class Analyzers {
     } catch (IOException e) {
       throw new AssertionError("reading a string failed", e);
     }
+    var _ = analyzer.idle.offer(parts);
     return words;
   }
 
@@ -120,6 +133,10 @@ public final class Analyzers {
 
   private static final class ListAnalyzer extends Analyzer {
     private final Supplier<Analyzer.TokenStreamComponents> components;
+
+    /** Lucene reuses a tokenizer only within a thread, and each call has a new thread. */
+    private final Queue<Analyzer.TokenStreamComponents> idle =
+        new ArrayBlockingQueue<>(Runtime.getRuntime().availableProcessors());
 
     ListAnalyzer(Supplier<Analyzer.TokenStreamComponents> components) {
       this.components = components;

@@ -145,6 +145,9 @@ final class ChatTokenizer extends Tokenizer {
     wordStart = at;
     do {
       at = after(at);
+      while (kind == CharacterKind.LETTER && at < length && isPlainLetter(text[at])) {
+        at++;
+      }
     } while (at < length && continues(kind, kindAt(at)));
     skipped++;
     if (wordStart < givenUntil) {
@@ -152,6 +155,11 @@ final class ChatTokenizer extends Tokenizer {
     }
     append(wordStart, at);
     return give(kind == CharacterKind.LETTER ? Word.Type.LETTERS : Word.Type.OTHER, wordStart, at);
+  }
+
+  /** Most characters of many languages, which need no table and no folding. */
+  private static boolean isPlainLetter(char c) {
+    return c >= 'a' && c <= 'z';
   }
 
   private static boolean continues(CharacterKind word, CharacterKind next) {
@@ -307,8 +315,13 @@ final class ChatTokenizer extends Tokenizer {
   private void append(int start, int end) {
     char[] buffer = term.resizeBuffer(WORD_CHARS_MAX + 1);
     int size = term.length();
-    for (int i = start; i < end && size < WORD_CHARS_MAX; i = after(i)) {
-      size += Character.toChars(rules.foldCase(codePoint(i)), buffer, size);
+    for (int i = start; i < end && size < WORD_CHARS_MAX; ) {
+      if (isPlainLetter(text[i])) {
+        buffer[size++] = text[i++];
+      } else {
+        size += Character.toChars(rules.foldCase(codePoint(i)), buffer, size);
+        i = after(i);
+      }
     }
     term.setLength(size);
   }

@@ -1,6 +1,8 @@
 package io.tideline.server.service.conversation;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
+import io.tideline.manager.PartitionDescriptor;
 import io.tideline.proto.internal.v1.TimelineSummary;
 import io.tideline.proto.v1.Conversation;
 import io.tideline.proto.v1.ListConversationsRequest;
@@ -9,6 +11,7 @@ import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.TotalUnreadResponse;
 import io.tideline.proto.v1.UserMemberships;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.FieldPath;
@@ -16,9 +19,11 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.SortedMap;
 import java.util.function.BiConsumer;
 
 /** Goes through all memberships of a user, linearizably and in bounded memory. Holds no state. */
@@ -42,18 +47,43 @@ public final class MembershipWalks {
     this.summaries = summaries;
   }
 
-  /** Tells the encoded identifier of each conversation, and what the user may see of it. */
-  public void forEach(
+  /**
+   * Tells the encoded identifier of each conversation, and what the user may see of it.
+   *
+   * @return for {@link #isUnchanged}
+   */
+  public ByteString forEach(
       DeliveryStores all,
       UserMemberships asked,
       BiConsumer<byte[], Sight> each,
       CallContext context)
       throws Exception {
-    walk(
+    return walk(
         all,
         asked,
         (candidates, _) -> candidates.forEach(one -> each.accept(one.key(), one.sight())),
         context);
+  }
+
+  /**
+   * Whether a walk would certainly find the same again: its one partition has applied nothing
+   * since.
+   */
+  public boolean isUnchanged(DeliveryStores all, ByteString walked, CallContext context)
+      throws Exception {
+    SortedMap<Long, Long> seen = SessionToken.decode(FieldPath.of("memberships"), walked).seen();
+    PartitionDescriptor partition =
+        seen.size() == 1 ? all.memberships().partition(seen.firstKey()).orElse(null) : null;
+    if (partition == null || !forwarding.hasReplica(partition)) {
+      return false;
+    }
+    // A part does not share the call's read index, which is from before the walk.
+    try (CallContext.Part now = context.part();
+        ReadView view =
+            new Reads(LINEARIZABLE, now.context())
+                .view(stores.partition(all.memberships(), partition))) {
+      return view.state().position().index() == seen.firstEntry().getValue();
+    }
   }
 
   /** Adds up the unread counts of a valid list, over the conversations that were not left. */
@@ -100,11 +130,14 @@ public final class MembershipWalks {
     }
   }
 
-  private void walk(DeliveryStores all, UserMemberships asked, Visitor visitor, CallContext context)
+  /** Returns the session token of what it has read; empty if that took several parts. */
+  private ByteString walk(
+      DeliveryStores all, UserMemberships asked, Visitor visitor, CallContext context)
       throws Exception {
     Selection selection =
         new MembershipSelection(stores, forwarding, all.conversations(), all.memberships(), asked);
     ByteString token = ByteString.EMPTY;
+    ByteString seen;
     int examined = 0;
     do {
       context.refuseIfOver();
@@ -122,8 +155,10 @@ public final class MembershipWalks {
               .toException();
         }
         visitor.visit(part.candidates(), work.context());
+        seen = token.isEmpty() ? part.sessionToken() : ByteString.EMPTY;
         token = part.nextToken();
       }
     } while (!token.isEmpty());
+    return seen;
   }
 }

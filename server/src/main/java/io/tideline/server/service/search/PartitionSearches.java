@@ -177,14 +177,17 @@ public final class PartitionSearches {
             rows,
             search.isScored() ? List.of() : timelines);
     CompletableFuture<Boolean> left = new CompletableFuture<>();
+    // Otherwise an indexer completes it, and must not search.
+    boolean isAtHand = view.isDone();
     CompletableFuture<byte[]> result =
         view.thenCompose(
-            index ->
-                threads.run(
-                    index,
-                    isOver -> search.run(index, timelines, before, isOver).toByteArray(),
-                    context,
-                    left));
+            index -> {
+              SearchThreads.Search<byte[]> work =
+                  isOver -> search.run(index, timelines, before, isOver).toByteArray();
+              return isAtHand && search.isShort(index, timelines)
+                  ? threads.runShort(index, work, context, left)
+                  : threads.run(index, work, context, left);
+            });
     try {
       return await(result, context);
     } catch (TimeoutException e) {

@@ -83,6 +83,9 @@ public final class ReplicaSearches {
       CallContext context)
       throws Exception {
     context.refuseIfOver();
+    if (partition.replicas().size() == 1 && partition.isOn(members.self().nodeId())) {
+      return here.search(context);
+    }
     List<Member> nodes = new ArrayList<>(members.of(partition.replicas()).reversed());
     nodes.sort(
         Comparator.comparing(this::isAvoided).thenComparing(node -> !node.equals(members.self())));

@@ -56,7 +56,9 @@ record Scope(byte[] prefix, @Nullable List<byte[]> timelines, List<TimelineSight
           .toList();
     }
     List<Share> shares = new ArrayList<>();
-    for (byte[] timeline : timelines.stream().sorted(Arrays::compareUnsigned).toList()) {
+    byte[][] sorted = timelines.toArray(new byte[0][]);
+    Arrays.sort(sorted, Arrays::compareUnsigned);
+    for (byte[] timeline : sorted) {
       PartitionDescriptor partition = store.partitionOf(timeline);
       if (shares.isEmpty()
           || shares.getLast().partition().partitionId() != partition.partitionId()) {

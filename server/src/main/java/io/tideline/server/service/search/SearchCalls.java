@@ -51,6 +51,7 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
+import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.FilterValidator;
@@ -321,7 +322,11 @@ public final class SearchCalls {
       @Override
       public long add(PartitionResult result) {
         page.add(result);
-        return page.hits().stream().mapToLong(hit -> HIT_BYTES + hit.getSerializedSize()).sum();
+        long bytes = 0;
+        for (PartitionHit hit : page.hits()) {
+          bytes += HIT_BYTES + hit.getSerializedSize();
+        }
+        return bytes;
       }
 
       @Override
@@ -340,6 +345,7 @@ public final class SearchCalls {
     private final IndexSchema schema;
     private Scope scope;
     private boolean isForUser;
+    private ByteString walked = ByteString.EMPTY;
     private SearchCoverage coverage = SearchCoverage.getDefaultInstance();
 
     /**
@@ -355,9 +361,13 @@ public final class SearchCalls {
     }
 
     void narrowTo(IdentifierValue user, CallContext call) throws Exception {
-      scope =
-          new UserScope(scope, call)
-              .narrow(stores.requireDelivery(store.name(), call), user, memberships);
+      DeliveryStores all = stores.requireDelivery(store.name(), call);
+      if (isForUser && memberships.isUnchanged(all, walked, call)) {
+        return;
+      }
+      UserScope ofUser = new UserScope(scope, call);
+      scope = ofUser.narrow(all, user, memberships);
+      walked = ofUser.walked();
       isForUser = true;
     }
 

@@ -15,6 +15,7 @@ import java.lang.management.ThreadMXBean;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -23,9 +24,10 @@ import java.util.function.BooleanSupplier;
  * The threads that search indexes. They are few, so that searches leave processors to reads and
  * writes; and they are platform threads, which are preempted and keep their analyzers.
  *
- * <p>Every search begins in the quick lane. One that turns out to be long is given up there and
- * begins again in the slow lane, so that short searches never wait for all of it. In both it
- * respects the {@link RightOfWay} of short calls.
+ * <p>A search that looks short is tried on its caller's thread, which saves two changes of threads.
+ * Others begin in the quick lane. One that turns out to be long is given up there and begins again
+ * in the slow lane, so that short searches never wait for all of it. In both it respects the {@link
+ * RightOfWay} of short calls.
  *
  * <p>Threading: safe for many threads.
  */
@@ -39,6 +41,9 @@ final class SearchThreads implements AutoCloseable {
 
   /** The same for one that waits for a disk. */
   private static final long QUICK_MILLIS = 1_000;
+
+  /** For so long a search may keep its caller's virtual thread, which nothing preempts. */
+  private static final long DIRECT_MILLIS = 5;
 
   private static final long RETRY_AFTER_MILLIS = 100;
 
@@ -58,12 +63,34 @@ final class SearchThreads implements AutoCloseable {
   private final SearchLane slow =
       new SearchLane("search-slow-", Math.max(1, processors / 2), WAITING_MAX);
 
+  private final Semaphore direct = new Semaphore(Math.max(2, processors / 2));
   private final RightOfWay rightOfWay;
   private final MonotonicClock monotonic;
 
   SearchThreads(RightOfWay rightOfWay, MonotonicClock monotonic) {
     this.monotonic = monotonic;
     this.rightOfWay = rightOfWay;
+  }
+
+  /** As {@link #run}, but tries it on this thread first. */
+  <T> CompletableFuture<T> runShort(
+      IndexView index, Search<T> search, CallContext context, CompletionStage<?> left) {
+    if (!direct.tryAcquire()) {
+      return run(index, search, context, left);
+    }
+    CompletableFuture<T> result = new CompletableFuture<>();
+    try {
+      long millis = Math.min(DIRECT_MILLIS, context.millisLeft());
+      result.complete(search.run(monotonic.after(millis, TimeUnit.MILLISECONDS)::isExpired));
+    } catch (TimeoutException isLonger) {
+      return run(index, search, context, left);
+    } catch (Throwable e) {
+      result.completeExceptionally(e);
+    } finally {
+      direct.release();
+    }
+    index.close();
+    return result;
   }
 
   /**

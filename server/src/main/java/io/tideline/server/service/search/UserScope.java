@@ -35,6 +35,7 @@ final class UserScope {
   private final List<byte[]> timelines = new ArrayList<>();
   private final List<TimelineSight> sights = new ArrayList<>();
   private long bytes;
+  private ByteString walked = ByteString.EMPTY;
 
   UserScope(Scope asked, CallContext context) {
     List<byte[]> listed = asked.timelines();
@@ -53,9 +54,14 @@ final class UserScope {
       if (prefix.length > 0) {
         records.addAllPrefix(IdentifierCodec.decode(prefix));
       }
-      walks.forEach(all, records.build(), this::add, context);
+      walked = walks.forEach(all, records.build(), this::add, context);
     }
     return new Scope(new byte[0], timelines, sights);
+  }
+
+  /** For {@link MembershipWalks#isUnchanged}. */
+  ByteString walked() {
+    return walked;
   }
 
   private void add(byte[] timeline, Sight sight) {

@@ -49,7 +49,7 @@ final class IndexFeedTest {
                         RecordTables.CURSOR, timeline(1), new byte[1], WriteBatch.NEVER)))
         .isFalse();
     assertThat(feed.tick()).isFalse();
-    assertThat(feed.missing(0, position, List.of())).contains(List.of());
+    assertThat(feed.missing(0, position, List.of())).contains(RecentChanges.Missing.NOTHING);
   }
 
   @Test
@@ -90,7 +90,7 @@ final class IndexFeedTest {
 
   private Optional<List<Long>> missing(long reader, int timeline) {
     return feed.missing(reader, position, List.of(timeline(timeline)))
-        .map(appends -> appends.stream().map(RecentChanges.Append::sequenceId).toList());
+        .map(missing -> missing.appends().stream().map(RecentChanges.Append::sequenceId).toList());
   }
 
   /** Its id is its position. */

@@ -542,6 +542,26 @@ final class PartitionIndexTest {
   }
 
   @Test
+  void trimmedMessagesAreHiddenWithoutARefresh() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 5, 1, "a");
+    partition.append(2, 5, 1, "a");
+    partition.verify();
+    long refreshes = node.counted(Event.REFRESH);
+    partition.append(1, 2, 1, "a");
+    partition.write(batch -> batch.trim(timeline(1), 2));
+    ReadView rows = partition.engine.view();
+    partition.write(batch -> batch.trim(timeline(1), 2, 6).trim(timeline(2), 5));
+
+    List<byte[]> scope = List.of(timeline(1), timeline(2));
+    try (IndexView earlier = partition.indexes.view(MESSAGES, Set.of(WORD), rows, scope).get()) {
+      assertThat(IndexedEngine.verify(earlier, MESSAGES, scope)).isEqualTo(10);
+    }
+    assertThat(partition.verify(MESSAGES, scope)).isEqualTo(1);
+    assertThat(node.counted(Event.REFRESH)).isEqualTo(refreshes);
+  }
+
+  @Test
   void searchesReadNewMessagesFromTheRowsUntilARefreshIsCheaper() throws Exception {
     IndexedEngine partition = partition(1);
     partition.verify();

@@ -14,6 +14,7 @@ import io.tideline.proto.v1.MetricFunction;
 import io.tideline.proto.v1.Query;
 import io.tideline.proto.v1.SearchMessagesRequest;
 import io.tideline.proto.v1.SearchScope;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.util.List;
@@ -65,6 +66,8 @@ final class SearchWithoutRefreshTest {
       range { field: 'likes' to { int64_value: 0 } }
       range { field: 'tags' from { string_value: 'a' } to { string_value: 'c' } }
       range { field: '_id' from { int64_value: 2 } }
+      search_box { field: 'text' text: 'fine -reports' }
+      match { field: 'text' text: 'absent weather' minimum_match: 1 }
       exists: 'text'
       exists: 'tags'
       exists: 'place'
@@ -130,6 +133,22 @@ final class SearchWithoutRefreshTest {
         assertSameAfterRefresh(request, () -> store.names(request));
       }
     }
+  }
+
+  @Test
+  void aCappedTimelineShowsOnlyWhatItRetains() {
+    Searches capped =
+        Searches.create(
+            node,
+            "capped",
+            StoreOptions.newBuilder().setRetentionMaxEntries(3).setMessageIndex(SCHEMA));
+    capped.appendMany(3, _ -> "a", _ -> MESSAGES.getFirst());
+    assertThat(capped.total(ALL)).isEqualTo(3);
+    capped.appendMany(2, _ -> "a", _ -> MESSAGES.getFirst());
+
+    assertThat(capped.search(capped.request(Searches.match("fine")).setScope(SCOPE)).getHitsList())
+        .extracting(hit -> hit.getEntry().getSequenceId())
+        .containsExactly(5L, 4L, 3L);
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.tideline.lsm.row.KeyHash;
 import io.tideline.lsm.row.RowSource;
 import io.tideline.lsm.row.RowType;
 import java.lang.invoke.VarHandle;
+import java.nio.IntBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +63,7 @@ public final class Memtable {
   private final long hashSeed;
   private final SlabArena arena;
   private final NodeTable nodes;
-  private final SortedNodes sorted;
+  private final SortedNodes[] bySpace = new SortedNodes[InternalKey.TIMELINES + 1];
   private final AtomicInteger references = new AtomicInteger(1);
 
   // The writer's alone.
@@ -82,7 +83,9 @@ public final class Memtable {
     this.hashSeed = hashSeed;
     arena = new SlabArena(pool);
     nodes = new NodeTable(arena);
-    sorted = new SortedNodes(arena, nodes);
+    for (int space = 0; space < bySpace.length; space++) {
+      bySpace[space] = new SortedNodes(arena);
+    }
   }
 
   public long generation() {
@@ -362,6 +365,7 @@ public final class Memtable {
     arena.putByte(node + Layout.NODE_KEY, space);
     arena.copyIn(key, 0, node + Layout.NODE_KEY + 1, key.length);
     nodes.add(hash, SlabArena.reference(node));
+    bySpace[space].add(SlabArena.reference(node));
     return node;
   }
 
@@ -480,15 +484,13 @@ public final class Memtable {
   /** Tells the hash of each key of a space, in no order. */
   public void forEachHash(int space, LongConsumer action) {
     byte[] key = new byte[1 + WriteBatch.KEY_BYTES_MAX];
-    int[] all = nodes.nodesFrom(0);
+    int[] all = bySpace[space].addedFrom(0);
     for (int i = 0; i < all.length; i++) {
       touched += NodeReader.touchKeys(arena, all, 0, i, all.length);
       long node = SlabArena.address(all[i]);
-      if (arena.getByte(node + Layout.NODE_KEY) == space) {
-        int length = arena.getUnsignedShort(node + Layout.NODE_KEY_LENGTH);
-        arena.copyOut(node + Layout.NODE_KEY, key, 0, length);
-        action.accept(KeyHash.of(key, length, hashSeed));
-      }
+      int length = arena.getUnsignedShort(node + Layout.NODE_KEY_LENGTH);
+      arena.copyOut(node + Layout.NODE_KEY, key, 0, length);
+      action.accept(KeyHash.of(key, length, hashSeed));
     }
   }
 
@@ -508,7 +510,22 @@ public final class Memtable {
 
   /** All groups at {@code limit} in key order. */
   public GroupSource groups(int limit) {
-    return new MemtableGroups(arena, sorted.all(), limit);
+    int[][] spaces = new int[bySpace.length][];
+    int count = 0;
+    for (int space = 0; space < spaces.length; space++) {
+      spaces[space] = bySpace[space].all();
+      count += spaces[space].length;
+    }
+    IntBuffer all = IntBuffer.allocate(count);
+    for (int[] space : spaces) {
+      all.put(space);
+    }
+    return new MemtableGroups(arena, all.array(), limit);
+  }
+
+  /** Those of one space. */
+  public GroupSource groups(int space, int limit) {
+    return new MemtableGroups(arena, bySpace[space].all(), limit);
   }
 
   /** Takes a reference unless the last one is gone. */

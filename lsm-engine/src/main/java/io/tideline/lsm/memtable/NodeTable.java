@@ -6,7 +6,6 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
-import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -40,9 +39,6 @@ final class NodeTable {
 
   private final SlabArena arena;
   private volatile Slots slots = new Slots(0, 0);
-
-  /** All nodes in the order they were added, the first {@link #nodes}; written before that. */
-  private volatile int[] added = new int[0];
 
   private final AtomicInteger nodes = new AtomicInteger();
 
@@ -149,10 +145,9 @@ final class NodeTable {
   /** Adds a node whose key is not there yet and whose fields are written. */
   void add(long hash, int node) {
     int count = nodeCount();
-    if (count == added.length) {
+    if (count == slots.count / 4 * 3) {
       grow();
     }
-    added[count] = node;
     nodes.setRelease(count + 1);
     put(slots, (int) (hash >>> 32), node);
   }
@@ -171,7 +166,6 @@ final class NodeTable {
       }
     }
     slots = wider;
-    added = Arrays.copyOf(added, count / 4 * 3);
   }
 
   private void put(Slots table, int fingerprint, int node) {
@@ -181,11 +175,5 @@ final class NodeTable {
       i = (i + 1) & mask;
     }
     arena.releaseLong(table.at(i), (long) fingerprint << 32 | (node & 0xFFFF_FFFFL));
-  }
-
-  /** All nodes but the first {@code skipped}, in the order they were added: that of addresses. */
-  int[] nodesFrom(int skipped) {
-    int count = nodeCount();
-    return Arrays.copyOfRange(added, skipped, count);
   }
 }

@@ -2,12 +2,14 @@ package io.tideline.lsm.memtable;
 
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.memory.SlabArena;
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The nodes of a memtable in key order, sorted on demand and kept: appends do not pay for it, and a
- * walk pays for what is new since the last one.
+ * The nodes of one space of a memtable in key order, sorted on demand and kept: appends do not pay
+ * for it, and a walk pays for what is new in its own space since the last one.
  *
- * <p>Threading: safe; concurrent walks wait for one sort.
+ * <p>Threading: one writer; concurrent walks wait for one sort.
  */
 final class SortedNodes {
 
@@ -17,21 +19,42 @@ final class SortedNodes {
   /** New nodes that an attempt to read from memory may sort: some hundred microseconds. */
   private static final int AT_ONCE_NODES_MAX = 256;
 
+  private static final int[] NONE = {};
+
   private final SlabArena arena;
-  private final NodeTable nodes;
+
+  /** The nodes in the order they were added, the first {@link #count}; written before that. */
+  private volatile int[] added = NONE;
+
+  private final AtomicInteger count = new AtomicInteger();
 
   /** Written under the lock of this. The nodes that were added first, in key order. */
-  private volatile int[] sorted = new int[0];
+  private volatile int[] sorted = NONE;
 
-  SortedNodes(SlabArena arena, NodeTable nodes) {
+  SortedNodes(SlabArena arena) {
     this.arena = arena;
-    this.nodes = nodes;
+  }
+
+  /** Adds a node whose fields are written. */
+  void add(int node) {
+    int size = count.get();
+    if (size == added.length) {
+      added = Arrays.copyOf(added, 2 * size + 1);
+    }
+    added[size] = node;
+    count.setRelease(size + 1);
+  }
+
+  /** All nodes but the first {@code skipped}, in the order they were added: that of addresses. */
+  int[] addedFrom(int skipped) {
+    int size = count.get();
+    return Arrays.copyOfRange(added, skipped, size);
   }
 
   /** Nodes in key order; those that came after a reader's limit show it no element. */
   int[] all() {
     int[] known = sorted;
-    int unsorted = nodes.nodeCount() - known.length;
+    int unsorted = count.get() - known.length;
     if (unsorted > AT_ONCE_NODES_MAX) {
       MemoryOnly.beforeWaiting();
     }
@@ -39,11 +62,11 @@ final class SortedNodes {
   }
 
   private synchronized int[] sort() {
-    if (nodes.nodeCount() > sorted.length) {
+    if (count.get() > sorted.length) {
       // A few new nodes are sorted alone: whoever looks for the cursors of a timeline walks here
       // too.
-      boolean few = nodes.nodeCount() - sorted.length <= sorted.length / FEW_SHARE;
-      int[] unsorted = nodes.nodesFrom(few ? sorted.length : 0);
+      boolean few = count.get() - sorted.length <= sorted.length / FEW_SHARE;
+      int[] unsorted = addedFrom(few ? sorted.length : 0);
       NodeSort.sort(arena, unsorted);
       sorted = few ? NodeSort.merge(arena, sorted, unsorted) : unsorted;
     }

@@ -408,9 +408,9 @@ public final class EngineView implements ReadView {
       Direction direction,
       boolean cached) {
     List<GroupSource> sources = new ArrayList<>();
-    sources.add(version.active().groups(limit));
+    sources.add(version.active().groups(space, limit));
     for (Memtable immutable : version.immutables()) {
-      sources.add(immutable.groups(NO_LIMIT));
+      sources.add(immutable.groups(space, NO_LIMIT));
     }
     for (Run run : version.runs()) {
       sources.add(run.rows().groups(cached));

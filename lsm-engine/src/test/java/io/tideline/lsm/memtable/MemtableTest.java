@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
 import io.tideline.lsm.LogPosition;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.lsm.memory.MemoryPool;
@@ -286,6 +287,22 @@ class MemtableTest {
     }
     assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(4 << 20);
     assertGroups(model);
+  }
+
+  @Test
+  void aWalkDoesNotSortTheKeysOfOtherSpaces() throws Exception {
+    apply(batch().putRecord(1, new byte[] {7}, new byte[0], WriteBatch.NEVER));
+    for (int i = 0; i < 1_000; i++) {
+      apply(
+          batch()
+              .putRecord(2, new byte[] {(byte) i, (byte) (i >> 8)}, new byte[0], WriteBatch.NEVER));
+    }
+
+    try (GroupSource groups = new MemoryOnly().call(() -> memtable.groups(1, memtable.limit()))) {
+      assertThat(groups.seek(null)).isTrue();
+      assertThat(groups.key()).containsExactly(1, 7);
+      assertThat(groups.next()).isFalse();
+    }
   }
 
   private void assertGroups(TreeSet<byte[]> model) throws Exception {

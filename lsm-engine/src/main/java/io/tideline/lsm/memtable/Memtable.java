@@ -499,6 +499,24 @@ public final class Memtable {
     return nodes.find(hash, space, key) != 0;
   }
 
+  /** Where the newest version of a record at {@code limit} is; 0 if this layer has none. */
+  public int findRecord(long hash, int table, byte[] key, int limit) {
+    int node = nodes.find(hash, table, key);
+    return node == 0 ? 0 : NodeReader.newest(arena, node, limit);
+  }
+
+  /** The value of what {@link #findRecord} has found; null if it is deleted or has expired. */
+  public byte @Nullable [] liveValue(int version, long timeMillis) {
+    long element = SlabArena.address(version);
+    if (RowType.type(arena.getInt(element + Layout.META)) == RowType.DELETE
+        || arena.getLong(element + Layout.MILLIS) <= timeMillis) {
+      return null;
+    }
+    byte[] value = new byte[arena.getInt(element + Layout.VALUE_LENGTH)];
+    arena.copyOut(element + Layout.ELEMENT_BYTES, value, 0, value.length);
+    return value;
+  }
+
   /** The rows of a key at {@code limit}, null if this layer has none. */
   public @Nullable RowSource rows(long hash, int space, byte[] key, int limit) {
     int node = nodes.find(hash, space, key);

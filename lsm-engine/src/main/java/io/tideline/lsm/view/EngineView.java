@@ -193,7 +193,6 @@ public final class EngineView implements ReadView {
         new Layers(
             version,
             limit,
-            InternalKey.TIMELINES,
             timeline,
             internalKey,
             hash,
@@ -273,25 +272,28 @@ public final class EngineView implements ReadView {
   }
 
   private Optional<byte[]> findRecord(int table, byte[] key, long hash) throws IOException {
-    byte[] internalKey = InternalKey.of(table, key);
-    Layers layers =
-        new Layers(
-            version,
-            limit,
-            table,
-            key,
-            internalKey,
-            hash,
-            Long.MIN_VALUE,
-            shared,
-            Long.MIN_VALUE,
-            Long.MAX_VALUE,
-            0);
+    Memtable memtable = version.active();
+    int found = memtable.findRecord(hash, table, key, limit);
+    for (int i = 0; found == 0 && i < version.immutables().size(); i++) {
+      memtable = version.immutables().get(i);
+      found = memtable.findRecord(hash, table, key, NO_LIMIT);
+    }
+    return found != 0
+        ? Optional.ofNullable(memtable.liveValue(found, state.timeMillis()))
+        : findInRuns(InternalKey.of(table, key), hash);
+  }
+
+  private Optional<byte[]> findInRuns(byte[] internalKey, long hash) throws IOException {
     try {
-      for (RowSource rows = layers.next(); rows != null; rows = layers.next()) {
-        try (RowSource newest = rows) {
-          if (newest.seekGE(0)) {
-            return isLive(newest) ? Optional.of(value(newest)) : Optional.empty();
+      for (int i = 0; i < version.runs().size(); i++) {
+        Run run = version.runs().get(i);
+        boolean mayContain = run.rows().mayContain(internalKey, hash);
+        shared.counters.count(mayContain);
+        if (mayContain) {
+          try (RowSource newest = run.rows().rows(internalKey)) {
+            if (newest.seekGE(0)) {
+              return isLive(newest) ? Optional.of(value(newest)) : Optional.empty();
+            }
           }
         }
       }
@@ -328,7 +330,7 @@ public final class EngineView implements ReadView {
     return hashes;
   }
 
-  boolean isLive(RowSource record) {
+  private boolean isLive(RowSource record) {
     return RowType.type(record.meta()) != RowType.DELETE
         && record.timestampMillis() > state.timeMillis();
   }

@@ -1,6 +1,7 @@
 package io.tideline.lsm.view;
 
 import io.tideline.lsm.CorruptionException;
+import io.tideline.lsm.row.InternalKey;
 import io.tideline.lsm.row.RowSource;
 import io.tideline.lsm.version.Run;
 import io.tideline.lsm.version.Version;
@@ -8,7 +9,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The layers of a version that may hold rows of one key, newest first, opened one by one.
+ * The layers of a version that may hold rows of one timeline, newest first, opened one by one.
  *
  * <p>Threading: confined.
  */
@@ -16,7 +17,6 @@ final class Layers {
 
   private final Version version;
   private final int limit;
-  private final int space;
   private final byte[] userKey;
   private final byte[] internalKey;
   private final long hash;
@@ -31,15 +31,13 @@ final class Layers {
   private int at;
 
   /**
-   * @param expireBeforeMillis runs whose rows have all expired are passed over; {@code
-   *     Long.MIN_VALUE} for records
+   * @param expireBeforeMillis runs whose rows have all expired are passed over
    * @param low runs without an id in {@code [low, high)} are passed over
    * @param generationToSkip runs up to this generation are passed over
    */
   Layers(
       Version version,
       int limit,
-      int space,
       byte[] userKey,
       byte[] internalKey,
       long hash,
@@ -50,7 +48,6 @@ final class Layers {
       long generationToSkip) {
     this.version = version;
     this.limit = limit;
-    this.space = space;
     this.userKey = userKey;
     this.internalKey = internalKey;
     this.hash = hash;
@@ -96,8 +93,11 @@ final class Layers {
 
   private @Nullable RowSource memtable(int position) {
     return position == 0
-        ? version.active().rows(hash, space, userKey, limit)
-        : version.immutables().get(position - 1).rows(hash, space, userKey, EngineView.NO_LIMIT);
+        ? version.active().rows(hash, InternalKey.TIMELINES, userKey, limit)
+        : version
+            .immutables()
+            .get(position - 1)
+            .rows(hash, InternalKey.TIMELINES, userKey, EngineView.NO_LIMIT);
   }
 
   private boolean mayContain(Run run) throws IOException {

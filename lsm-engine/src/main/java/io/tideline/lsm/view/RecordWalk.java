@@ -39,10 +39,10 @@ final class RecordWalk implements RecordCursor {
   }
 
   private boolean take() throws IOException {
-    RowSource rows = walk.groups().rows();
-    if (!rows.isValid() || !view.isLive(rows)) {
+    if (!walk.groups().isLiveRecord(view.state().timeMillis())) {
       return false;
     }
+    RowSource rows = walk.groups().rows();
     value = EngineView.value(rows);
     expiresAtMillis = rows.timestampMillis();
     return true;

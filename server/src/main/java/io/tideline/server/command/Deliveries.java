@@ -41,6 +41,9 @@ final class Deliveries {
   /** Inboxes whose memory is fetched together. */
   private static final int PREFETCH_INBOXES = 32;
 
+  /** For fewer, the hint costs more than it saves. */
+  private static final int PREFETCH_INBOXES_MIN = 4;
+
   private final ApplyContext context;
   private final Withdrawals withdrawals;
 
@@ -87,9 +90,10 @@ final class Deliveries {
       keys.add(TaggedKeys.mark(inboxes.getLast(), conversation));
     }
     for (int i = 0; i < inboxes.size(); i++) {
-      if (i % PREFETCH_INBOXES == 0 && i + PREFETCH_INBOXES <= inboxes.size()) {
-        context.view.prefetchHeads(inboxes.subList(i, i + PREFETCH_INBOXES));
-        context.view.prefetchRecords(RecordTables.TAGGED, keys.subList(i, i + PREFETCH_INBOXES));
+      int end = Math.min(i + PREFETCH_INBOXES, inboxes.size());
+      if (i % PREFETCH_INBOXES == 0 && end - i >= PREFETCH_INBOXES_MIN) {
+        context.view.prefetchHeads(inboxes.subList(i, end));
+        context.view.prefetchRecords(RecordTables.TAGGED, keys.subList(i, end));
       }
       InboxMark before = mark(keys.get(i));
       InboxMark.Builder mark = before.toBuilder();

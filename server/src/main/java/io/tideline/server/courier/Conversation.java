@@ -29,8 +29,6 @@ final class Conversation {
   private static final long REACTION_MILLIS_MAX = 10_000;
   private static final long REACTION_MILLIS_PER_MEMBER = 10;
 
-  private static final int SMALL_MEMBERS_MAX = 16;
-
   private static final Stretch.Limits TO_FIRST_MESSAGE = new Stretch.Limits(1, 1, Long.MAX_VALUE);
 
   /** What other threads may see of it. */
@@ -168,8 +166,7 @@ final class Conversation {
   /** Likewise, but a single read gives a small conversation all its legs and their members. */
   private void findInboxLegs(Map<Lane, Leg> known, Step step) throws IOException {
     ReadView view = step.view(source);
-    MemberPage first =
-        MemberPage.read(view, MemberPage.Of.ALL, key, UserRange.ALL, SMALL_MEMBERS_MAX);
+    MemberPage first = step.residents.smallRosters.firstPage(view, this);
     Map<Leg, List<NamedMember>> members = new LinkedHashMap<>();
     for (NamedMember member : first.members()) {
       members

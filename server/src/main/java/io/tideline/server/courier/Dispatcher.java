@@ -37,6 +37,7 @@ final class Dispatcher implements ChangeListener {
   private final Cluster cluster;
   private final Scheduler scheduler;
   private final Residents residents;
+  private final Intake intake = new Intake();
   private final Map<Long, Source> sources = new ConcurrentHashMap<>();
   private final Map<String, LongAdder> sentRows = new ConcurrentHashMap<>();
 
@@ -74,9 +75,9 @@ final class Dispatcher implements ChangeListener {
       replaced(partitionId); // No settlement may bring an erased name back into the log.
     } else if (source.news.add(commands)) {
       mailbox.post(
-          step -> {
+          _ -> {
             if (sources.get(partitionId) == source) {
-              source.takeNews(step);
+              intake.add(source);
             }
           });
     }
@@ -137,7 +138,7 @@ final class Dispatcher implements ChangeListener {
       sources.values().forEach(source -> source.releaseReactions(step));
     }
     tasks.forEach(task -> task.accept(step));
-    long next = tickMillis;
+    long next = Math.min(tickMillis, intake.takeIfDue(step));
     for (Source source : sources.values()) {
       try {
         source.walk.advanceIfDue(step);
@@ -207,6 +208,7 @@ final class Dispatcher implements ChangeListener {
   private void close(long partitionId, Step step) {
     Source source = sources.remove(partitionId);
     if (source != null) {
+      intake.remove(source);
       source.close(step);
     }
   }

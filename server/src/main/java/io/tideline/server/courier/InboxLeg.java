@@ -162,8 +162,7 @@ final class InboxLeg extends Leg {
       conversation.sentReactions(step);
     }
     if (!isForerunner) {
-      outbox.addAll(
-          Turn.appends(conversation.writes, step.residents.copies, due, stretch, members));
+      outbox.addAll(Turn.appends(conversation.writes, due, stretch, members));
     }
   }
 

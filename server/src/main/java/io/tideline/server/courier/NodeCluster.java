@@ -1,5 +1,6 @@
 package io.tideline.server.courier;
 
+import com.google.common.collect.Lists;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
@@ -15,8 +16,10 @@ import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
+import io.tideline.server.replica.WriteRound;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -80,10 +83,15 @@ final class NodeCluster implements Cluster {
           new WriteOutcome.Refused<>(
               Refusal.of(Refusal.Reason.UNAVAILABLE, "it is not running", 0)));
     }
-    return partition
-        .get()
-        .deliver(writes.stream().map(Command.Deliver::new).toList())
-        .thenApply(NodeCluster::unwrap);
+    List<Command.Deliver> commands = new ArrayList<>(writes.size());
+    for (DeliveryWrite write : writes) {
+      commands.add(new Command.Deliver(write));
+    }
+    // In a round the apply thread answers, so no other thread is woken just to post the answer.
+    var proposed =
+        new CompletableFuture<CompletableFuture<WriteOutcome<List<CommandResult.Delivered>>>>();
+    WriteRound.gather(() -> proposed.complete(partition.get().deliver(commands)));
+    return proposed.join().thenApply(NodeCluster::unwrap);
   }
 
   private static WriteOutcome<List<DeliveryOutcome>> unwrap(
@@ -91,7 +99,7 @@ final class NodeCluster implements Cluster {
     return switch (outcome) {
       case WriteOutcome.Applied(var results, long position) ->
           new WriteOutcome.Applied<>(
-              results.stream().map(CommandResult.Delivered::outcome).toList(), position);
+              Lists.transform(results, CommandResult.Delivered::outcome), position);
       case WriteOutcome.Refused(Refusal refusal) -> new WriteOutcome.Refused<>(refusal);
       case WriteOutcome.Unknown(String why) -> new WriteOutcome.Unknown<>(why);
     };

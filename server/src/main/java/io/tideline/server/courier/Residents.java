@@ -8,8 +8,8 @@ import java.util.Objects;
  * message finds its legs and members.
  */
 final class Residents {
-  /** At least 10,000 conversations of two users. */
-  static final int WEIGHT_MAX = 50_000;
+  /** 10,000 conversations with one leg. {@link SmallRosters} lets more come back cheaply. */
+  static final int WEIGHT_MAX = 30_000;
 
   /** What one unit of weight stands for. A conversation has its name twice. */
   private static final int NAME_BYTES_PER_WEIGHT = 128;
@@ -18,7 +18,7 @@ final class Residents {
   private static final int SWEEP_MAX = 32;
 
   final Rosters rosters = new Rosters();
-  final Copies copies = new Copies();
+  final SmallRosters smallRosters = new SmallRosters();
 
   private final int weightMax;
 

@@ -33,6 +33,9 @@ final class Source {
   final Settlements settlements;
   final Walk walk;
 
+  /** Stands for this source in caches that outlive it. */
+  final Object identity = new Object();
+
   private final Map<ByteString, Conversation> conversations = new ConcurrentHashMap<>();
 
   /** Those whose reactions wait. */
@@ -67,16 +70,20 @@ final class Source {
     return admissions;
   }
 
-  void takeNews(Step step) {
+  /** Returns how many conversations had any. */
+  int takeNews(Step step) {
     News.Taken taken = news.take();
     step.renewView(this);
-    walk.resume(step);
+    walk.noteNews(step);
     if (!taken.isComplete()) {
       walk.hurry(step);
     }
     if (route.isOpen()) {
-      taken.conversations().forEach(name -> look(name, null, step));
+      for (ByteString name : taken.conversations()) {
+        look(name, null, step);
+      }
     }
+    return taken.conversations().size();
   }
 
   /** Reads what a conversation has to deliver now. */
@@ -123,6 +130,9 @@ final class Source {
   }
 
   void advance(Conversation conversation, Due due, Step step) throws IOException {
+    if (due.state().getTtlMs() > 0) {
+      walk.keepPace();
+    }
     if (conversation.advanceTo(due, step)) {
       step.changed(conversation);
     } else {
@@ -157,6 +167,7 @@ final class Source {
 
   void failed(Exception cause, Step step) {
     walk.resume(step);
+    walk.keepPace();
     // A replica that has just stopped or split cannot be read, and is no longer a source.
     if (step.nowMillis >= failureEndMillis && step.cluster.ledTerm(partitionId) == term) {
       LOG.error("partition {}: delivery has failed and will be tried again", partitionId, cause);
@@ -176,6 +187,9 @@ final class Source {
   void noteLanes(String down, long queuedMillis, Step step) {
     problem = step.nowMillis < failureEndMillis ? failure : down;
     long waited = Math.max(queuedMillis, down.isEmpty() ? walk.stalledMillis(step) : 0);
+    if (!down.isEmpty() || waited > QUEUED_MILLIS_MAX) {
+      walk.keepPace();
+    }
     if (waited > QUEUED_MILLIS_MAX) {
       refusesAppends = true;
       step.cluster.refuseAppends(

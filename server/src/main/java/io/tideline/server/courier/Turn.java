@@ -32,23 +32,20 @@ final class Turn {
   private record Share(long previous, long after, long through, List<Stretch.Row> removals) {}
 
   private final Writes writes;
-  private final Copies copies;
   private final Due due;
   private final Stretch stretch;
   private final Map<Share, List<ByteString>> shares = new LinkedHashMap<>();
 
-  private Turn(Writes writes, Copies copies, Due due, Stretch stretch) {
+  private Turn(Writes writes, Due due, Stretch stretch) {
     this.writes = writes;
-    this.copies = copies;
     this.due = due;
     this.stretch = stretch;
   }
 
   /** The commands, in the order in which they must be applied. */
   static List<DeliveryWrite> appends(
-      Writes writes, Copies copies, Due due, Stretch stretch, List<NamedMember> members)
-      throws IOException {
-    Turn turn = new Turn(writes, copies, due, stretch);
+      Writes writes, Due due, Stretch stretch, List<NamedMember> members) throws IOException {
+    Turn turn = new Turn(writes, due, stretch);
     members.forEach(turn::divide);
     List<Map.Entry<Share, List<ByteString>>> ordered = new ArrayList<>(turn.shares.entrySet());
     ordered.sort(Comparator.comparingLong(it -> it.getKey().after));
@@ -151,7 +148,10 @@ final class Turn {
     if (value == null) {
       return writes.item(origin(message).setKind(OriginKind.ORIGIN_KIND_REFERENCE));
     }
-    return copies.of(writes, message, value, due.state().getTtlMs());
+    long ttlMillis = due.state().getTtlMs();
+    return writes.copy(
+        origin(message).setExpireTimeMs(ttlMillis > 0 ? message.timeMillis() + ttlMillis : 0),
+        value);
   }
 
   private Origin.Builder origin(Stretch.Row row) {

@@ -17,6 +17,9 @@ final class Walk {
   /** Conversations with a TTL stay in the table, so a walk must not take all the thread's time. */
   private static final long PAGE_PAUSE_MILLIS = 100;
 
+  /** A round passes a tombstone for each settled conversation, so a healthy load puts it off. */
+  private static final long BUSY_PAUSE_MILLIS_MAX = 10_000;
+
   private final Source source;
 
   private ByteString from = ByteString.EMPTY;
@@ -34,6 +37,12 @@ final class Walk {
 
   /** Whether it waits for room in memory. */
   private boolean isStalled;
+
+  /** Whether a TTL or trouble was met since the last round ended. */
+  private boolean isNeeded;
+
+  /** News may put off the next round until then. */
+  private long latestMillis = Long.MIN_VALUE;
 
   private long dueMillis = Long.MIN_VALUE;
   private long stalledSinceMillis = Long.MAX_VALUE;
@@ -66,6 +75,19 @@ final class Walk {
     dueMillis = Math.min(dueMillis, step.nowMillis + ROUND_PAUSE_MILLIS);
   }
 
+  /** As {@link #resume}, for work that the courier has heard of. */
+  void noteNews(Step step) {
+    resume(step);
+    if (!isNeeded && !isHurried) {
+      dueMillis = Math.max(dueMillis, Math.min(latestMillis, step.nowMillis + ROUND_PAUSE_MILLIS));
+    }
+  }
+
+  /** Lets no news put off the next two rounds. */
+  void keepPace() {
+    isNeeded = true;
+  }
+
   /** It has work that is not in memory. */
   void hurry(Step step) {
     isHurried = true;
@@ -77,6 +99,7 @@ final class Walk {
       return;
     }
     dueMillis = step.nowMillis + PAGE_PAUSE_MILLIS;
+    latestMillis = Long.MIN_VALUE;
     DuePage page = DuePage.read(step.view(source), from);
     long before = source.admissions();
     for (ByteString name : page.conversations()) {
@@ -112,6 +135,10 @@ final class Walk {
     if (!isHurried) {
       dueMillis = goesOn ? step.nowMillis + ROUND_PAUSE_MILLIS : Long.MAX_VALUE;
     }
+    if (!isNeeded && !isHurried && backlog.getLagMs() < ROUND_PAUSE_MILLIS) {
+      latestMillis = step.nowMillis + BUSY_PAUSE_MILLIS_MAX;
+    }
+    isNeeded = false;
     from = ByteString.EMPTY;
     counted = new Backlog();
     goesOn = false;
@@ -133,6 +160,7 @@ final class Walk {
     byte[] key = name.toByteArray();
     Due due = Objects.requireNonNull(Due.read(view, key));
     long ttl = due.state().getTtlMs();
+    isNeeded |= ttl > 0;
     OptionalLong oldest = ttl > 0 ? Due.timeAfter(view, key, 0) : OptionalLong.empty();
     if (oldest.isPresent() && oldest.getAsLong() < step.expiredBefore(ttl)) {
       source.settlements.expire(name);

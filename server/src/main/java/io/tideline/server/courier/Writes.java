@@ -11,9 +11,10 @@ import io.tideline.proto.internal.v1.InboxItem;
 import io.tideline.proto.internal.v1.InboxSearch;
 import io.tideline.proto.internal.v1.MemberList;
 import io.tideline.proto.internal.v1.NamedMember;
-import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Origin;
+import io.tideline.proto.v1.OriginKind;
 import io.tideline.proto.v1.SequenceMode;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -37,8 +38,11 @@ record Writes(Route route, ByteString conversation) {
     return item(origin, route.rows().withoutContent(origin.build()));
   }
 
-  InboxItem item(Origin.Builder origin, Entry message) {
-    return item(origin, route.rows().ofMessage(message, origin.build()));
+  /** The item for a message with this row value. */
+  InboxItem copy(Origin.Builder origin, byte[] stored) throws IOException {
+    return item(
+        origin,
+        route.rows().ofMessage(stored, origin.setKind(OriginKind.ORIGIN_KIND_COPY).build()));
   }
 
   private static InboxItem item(Origin.Builder origin, byte[] row) {
@@ -73,7 +77,10 @@ record Writes(Route route, ByteString conversation) {
   /** Divides the users among as many commands as the size of the append needs. */
   List<DeliveryWrite> appends(List<ByteString> users, InboxAppend.Builder append) {
     int usersMax = (int) Math.max(1, APPEND_BYTES_MAX / bytesPerUser(append, users));
-    List<DeliveryWrite> commands = new ArrayList<>(1);
+    if (users.size() <= usersMax) {
+      return List.of(write().setAppend(append.addAllUsers(users)).build());
+    }
+    List<DeliveryWrite> commands = new ArrayList<>();
     for (List<ByteString> some : Lists.partition(users, usersMax)) {
       commands.add(write().setAppend(append.clearUsers().addAllUsers(some)).build());
     }

@@ -36,6 +36,64 @@ final class CourierTest {
     }
   }
 
+  @Test
+  void aBusyCourierGathersMessagesUnlessACallerWaits() throws IOException {
+    try (Chat chat = new Chat()) {
+      chat.join("gathered", "ana");
+      chat.join("awaited", "bob");
+      chat.settle();
+      for (int i = 0; i < Intake.PROMPT_CONVERSATIONS + 3; i++) {
+        chat.send("gathered", "hi");
+        chat.run();
+      }
+      chat.send("awaited", "hi");
+      CompletableFuture<Boolean> done = chat.await("awaited", false);
+      chat.run();
+
+      assertThat(done).isCompletedWithValue(true);
+      assertThat(chat.inbox("bob")).containsExactly("COPY 1");
+      assertThat(chat.inbox("ana")).hasSize(Intake.PROMPT_CONVERSATIONS);
+      assertThat(chat.courier.dispatcher().step()).isEqualTo(Intake.WINDOW_MILLIS);
+      chat.cluster.scheduler.advance(Intake.WINDOW_MILLIS);
+      chat.step();
+      assertThat(chat.inbox("ana")).hasSize(Intake.PROMPT_CONVERSATIONS + 3);
+    }
+  }
+
+  @Test
+  void anEvictedConversationComesBackWithItsPresentMembers() throws IOException {
+    try (Chat chat = new Chat(SEQUENCE_MODE_DENSE, 1_000, 1)) {
+      chat.join("other", "kim");
+      for (String user : List.of("ana", "ana", "zoe")) {
+        chat.join("team", user);
+        chat.send("team", "hi");
+        chat.settle();
+        chat.send("other", "evicts the team");
+        chat.settle();
+      }
+
+      assertThat(chat.inbox("ana")).containsExactly("COPY 1", "COPY 2", "COPY 3");
+      assertThat(chat.inbox("zoe")).containsExactly("COPY 3");
+    }
+  }
+
+  @Test
+  void steadyNewsDoesNotPutOffExpiry() throws IOException {
+    try (Chat chat = new Chat()) {
+      chat.join("busy", "zoe");
+      chat.join("brief", "ana");
+      chat.runFor(3_000);
+      chat.write("brief", it -> it.setSetTtlMs(2_500));
+      chat.send("brief", "hi");
+      for (int i = 0; i < 10; i++) {
+        chat.send("busy", "hi");
+        chat.runFor(500);
+      }
+
+      assertThat(chat.inbox("ana")).containsExactly("REFERENCE 1");
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aPartitionThatIsDownHoldsUpNoOther(boolean hangs) throws IOException {

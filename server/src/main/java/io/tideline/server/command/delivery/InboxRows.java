@@ -11,10 +11,13 @@ import io.tideline.proto.v1.Value;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.identifier.IdentifierTooLargeException;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * The format of inbox rows. Each is a MESSAGE with an {@link Origin}, and names its original in
@@ -37,7 +40,7 @@ public record InboxRows(List<String> identifierFields) {
    * or has a field that a copy needs for itself. So a copy is right for former members too.
    *
    * @param stored the original's row value
-   * @param origin without a kind
+   * @param origin whose kind is ignored
    */
   public byte[] ofMessage(Entry stored, Origin origin) {
     Message message = stored.getMessage();
@@ -50,6 +53,19 @@ public record InboxRows(List<String> identifierFields) {
     }
     return encode(
         stored.toBuilder(), origin.toBuilder().setKind(OriginKind.ORIGIN_KIND_COPY).build());
+  }
+
+  /**
+   * The same bytes, usually without parsing the original.
+   *
+   * @param origin of kind COPY
+   */
+  public byte[] ofMessage(byte[] stored, Origin origin) throws IOException {
+    if (stored.length > COPY_BYTES_MAX) {
+      return reference(origin);
+    }
+    byte[] copy = WireCopy.of(stored, fieldsOf(origin), origin);
+    return copy != null ? copy : ofMessage(Entry.parseFrom(stored), origin);
   }
 
   /** The row for a message that is to be read in its conversation. */
@@ -69,16 +85,21 @@ public record InboxRows(List<String> identifierFields) {
   }
 
   private byte[] encode(Entry.Builder row, Origin origin) {
+    row.getMessageBuilder().putAllFields(fieldsOf(origin));
+    return ProtoFormat.encode(row.setOrigin(origin).build());
+  }
+
+  private NavigableMap<String, Value> fieldsOf(Origin origin) {
     List<IdentifierValue> identifier =
         IdentifierCodec.decode(origin.getConversation().toByteArray());
-    Message.Builder fields = row.getMessageBuilder();
+    NavigableMap<String, Value> fields = new TreeMap<>();
     for (int i = 0; i < identifier.size(); i++) {
-      fields.putFields(identifierFields.get(i), valueOf(identifier.get(i)));
+      fields.put(identifierFields.get(i), valueOf(identifier.get(i)));
     }
     // A group that is large from the start is followed after id 0, which InboxSync would refuse.
     long id = Math.max(1, origin.getSequenceId());
-    fields.putFields(SEQUENCE_ID_FIELD, Value.newBuilder().setInt64Value(id).build());
-    return ProtoFormat.encode(row.setOrigin(origin).build());
+    fields.put(SEQUENCE_ID_FIELD, Value.newBuilder().setInt64Value(id).build());
+    return fields;
   }
 
   /** The names of the fields that a COPY has and its original lacks, in UTF-8. */

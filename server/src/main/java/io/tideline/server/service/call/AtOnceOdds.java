@@ -15,14 +15,16 @@ public final class AtOnceOdds {
   /** Attempts that are remembered, about. */
   static final int SCORE_MAX = 32;
 
+  /** Probes are rare, so a few good ones end a bad spell, such as a cold start. */
+  private static final int SCORE_MIN = -4;
+
   /** While the odds are bad, one call in so many finds out whether they still are. */
   static final int PROBE_EVERY = 32;
 
-  /** Forty usual calls. It may also be a pause of the collector, so one alone changes nothing. */
+  /**
+   * Forty usual calls. It counts as one miss only: on a busy machine, any thread is paused often.
+   */
   static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-
-  /** A slow attempt counts as so many misses. */
-  private static final int SLOW_MISSES = SCORE_MAX / 4;
 
   private volatile int score = SCORE_MAX;
 
@@ -33,8 +35,8 @@ public final class AtOnceOdds {
   /** Notes an attempt. */
   public void note(boolean wasAnswered, long nanos) {
     int before = score;
-    int change = nanos >= SLOW_NANOS ? -SLOW_MISSES : wasAnswered ? 1 : -1;
-    int after = Math.clamp(before + change, -SCORE_MAX, SCORE_MAX);
+    int change = wasAnswered && nanos < SLOW_NANOS ? 1 : -1;
+    int after = Math.clamp(before + change, SCORE_MIN, SCORE_MAX);
     if (after != before) { // To read a field that nobody writes costs nothing.
       score = after;
     }

@@ -32,6 +32,14 @@ final class AtOnceOddsTest {
   }
 
   @Test
+  void pausesInEveryFourthAttemptChangeNothing() {
+    for (int call = 0; call < CALLS; call++) {
+      odds.note(true, call % 4 == 0 ? AtOnceOdds.SLOW_NANOS : 0);
+      assertThat(odds.isWorthTrying()).isTrue();
+    }
+  }
+
+  @Test
   void onePauseChangesNothing() {
     odds.note(true, 1_000 * AtOnceOdds.SLOW_NANOS);
     assertThat(tried(true, 0)).isEqualTo(CALLS);

@@ -35,7 +35,7 @@ public final class DeviceEvent {
   DeviceEvent(io.tideline.proto.v1.DeviceEvent wire) {
     this(
         wire.getKind(),
-        wire.getConversation(),
+        nameOf(wire.getConversation()),
         wire.getSequenceId(),
         wire.hasEntry() ? WireEntries.fromWire(wire.getEntry()) : null,
         wire.getEntry().getWithheld(),
@@ -47,7 +47,7 @@ public final class DeviceEvent {
    */
   DeviceEvent(
       @Nullable DeviceEventKind kind,
-      TimelineId conversation,
+      String conversation,
       long sequenceId,
       @Nullable Entry entry,
       boolean isWithheld,
@@ -61,12 +61,16 @@ public final class DeviceEvent {
           case DEVICE_EVENT_KIND_DIRECT -> Kind.DIRECT;
           case DEVICE_EVENT_KIND_UNSPECIFIED, UNRECOGNIZED -> Kind.UNKNOWN;
         };
-    this.conversation = conversation.getFieldsCount() == 0 ? "" : WireNames.fromWire(conversation);
+    this.conversation = conversation;
     this.sequenceId = sequenceId;
     this.entry = Optional.ofNullable(entry);
     this.isWithheld = isWithheld;
     this.expireTime =
         expireMillis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(expireMillis));
+  }
+
+  static String nameOf(TimelineId conversation) {
+    return conversation.getFieldsCount() == 0 ? "" : WireNames.fromWire(conversation);
   }
 
   public Kind kind() {

@@ -9,6 +9,8 @@ import com.google.protobuf.WireFormat;
 import io.grpc.Status;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.EntryKind;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.TimelineId;
 import java.io.IOException;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +51,10 @@ final class EntryReader {
       io.tideline.proto.v1.Value.INT64_VALUE_FIELD_NUMBER << 3 | VARINT;
   private static final int BYTES_VALUE =
       io.tideline.proto.v1.Value.BYTES_VALUE_FIELD_NUMBER << 3 | DELIMITED;
+
+  private static final int IDENTIFIER_FIELD = TimelineId.FIELDS_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int IDENTIFIER_TEXT =
+      IdentifierValue.STRING_VALUE_FIELD_NUMBER << 3 | DELIMITED;
 
   private final ByteString reply;
   private final CodedInputStream in;
@@ -117,6 +123,22 @@ final class EntryReader {
   /** Of the entry that was read last. */
   boolean isWithheld() {
     return isWithheld;
+  }
+
+  /** Reads a TimelineId if it is one short text, as most are. Else null, and nothing is read. */
+  @Nullable String shortName() throws IOException {
+    // Length, tag, length, tag, length, text.
+    int at = in.getTotalBytesRead();
+    int size = at + 4 < reply.size() ? reply.byteAt(at + 4) : 0;
+    if (size <= 0
+        || reply.byteAt(at) != size + 4
+        || reply.byteAt(at + 1) != IDENTIFIER_FIELD
+        || reply.byteAt(at + 2) != size + 2
+        || reply.byteAt(at + 3) != IDENTIFIER_TEXT) {
+      return null;
+    }
+    in.skipRawBytes(4);
+    return in.readStringRequireUtf8();
   }
 
   <T extends MessageLite> T parse(Parser<T> parser) throws IOException {

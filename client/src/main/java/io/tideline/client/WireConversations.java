@@ -82,7 +82,7 @@ final class WireConversations {
 
   private Conversation conversation() throws IOException {
     int outer = reader.enter();
-    TimelineId timeline = TimelineId.getDefaultInstance();
+    Identifier timeline = null;
     Entry last = null;
     int unread = 0;
     boolean isCapped = false;
@@ -93,7 +93,7 @@ final class WireConversations {
     ItemError error = null;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
-        case TIMELINE -> timeline = reader.parse(TimelineId.parser());
+        case TIMELINE -> timeline = identifier();
         case LAST_MESSAGE -> last = reader.entry();
         case UNREAD_COUNT -> unread = in.readInt32();
         case UNREAD_CAPPED -> isCapped = in.readBool();
@@ -106,8 +106,11 @@ final class WireConversations {
       }
     }
     in.popLimit(outer);
+    if (timeline == null) {
+      throw new IOException("a conversation has no timeline");
+    }
     return new Conversation(
-        new TimelineKey(store, WireValues.fromWire(timeline)),
+        new TimelineKey(store, timeline),
         last,
         unread,
         isCapped,
@@ -116,5 +119,12 @@ final class WireConversations {
         membership,
         WireEntries.fromWire(coverage),
         error == null ? null : MultiRead.failure(error, store));
+  }
+
+  private Identifier identifier() throws IOException {
+    String name = reader.shortName();
+    return name != null
+        ? Identifier.ofValues(List.of(Value.of(name)))
+        : WireValues.fromWire(reader.parse(TimelineId.parser()));
   }
 }

@@ -58,14 +58,14 @@ final class WireDevicePages {
     CodedInputStream in = reader.in();
     int outer = reader.enter();
     int kind = 0;
-    TimelineId conversation = TimelineId.getDefaultInstance();
+    String conversation = "";
     long sequenceId = 0;
     Entry entry = null;
     long expireMillis = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case KIND -> kind = in.readEnum();
-        case CONVERSATION -> conversation = reader.parse(TimelineId.parser());
+        case CONVERSATION -> conversation = conversation(reader);
         case SEQUENCE_ID -> sequenceId = in.readSInt64();
         case ENTRY -> entry = reader.entry();
         case EXPIRE_TIME_MS -> expireMillis = in.readInt64();
@@ -80,5 +80,10 @@ final class WireDevicePages {
         entry,
         entry != null && reader.isWithheld(),
         expireMillis);
+  }
+
+  private static String conversation(EntryReader reader) throws IOException {
+    String name = reader.shortName();
+    return name != null ? name : DeviceEvent.nameOf(reader.parse(TimelineId.parser()));
   }
 }

@@ -1,6 +1,7 @@
 package io.tideline.server.identifier;
 
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IdentifierValue;
@@ -207,6 +208,37 @@ public final class IdentifierCodec {
       throw reader.malformed("no field");
     }
     return List.copyOf(fields);
+  }
+
+  /**
+   * The key as an encoded {@link TimelineId}.
+   *
+   * @throws IllegalArgumentException as {@link #decode}
+   */
+  public static byte[] toWire(byte[] key) {
+    if (!isShortAscii(key)) {
+      return TimelineId.newBuilder().addAllFields(decode(key)).build().toByteArray();
+    }
+    int size = key.length - 2;
+    byte[] wire = new byte[4 + size];
+    wire[0] = TimelineId.FIELDS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+    wire[1] = (byte) (2 + size);
+    wire[2] = IdentifierValue.STRING_VALUE_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+    wire[3] = (byte) size;
+    System.arraycopy(key, 1, wire, 4, size);
+    return wire;
+  }
+
+  /** Whether it is one ASCII string without escapes, whose lengths take one byte on the wire. */
+  private static boolean isShortAscii(byte[] key) {
+    if (key.length <= 2 || key.length > Byte.MAX_VALUE || key[0] != TAG_STRING) {
+      return false;
+    }
+    int at = 1;
+    while (at < key.length - 1 && key[at] > ESCAPE) {
+      at++;
+    }
+    return at == key.length - 1 && key[at] == TERMINATOR;
   }
 
   /**

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.TimelineId;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,6 +26,20 @@ final class IdentifierCodecTest {
     TEXT,
     INT64,
     BYTES
+  }
+
+  @Test
+  void theWireFormOfAKeyIsThatOfProtobuf() {
+    for (String end : List.of("a", "\0", "\1", "é")) {
+      for (int size = 0; size < 130; size++) {
+        TimelineId.Builder timeline = TimelineId.newBuilder();
+        for (int field = 0; field < 2; field++) {
+          timeline.addFieldsBuilder().setStringValue("x".repeat(size) + end);
+          assertThat(IdentifierCodec.toWire(IdentifierCodec.encode(timeline.getFieldsList())))
+              .isEqualTo(timeline.build().toByteArray());
+        }
+      }
+    }
   }
 
   @Test

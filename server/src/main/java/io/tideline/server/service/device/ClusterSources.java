@@ -13,17 +13,21 @@ import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.SyncResponse;
+import io.tideline.proto.v1.SyncResult;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.call.WireFields;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.routing.Listing;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.validate.Identifiers;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -41,6 +45,7 @@ final class ClusterSources implements Sources, AutoCloseable {
   private static final int ROW_BYTES = 320;
 
   private static final ObjectSize SYNCED = ObjectSize.of(SyncResponse.getDescriptor());
+  private static final ObjectSize RESULT = ObjectSize.of(SyncResult.getDescriptor());
 
   /** The node's handlers. None of their methods used here asks for the caller's right. */
   record Readers(SyncReads inboxes, MetaListing memberships, MemberReads conversations) {}
@@ -62,21 +67,41 @@ final class ClusterSources implements Sources, AutoCloseable {
     SyncRequest request =
         SyncRequest.newBuilder()
             .setStore(store.name())
-            .addPositions(
-                SyncPosition.newBuilder()
-                    .setTimeline(Identifiers.decode(device.user()))
-                    .setAfterSequenceId(after))
+            .addPositions(SyncPosition.newBuilder().setAfterSequenceId(after))
             .setLimit(limit)
             .setLimitPerTimeline(limit)
             .setLimitBytes(bytesMax)
             .build();
+    SyncReads.Result here = readers.inboxes().readHere(request, store, device.user(), context);
+    if (here == null) {
+      return inboxElsewhere(request.toBuilder(), store);
+    }
+    Failure failure = here.failure();
+    if (failure != null) {
+      throw Sources.failure("the inbox", ErrorMapper.toItemError(failure)).toException();
+    }
+    Reply entries = here.entries().toReply();
+    return reserved(
+        InboxPage.of(new WireFields(entries.bytes(), 0, entries.size()), here.coverage()),
+        entries,
+        RESULT);
+  }
+
+  private InboxPage inboxElsewhere(SyncRequest.Builder request, StoreDescriptor store)
+      throws Exception {
+    request.getPositionsBuilder(0).setTimeline(Identifiers.decode(device.user()));
     Reply reply =
-        readers.inboxes().read(request, store, SyncReads.CoverageCut.NONE, context).reply();
+        readers.inboxes().read(request.build(), store, SyncReads.CoverageCut.NONE, context).reply();
     WireFields results = new WireFields(reply.bytes(), 0, reply.size());
-    InboxPage page = InboxPage.of(results.find(SyncResponse.RESULTS_FIELD_NUMBER).inner());
+    return reserved(
+        InboxPage.of(results.find(SyncResponse.RESULTS_FIELD_NUMBER).inner()), reply, SYNCED);
+  }
+
+  /** Takes memory for the events of a page, which was cut from a message of this type. */
+  private InboxPage reserved(InboxPage page, Reply encoded, ObjectSize type) throws IOException {
     if (!page.rows().isEmpty()) {
       long parsed =
-          page.hasForeignRows() ? SYNCED.measure(reply.bytes(), reply.size()) : reply.size();
+          page.hasForeignRows() ? type.measure(encoded.bytes(), encoded.size()) : encoded.size();
       context.reserve(parsed + (long) ROW_BYTES * page.rows().size());
     }
     return page;

@@ -17,9 +17,16 @@ record InboxPage(List<InboxRow> rows, Coverage coverage, int size) {
 
   /** Of an encoded {@link SyncResult}, whose error it throws. */
   static InboxPage of(WireFields result) throws IOException {
+    return of(result, Coverage.getDefaultInstance());
+  }
+
+  /**
+   * @param known counts if the result has no coverage
+   */
+  static InboxPage of(WireFields result, Coverage known) throws IOException {
     int size = result.remaining();
     List<InboxRow> rows = new ArrayList<>();
-    Coverage coverage = Coverage.getDefaultInstance();
+    Coverage coverage = known;
     while (result.next()) {
       switch (result.number()) {
         case SyncResult.ENTRIES_FIELD_NUMBER -> rows.add(InboxRow.of(result.inner()));

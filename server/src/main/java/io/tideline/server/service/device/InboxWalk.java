@@ -10,7 +10,6 @@ import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.Origin;
-import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.delivery.InboxRows;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -116,11 +115,11 @@ final class InboxWalk {
 
   /** Null if the key is no conversation of the store. */
   private @Nullable Conversation addConversation(ByteString key) {
-    TimelineId name = Position.conversationOf(key, device.stores().conversations().schema());
+    byte[] name = Position.conversationOf(key, device.stores().conversations().schema());
     if (name == null) {
       return null;
     }
-    Conversation conversation = new Conversation(key, name.toByteArray(), position.idOf(key));
+    Conversation conversation = new Conversation(key, name, position.idOf(key));
     named.put(key, conversation);
     return conversation;
   }

@@ -10,20 +10,20 @@ import io.tideline.proto.internal.v1.DevicePosition;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.IdentifierField;
-import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.delivery.TaggedKeys;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -44,12 +44,19 @@ final class Position {
 
   /** An id that the pull has looked up. */
   private static final class Place implements Comparable<Place> {
+    static final int ABSENT = -1;
+
     final long hash;
+
+    /** Among the given ids. */
+    final int index;
+
     long id;
     boolean isMoved;
 
-    Place(long hash, long id) {
+    Place(long hash, int index, long id) {
       this.hash = hash;
+      this.index = index;
       this.id = id;
     }
 
@@ -69,7 +76,7 @@ final class Position {
   private final Map<ByteString, Places> places = new HashMap<>();
 
   /** The ids that replace the given ones. Most pulls move few of many. */
-  private final TreeSet<Place> moved = new TreeSet<>();
+  private final List<Place> moved = new ArrayList<>();
 
   private Position(long deliveryId, DevicePosition given) {
     this.deliveryId = deliveryId;
@@ -145,10 +152,14 @@ final class Position {
     return conversationOf(key, schema) != null;
   }
 
-  /** Null if the key is no identifier of this schema. */
-  static @Nullable TimelineId conversationOf(ByteString key, List<IdentifierField> schema) {
+  /** An encoded TimelineId; null if the key is no identifier of this schema. */
+  static byte @Nullable [] conversationOf(ByteString key, List<IdentifierField> schema) {
     byte[] bytes = key.toByteArray();
-    return IdentifierCodec.isOf(bytes, schema) ? IdentifierCodec.border(bytes).orElse(null) : null;
+    try {
+      return IdentifierCodec.isOf(bytes, schema) ? IdentifierCodec.toWire(bytes) : null;
+    } catch (IllegalArgumentException noIdentifier) {
+      return null;
+    }
   }
 
   private static FailureException damaged(ByteString bytes) {
@@ -209,8 +220,20 @@ final class Position {
   }
 
   private Place givenAt(long hash) {
-    int index = Collections.binarySearch(given.getConversationsList(), hash);
-    return new Place(hash, index < 0 ? 0 : given.getSequenceIds(index));
+    int low = 0;
+    int high = given.getConversationsCount();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      long found = given.getConversations(middle);
+      if (found == hash) {
+        return new Place(hash, middle, given.getSequenceIds(middle));
+      } else if (found < hash) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return new Place(hash, Place.ABSENT, 0);
   }
 
   /** The large groups in the order of their turns. Changes of the set change the position. */
@@ -293,7 +316,11 @@ final class Position {
 
   ByteString encode() {
     next.clearFollowed().addAllFollowed(followed);
-    if (!moved.isEmpty()) {
+    if (keepsConversations()) {
+      for (Place place : moved) {
+        next.setSequenceIds(place.index, place.id);
+      }
+    } else {
       mergeIds();
     }
     Check.countAtMost(
@@ -302,6 +329,16 @@ final class Position {
         CONVERSATIONS_MAX,
         "follow so many conversations with the store's change stream");
     return seal(next.build());
+  }
+
+  /** Whether no id comes or goes, nor has at an earlier encoding. */
+  private boolean keepsConversations() {
+    for (Place place : moved) {
+      if (place.index == Place.ABSENT || place.id <= 0) {
+        return false;
+      }
+    }
+    return next.getConversationsCount() == given.getConversationsCount();
   }
 
   /** The bytes that a device gets. */
@@ -313,10 +350,12 @@ final class Position {
   }
 
   private void mergeIds() {
+    // Of two conversations with one hash, the first counts.
+    Set<Place> sorted = new TreeSet<>(moved);
     next.clearConversations().clearSequenceIds();
     int count = given.getConversationsCount();
     int index = 0;
-    for (Place place : moved) {
+    for (Place place : sorted) {
       for (; index < count && given.getConversations(index) <= place.hash; index++) {
         if (given.getConversations(index) < place.hash) {
           add(given.getConversations(index), given.getSequenceIds(index));

@@ -19,6 +19,7 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.read.SyncReads.Answer;
 import io.tideline.server.service.read.SyncReads.CoverageCut;
+import io.tideline.server.service.read.SyncReads.Result;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
@@ -33,7 +34,7 @@ import java.io.IOException;
  */
 final class SingleSync {
 
-  private final SyncRequest request;
+  private final SyncPages pages;
   private final SyncPosition position;
   private final StoreDescriptor store;
   private final byte[] key;
@@ -42,7 +43,7 @@ final class SingleSync {
 
   /** For a valid request. */
   SingleSync(SyncRequest request, StoreDescriptor store, byte[] key, CallContext context) {
-    this.request = request;
+    this.pages = new SyncPages(request, context);
     this.position = request.getPositions(0);
     this.store = store;
     this.key = key;
@@ -51,6 +52,22 @@ final class SingleSync {
   }
 
   Answer answer(Stores stores, CoverageCut cut) throws InterruptedException {
+    Result result = read(stores);
+    Failure failure = result.failure();
+    if (failure != null) {
+      SyncResponse response =
+          SyncResponse.newBuilder()
+              .addResults(SyncReads.failedResult(position, failure))
+              .setSessionToken(reads.token())
+              .build();
+      return new Answer(Reply.of(response, context), false);
+    }
+    Coverage told = pages.hasAny() ? null : cut.of(0, result.coverage());
+    return new Answer(
+        compose(result.entries(), told == null ? result.coverage() : told), told != null);
+  }
+
+  Result read(Stores stores) throws InterruptedException {
     context.watch().usesTimeline(store.storeId(), key);
     Partition partition;
     try {
@@ -67,11 +84,11 @@ final class SingleSync {
     try (view;
         Pace pace = new Pace(context)) {
       pace.work(Pace.TIMELINE_BYTES);
-      return read(view, cut, pace);
+      return read(view, pace);
     }
   }
 
-  private Answer read(ReadView view, CoverageCut cut, Pace pace) throws InterruptedException {
+  private Result read(ReadView view, Pace pace) throws InterruptedException {
     TimelineFacts facts;
     try {
       facts = TimelineFacts.read(view, key, store);
@@ -80,16 +97,12 @@ final class SingleSync {
     } catch (IOException | RuntimeException e) {
       return failed(e);
     }
-    SyncPages pages = new SyncPages(request, context);
     ReplyBuffer entries = new ReplyBuffer(context);
-    Coverage coverage;
     try {
-      coverage = pages.read(position, facts, entries, pace);
+      return new Result(entries, pages.read(position, facts, entries, pace), null);
     } catch (IOException damaged) {
       return failed(damaged);
     }
-    Coverage told = pages.hasAny() ? null : cut.of(0, coverage);
-    return new Answer(compose(entries, told == null ? coverage : told), told != null);
   }
 
   private Reply compose(ReplyBuffer entries, Coverage coverage) {
@@ -107,19 +120,14 @@ final class SingleSync {
     return reply.toReply();
   }
 
-  private Answer failed(Exception e) {
+  private Result failed(Exception e) {
     return failed(CallErrors.toFailure(e).withStore(store.name()));
   }
 
-  private Answer failed(Failure failure) {
+  private Result failed(Failure failure) {
     if (ManyTimelines.passes(failure)) {
       throw failure.toException();
     }
-    SyncResponse response =
-        SyncResponse.newBuilder()
-            .addResults(SyncReads.failedResult(position, failure))
-            .setSessionToken(reads.token())
-            .build();
-    return new Answer(Reply.of(response, context), false);
+    return new Result(new ReplyBuffer(context), Coverage.getDefaultInstance(), failure);
   }
 }

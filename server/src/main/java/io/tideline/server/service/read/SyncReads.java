@@ -58,6 +58,14 @@ public final class SyncReads {
    */
   public record Answer(Reply reply, boolean isCut) {}
 
+  /**
+   * What was read of one timeline.
+   *
+   * @param entries an encoded {@link SyncResult} without its other fields
+   * @param failure null if the timeline could be read
+   */
+  public record Result(ReplyBuffer entries, Coverage coverage, @Nullable Failure failure) {}
+
   private final Stores stores;
   private final Forwarding forwarding;
   private final TimelineValidator validator;
@@ -108,6 +116,19 @@ public final class SyncReads {
       return new Run(request, many, new SyncElsewhere(forwarding, request, context), context)
           .run(cut);
     }
+  }
+
+  /**
+   * Reads one timeline without composing a reply. Null if it has no replica here.
+   *
+   * @param request valid, but its only position need not name the timeline
+   */
+  public @Nullable Result readHere(
+      SyncRequest request, StoreDescriptor store, byte[] key, CallContext context)
+      throws InterruptedException {
+    return forwarding.hasReplica(store.partitionOf(key))
+        ? new SingleSync(request, store, key, context).read(stores)
+        : null;
   }
 
   /** The encoded timelines of positions that fit the store; a wrong one refuses the whole call. */

@@ -49,6 +49,14 @@ public interface ReadView extends AutoCloseable {
     return Optional.empty();
   }
 
+  /**
+   * No row below the returned id was put, deleted or erased since an earlier {@link #editMark}. It
+   * is {@link Long#MIN_VALUE} if that is not known. Reads no file.
+   */
+  default long lowestEditedSince(byte[] timeline, EditMark mark) {
+    return Long.MIN_VALUE;
+  }
+
   /** The value of a record, empty if absent, deleted or expired. */
   Optional<byte[]> record(int table, byte[] key) throws IOException;
 

@@ -242,6 +242,11 @@ public final class EngineView implements ReadView {
   }
 
   @Override
+  public long lowestEditedSince(byte[] timeline, EditMark mark) {
+    return shared.edits.lowestEditedSince(timeline, mark);
+  }
+
+  @Override
   public Optional<byte[]> record(int table, byte[] key) throws IOException {
     checkOpen();
     long hash = KeyHash.of(table, key, shared.hashSeed);

@@ -92,6 +92,11 @@ final class SampledView implements ReadView {
   }
 
   @Override
+  public long lowestEditedSince(byte[] timeline, EditMark mark) {
+    return view.lowestEditedSince(timeline, mark);
+  }
+
+  @Override
   public Optional<byte[]> record(int table, byte[] key) throws IOException {
     if (table == RecordTables.META) {
       lookedAt(key);

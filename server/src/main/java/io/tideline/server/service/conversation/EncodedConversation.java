@@ -6,6 +6,7 @@ import com.google.protobuf.WireFormat;
 import io.tideline.proto.v1.Conversation;
 import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.identifier.IdentifierCodec;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -16,15 +17,16 @@ import org.jspecify.annotations.Nullable;
  * @param size of all three
  */
 record EncodedConversation(
-    TimelineId timeline, @Nullable ByteString membership, ByteString content, int size) {
+    byte[] timeline, @Nullable ByteString membership, ByteString content, int size) {
 
   private static final int FIELD_NUMBER = ListConversationsResponse.CONVERSATIONS_FIELD_NUMBER;
 
   static EncodedConversation of(Candidate candidate, ByteString content) {
-    TimelineId timeline = candidate.timeline();
+    TimelineId named = candidate.named();
+    byte[] timeline = named != null ? named.toByteArray() : IdentifierCodec.toWire(candidate.key());
     ByteString membership = candidate.membership();
     int size =
-        CodedOutputStream.computeMessageSize(Conversation.TIMELINE_FIELD_NUMBER, timeline)
+        CodedOutputStream.computeByteArraySize(Conversation.TIMELINE_FIELD_NUMBER, timeline)
             + content.size();
     if (membership != null) {
       size += CodedOutputStream.computeBytesSize(Conversation.MEMBERSHIP_FIELD_NUMBER, membership);
@@ -42,7 +44,7 @@ record EncodedConversation(
   void writeTo(CodedOutputStream out) throws IOException {
     out.writeTag(FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
     out.writeUInt32NoTag(size);
-    out.writeMessage(Conversation.TIMELINE_FIELD_NUMBER, timeline);
+    out.writeByteArray(Conversation.TIMELINE_FIELD_NUMBER, timeline);
     out.writeRawBytes(content);
     if (membership != null) {
       out.writeBytes(Conversation.MEMBERSHIP_FIELD_NUMBER, membership);

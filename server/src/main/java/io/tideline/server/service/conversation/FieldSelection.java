@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FieldSelection {
 
-  private static final FieldSelection ALL = new FieldSelection(null);
+  static final FieldSelection ALL = new FieldSelection(null);
 
   /** Protobuf encodes a map as a list of entries, each with its key in this field. */
   private static final int KEY_FIELD_NUMBER = 1;
@@ -117,6 +117,25 @@ final class FieldSelection {
       }
     }
     return fields;
+  }
+
+  /**
+   * The encoded value of this field, if no other is selected; else null. Not for a selection of
+   * all.
+   */
+  @Nullable WireFields onlyValue(WireFields message, String field) {
+    WireFields value = null;
+    while (message.next()) {
+      WireFields entry = message.inner();
+      Name name = find(Objects.requireNonNull(names), entry);
+      if (name != null) {
+        if (!name.text().equals(field)) {
+          return null;
+        }
+        value = entry.find(VALUE_FIELD_NUMBER).inner();
+      }
+    }
+    return value;
   }
 
   /** The values of the selected fields. Not for a selection of all. */

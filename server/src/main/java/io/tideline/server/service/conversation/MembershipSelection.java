@@ -4,6 +4,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IDENTIFIER_ARITY;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IDENTIFIER_TYPE;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
@@ -18,6 +19,7 @@ import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UserMemberships;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.command.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -131,7 +133,7 @@ final class MembershipSelection implements Selection {
           continue;
         }
         byte[] key = Arrays.copyOfRange(membership.key(), userBytes, membership.key().length);
-        Optional<Sight> sight = Sight.of(parser.parse(new WireFields(fields), RANGES, pace), mode);
+        Optional<Sight> sight = sightOf(fields, parser, pace);
         if (sight.isPresent()) {
           candidates.add(new Candidate(key, null, sight.get(), project(fields)));
         } else {
@@ -141,6 +143,20 @@ final class MembershipSelection implements Selection {
     }
     return new Part(
         candidates, malformed, page.items().size(), page.nextPageToken(), page.sessionToken());
+  }
+
+  /** The record of a member who has never left is not parsed. */
+  private Optional<Sight> sightOf(byte[] fields, FieldParser parser, Pace pace)
+      throws IOException, InterruptedException {
+    WireFields after = RANGES.onlyValue(new WireFields(fields), "after");
+    if (after != null
+        && after.next()
+        && after.number() == Value.INT64_VALUE_FIELD_NUMBER
+        && after.remaining() == 0) {
+      pace.work(fields.length);
+      return Optional.of(Sight.after(CodedInputStream.decodeZigZag64(after.bits()), mode));
+    }
+    return Sight.of(parser.parse(new WireFields(fields), RANGES, pace), mode);
   }
 
   /** A part is copied, so that the page does not keep the whole record. */
@@ -157,17 +173,14 @@ final class MembershipSelection implements Selection {
     Listing.Asked page =
         new Listing.Asked(
             asked.getPrefixList(), null, null, false, Limits.PAGE_ENTRIES_MAX, token, read);
-    ListMetaRequest request =
-        ListMetaRequest.newBuilder()
-            .setStore(records.name())
-            .addAllPrefix(asked.getPrefixList())
-            .setRead(read)
-            .build();
-    return new Listing<>(records, page, new Records(request, forwarding, context), context)
+
+    return new Listing<>(
+            records, page, new Records(records.name(), page, forwarding, context), context)
         .fill(stores, forwarding);
   }
 
-  private record Records(ListMetaRequest request, Forwarding forwarding, CallContext context)
+  private record Records(
+      String store, Listing.Asked asked, Forwarding forwarding, CallContext context)
       implements Listing.Source<Membership> {
 
     @Override
@@ -194,7 +207,13 @@ final class MembershipSelection implements Selection {
           forwarding.read(
               partition,
               MetaServiceGrpc.getListMetaMethod(),
-              request.toBuilder().setPageToken(pageToken).setLimit(limit).build(),
+              ListMetaRequest.newBuilder()
+                  .setStore(store)
+                  .addAllPrefix(asked.prefix())
+                  .setRead(asked.read())
+                  .setPageToken(pageToken)
+                  .setLimit(limit)
+                  .build(),
               ListMetaResponse.parser(),
               context);
       context.reserve(there.getSerializedSize());

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One backward scan of a timeline, which finds its last message and counts the unread ones. It ends
- * as soon as both are known, so the timeline's length does not matter. Below the last message it
- * reads no row that a {@link SenderColumn} covers.
+ * as soon as both are known, so the timeline's length does not matter. It reads no row that a
+ * {@link SenderColumn} answers for.
  *
  * <p>Threading: confined to one thread. Lifetime: one scan.
  */
@@ -32,11 +32,6 @@ final class NewestMessages {
 
   /** To step to a row takes as long as so many bytes. */
   private static final int ROW_BYTES = 64;
-
-  // What the unread filter says of a sender.
-  private static final byte UNDECIDED = 0;
-  private static final byte COUNTS = 1;
-  private static final byte DOES_NOT_COUNT = 2;
 
   /** A row as it is stored. */
   record Row(long sequenceId, long timeMillis, byte[] value) {}
@@ -81,6 +76,10 @@ final class NewestMessages {
     Sight.Range range = sight.ranges().getLast();
     long after = Math.max(range.after(), facts.firstRetained() - 1);
     long next = range.through();
+    Row newest = column.newest();
+    if (newest != null && newest.sequenceId() > after) {
+      next = takeCached(newest, sight, column);
+    }
     while (next > after && !endsAt(next)) {
       next =
           canCount(column, next)
@@ -88,6 +87,19 @@ final class NewestMessages {
               : read(facts.view(), facts.timeline(), sight, new Sight.Range(after, next), column);
     }
     scanRanges(facts.view(), facts.timeline(), sight, sight.ranges().size() - 1);
+  }
+
+  /** Takes the first row. Returns the id to go on with: its own, if the column can count it. */
+  private long takeCached(Row newest, Sight sight, SenderColumn.Builder column)
+      throws IOException, InterruptedException {
+    long id = newest.sequenceId();
+    if (!column.lacks(newest) && column.known().hasSenderOf(id)) {
+      last = newest;
+      return id;
+    }
+    rowsLeft--;
+    take(newest, sight, column);
+    return id - 1;
   }
 
   /** Scans the first so many ranges of a sight. */
@@ -125,7 +137,9 @@ final class NewestMessages {
         if (endsAt(id) || !admit(id)) {
           return id;
         }
-        take(rows, sight, column);
+        pace.work(ROW_BYTES + (long) rows.valueSize());
+        parser.makeRoomFor(rows.valueSize());
+        take(new Row(id, rows.timestampMillis(), rows.value()), sight, column);
         if (endsAt(id - 1) || canCount(column, id - 1)) {
           return id - 1;
         }
@@ -139,53 +153,71 @@ final class NewestMessages {
    */
   private long count(SenderColumn column, long after, long from)
       throws IOException, InterruptedException {
-    byte[] verdicts = new byte[column.codes()];
+    byte[] counts = countsByCode(column);
     long end = Math.max(Math.max(after, cursor), column.after());
+    // The loop runs thousands of times for a list, so it touches no field.
+    int limit = query.unreadLimit();
+    int counted = unread;
+    int rows = rowsLeft;
+    long bytes = bytesLeft;
     long id = from;
-    for (; id > end && !isOverLimit && !isCutShort; id--) {
-      int code = column.code(id);
-      if (code == SenderColumn.NO_MESSAGE || !admit(id) || code == SenderColumn.RECALLED) {
-        continue;
-      }
-      if (verdicts[code] == UNDECIDED) {
-        verdicts[code] = verdictOn(column.sender(code));
-      }
-      bytesLeft -= column.filteredBytes(id);
-      if (verdicts[code] == COUNTS) {
-        countUnread();
+    for (; id > end && counted <= limit; id--) {
+      int cell = column.cell(id);
+      if (cell != SenderColumn.NO_MESSAGE) {
+        if (rows-- == 0 || bytes <= 0) {
+          cutShortAt(id);
+          break;
+        }
+        bytes -= SenderColumn.filteredBytes(cell);
+        counted += counts[SenderColumn.code(cell)];
       }
     }
+    isOverLimit = counted > limit;
+    unread = Math.min(counted, limit);
+    rowsLeft = rows;
+    bytesLeft = bytes;
     pace.work(from - id);
     return id;
   }
 
-  private byte verdictOn(byte[] sender) throws IOException, InterruptedException {
+  /** 1 for each sender whose messages count, else 0. */
+  private byte[] countsByCode(SenderColumn column) throws IOException, InterruptedException {
     FieldFilter filter = query.unreadFilter();
-    return filter == null || filter.matches(new WireFields(sender), parser, pace)
-        ? COUNTS
-        : DOES_NOT_COUNT;
+    WireEquality equality = filter == null ? null : filter.equality();
+    byte[] counts = new byte[column.codes()];
+    for (int code = SenderColumn.FIRST_SENDER; code < counts.length; code++) {
+      boolean matches =
+          (equality != null && equality.differsFrom(column.fingerprint(code)))
+              ? !equality.matchesEqual()
+              : (filter == null
+                  || filter.matches(new WireFields(column.sender(code)), parser, pace));
+      counts[code] = (byte) (matches ? 1 : 0);
+    }
+    return counts;
   }
 
   /** Whether one more row may be looked at. If not, the scan is cut short there. */
   private boolean admit(long id) {
     if (rowsLeft-- == 0 || bytesLeft <= 0) {
-      isCutShort = true;
-      nextSequenceId = id;
+      cutShortAt(id);
     }
     return !isCutShort;
   }
 
-  private void take(RowCursor row, Sight sight, SenderColumn.@Nullable Builder column)
+  private void cutShortAt(long id) {
+    isCutShort = true;
+    nextSequenceId = id;
+  }
+
+  private void take(Row row, Sight sight, SenderColumn.@Nullable Builder column)
       throws IOException, InterruptedException {
     long id = row.sequenceId();
-    pace.work(ROW_BYTES + (long) row.valueSize());
-    parser.makeRoomFor(row.valueSize());
     byte[] value = row.value();
     boolean isRecalled = StoredEntry.isRecalled(value, id);
-    if (column != null && column.lacks(id)) {
+    if (column != null && column.lacks(row)) {
       remember(value, isRecalled, column);
     }
-    oldestMillis = row.timestampMillis();
+    oldestMillis = row.timeMillis();
     if (!isRecalled && oldestMillis <= untilMillis) {
       takeMessage(id, oldestMillis, told(value, sight));
     }

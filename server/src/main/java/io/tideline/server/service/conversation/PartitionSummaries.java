@@ -39,6 +39,7 @@ final class PartitionSummaries {
   private final Query query;
   private final ReadView view;
   private final SenderColumns columns;
+  private final @Nullable String senderField;
   private final SmallReservations memory;
   private final FieldParser parser;
 
@@ -46,6 +47,7 @@ final class PartitionSummaries {
     this.query = query;
     this.view = view;
     this.columns = columns;
+    this.senderField = query.senderField();
     this.memory = new SmallReservations(context);
     this.parser = new FieldParser(context);
   }
@@ -116,29 +118,35 @@ final class PartitionSummaries {
     if (facts.isEmpty()) {
       return messages;
     }
-    SenderColumns.Key key = columnOf(facts, sight, cursor);
-    EditMark mark = key == null ? null : view.editMark(facts.timeline()).orElse(null);
-    if (key == null || mark == null) {
+    EditMark mark =
+        senderField == null || sight.mayWithhold()
+            ? null
+            : view.editMark(facts.timeline()).orElse(null);
+    if (senderField == null || mark == null) {
       messages.scan(view, facts.timeline(), sight);
-    } else {
-      SenderColumn.Builder column = columns.open(key, mark);
-      messages.scan(facts, sight, column);
-      columns.keep(key, column);
+      return messages;
+    }
+    SenderColumns.Slot slot =
+        new SenderColumns.Slot(query.store().storeId(), facts.timeline(), senderField);
+    SenderColumn.Builder column =
+        new SenderColumn.Builder(
+            holding(columns.get(slot), facts.timeline(), mark), facts.lastSequenceId());
+    messages.scan(facts, sight, column);
+    SenderColumn extended = column.build();
+    if (extended != null) {
+      columns.put(slot, extended);
     }
     return messages;
   }
 
-  /** Null if a column cannot give the count, or too little is unread. */
-  private SenderColumns.@Nullable Key columnOf(TimelineFacts facts, Sight sight, long cursor) {
-    String field = query.senderField();
-    if (field == null
-        || sight.mayWithhold()
-        || facts.lastSequenceId() - Math.max(cursor, facts.firstRetained() - 1)
-            < SenderColumn.IDS_MIN) {
-      return null;
+  /** What holds of a cached column in this view; it may be empty. */
+  private SenderColumn holding(@Nullable SenderColumn cached, byte[] timeline, EditMark mark) {
+    if (cached == null || cached.mark().logIndex() > mark.logIndex()) {
+      return SenderColumn.empty(mark);
     }
-    return new SenderColumns.Key(
-        query.store().storeId(), UnsafeByteOperations.unsafeWrap(facts.timeline()), field);
+    return cached.mark().equals(mark)
+        ? cached
+        : cached.below(view.lowestEditedSince(timeline, cached.mark()), mark);
   }
 
   /** Scans again if the last message is too new for the order of this page. */

@@ -15,8 +15,11 @@ import org.jspecify.annotations.Nullable;
  * @param bytes of a text or of bytes
  * @param bits of an integer
  * @param matchesEqual the filter's answer for the operand itself
+ * @param fingerprint of the operand
  */
-record WireEquality(String fieldName, int kind, byte[] bytes, long bits, boolean matchesEqual) {
+record WireEquality(
+    String fieldName, int kind, byte[] bytes, long bits, boolean matchesEqual, int fingerprint) {
+  private static final int KIND_MASK = 0xFF;
 
   /** Null for any other filter. */
   static @Nullable WireEquality of(Filter filter) {
@@ -29,13 +32,32 @@ record WireEquality(String fieldName, int kind, byte[] bytes, long bits, boolean
       return null;
     }
     int kind = comparison.getValue().getKindCase().getNumber();
-    WireFields operand = new WireFields(comparison.getValue().toByteArray()).find(kind);
+    byte[] encoded = comparison.getValue().toByteArray();
+    WireFields operand = new WireFields(encoded).find(kind);
     return new WireEquality(
         comparison.getFieldName(),
         kind,
         operand.inner().rest().toByteArray(),
         operand.bits(),
-        isEqual != filter.hasNot());
+        isEqual != filter.hasNot(),
+        fingerprintOf(new WireFields(encoded)));
+  }
+
+  /** A hash of an encoded value, with its kind in the last byte; 0 if no equality decides it. */
+  static int fingerprintOf(WireFields value) {
+    if (!value.next() || value.remaining() > 0 || value.number() > KIND_MASK) {
+      return 0;
+    }
+    int hash = value.hasLength() ? 0 : Long.hashCode(value.bits());
+    for (int at = value.valueStart(); at < value.position(); at++) {
+      hash = 31 * hash + value.bytes()[at];
+    }
+    return hash << Byte.SIZE | value.number();
+  }
+
+  /** Whether the value with this fingerprint is surely another one of the operand's kind. */
+  boolean differsFrom(int other) {
+    return (other & KIND_MASK) == kind && other != fingerprint;
   }
 
   private static boolean hasOneEncoding(Value value) {

@@ -99,6 +99,12 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
     return Optional.of(of(merged(ranges), through == null, lowest));
   }
 
+  /** Of a record that has only "after". */
+  public static Sight after(long after, SequenceMode mode) {
+    long lowest = TimelineReads.firstIdOf(mode) - 1;
+    return of(List.of(range(after, OPEN, lowest)), true, lowest);
+  }
+
   private static Sight of(List<Range> merged, boolean isMember, long lowest) {
     Range first = merged.getFirst();
     return new Sight(

@@ -150,8 +150,12 @@ public final class Listing<T> {
               ClusterVersion.V0_4, "a listing backward, or with a part of an identifier as bound");
     }
     Reads reads = new Reads(asked.read(), context);
-    List<PartitionDescriptor> partitions =
-        store.partitions().stream().filter(range::overlaps).toList();
+    List<PartitionDescriptor> partitions = new ArrayList<>();
+    for (PartitionDescriptor partition : store.partitions()) {
+      if (range.overlaps(partition)) {
+        partitions.add(partition);
+      }
+    }
     if (asked.isBackward()) {
       partitions = partitions.reversed();
     }

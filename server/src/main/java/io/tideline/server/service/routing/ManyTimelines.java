@@ -28,11 +28,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -152,17 +152,17 @@ public final class ManyTimelines implements AutoCloseable {
   public <T> List<T> answers(
       ElsewhereAnswers<T> elsewhere, TimelineAnswer<T> here, Function<Failure, T> failed)
       throws InterruptedException {
-    Map<Integer, T> answers = new ConcurrentHashMap<>();
+    AtomicReferenceArray<T> answers = new AtomicReferenceArray<>(keys.size());
     // First, while no view is open: another node may take long to answer.
     forEachElsewhere(
         (partition, places) -> {
           List<T> there = elsewhere.of(partition, places);
           Forwarding.requireCount(places.size(), there.size());
           for (int i = 0; i < places.size(); i++) {
-            answers.put(places.get(i), there.get(i));
+            answers.setRelease(places.get(i), there.get(i));
           }
         });
-    forEachTimeline((view, place, pace) -> answers.put(place, here.of(view, place, pace)));
+    forEachTimeline((view, place, pace) -> answers.setRelease(place, here.of(view, place, pace)));
     requireAnyRead();
     List<T> all = new ArrayList<>(keys.size());
     for (int place = 0; place < keys.size(); place++) {
@@ -283,6 +283,9 @@ public final class ManyTimelines implements AutoCloseable {
   }
 
   private void group(Stores stores, Forwarding forwarding) {
+    // Neighbours mostly share a partition, which is then routed once.
+    long routedId = -1;
+    List<Integer> routed = List.of();
     for (int place = 0; place < keys.size(); place++) {
       PartitionDescriptor partition = store.partitionOf(keys.get(place));
       if (forwarding.isElsewhere(partition, context)) {
@@ -293,9 +296,12 @@ public final class ManyTimelines implements AutoCloseable {
         continue;
       }
       try {
-        groups
-            .computeIfAbsent(stores.route(store, keys.get(place)), p -> new ArrayList<>())
-            .add(place);
+        if (partition.partitionId() != routedId) {
+          routed =
+              groups.computeIfAbsent(stores.route(store, keys.get(place)), _ -> new ArrayList<>());
+          routedId = partition.partitionId();
+        }
+        routed.add(place);
       } catch (FailureException e) {
         failures[place] = e.failure();
       }

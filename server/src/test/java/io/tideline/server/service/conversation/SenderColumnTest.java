@@ -3,6 +3,7 @@ package io.tideline.server.service.conversation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.EditMark;
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineOptions;
 import io.tideline.lsm.EngineResources;
@@ -37,6 +38,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +50,7 @@ final class SenderColumnTest {
       List.of(
           Chat.text("ana"),
           Chat.text("bob"),
+          Chat.text("bpC"), // It has the fingerprint of "bob".
           Chat.text(""),
           Chat.number(0),
           Chat.number(7),
@@ -98,14 +101,52 @@ final class SenderColumnTest {
   void onlyNewRowsAreReadAgainByAnyReader() throws Exception {
     send(500, Chat.said("bob", "hello"));
     assertCounted(NOT_HERS, 500, 500);
-    assertCounted(NOT_HERS, 500, 1);
+    assertCounted(NOT_HERS, 500, 0);
     send(3, Chat.said("ana", "hello"));
     assertCounted(Chat.not(Chat.equal("sender", "bob")), 3, 3);
     engine.apply(batch().trim(ROOM, 100));
-    assertCounted(NOT_HERS, 400, 1);
+    assertCounted(NOT_HERS, 400, 0);
     engine.apply(batch().delete(ROOM, 200));
-    assertCounted(NOT_HERS, 399, 402);
-    assertCounted(NOT_HERS, 399, 1);
+    assertCounted(NOT_HERS, 399, 304);
+    assertCounted(NOT_HERS, 399, 0);
+  }
+
+  @Test
+  void aLargeLastMessageIsReadEachTime() throws Exception {
+    send(3, Chat.said("bob", "x".repeat(SenderColumn.NEWEST_BYTES_MAX)));
+    assertCounted(NOT_HERS, 3, 3);
+    assertCounted(NOT_HERS, 3, 1);
+  }
+
+  @Test
+  void aFullCacheKeepsWhatIsUsed() {
+    SenderColumns small = new SenderColumns(10_000);
+    EditMark mark = new EditMark(this, 1);
+    SenderColumn column = SenderColumn.empty(mark);
+    for (int store = 0; store < 1_000; store++) {
+      small.put(new SenderColumns.Slot(store, ROOM, ""), column);
+      assertThat(small.get(new SenderColumns.Slot(0, ROOM, ""))).isSameAs(column);
+    }
+    assertThat(
+            IntStream.range(0, 1_000)
+                .mapToObj(store -> small.get(new SenderColumns.Slot(store, ROOM, "")))
+                .filter(column::equals))
+        .hasSizeBetween(30, 50);
+  }
+
+  @Test
+  void anEditKeepsWhatIsBelowItUnlessItIsForgotten() throws Exception {
+    byte[] hers = StoredEntry.ofMessage(Chat.said("ana", "hello"));
+    send(500, Chat.said("bob", "hello"));
+    assertCounted(NOT_HERS, 500, 500);
+    put(498, hers);
+    put(500, hers);
+    assertCounted(NOT_HERS, 498, 3);
+    put(7, hers);
+    for (int i = 0; i < 1_100; i++) {
+      put(500, hers);
+    }
+    assertCounted(NOT_HERS, 497, 500);
   }
 
   @Test
@@ -113,7 +154,7 @@ final class SenderColumnTest {
     send(10, Chat.said("bob", "hello"));
     send(SenderColumn.IDS_MAX, Chat.said("ana", "hello"));
     assertCounted(NOT_HERS, 10, SenderColumn.IDS_MAX + 10);
-    assertCounted(NOT_HERS, 10, 11);
+    assertCounted(NOT_HERS, 10, 10);
   }
 
   @Test

@@ -47,24 +47,25 @@ final class BatchAppend implements Caller.Call {
   static BatchAppend of(Caller caller, List<AppendItem> items, CallSettings settings) {
     Limits.inRange("number of items", items.size(), 1, Limits.ITEMS_MAX);
     String store = items.get(0).timeline().store();
+    List<byte[]> wire = new ArrayList<>(items.size());
     for (AppendItem item : items) {
       String other = item.timeline().store();
       if (!other.equals(store)) {
         throw new IllegalArgumentException(
             "items of stores " + store + " and " + other + "; append to one store per call");
       }
+      wire.add(WireBatches.item(item));
     }
-    List<byte[]> wire = items.stream().map(WireBatches::item).toList();
     return new BatchAppend(
         caller,
         items,
         settings,
         (open, attempt) ->
-            BatchCall.send(
-                caller,
-                open.stream().map(items::get).toList(),
-                open.stream().map(wire::get).toList(),
-                attempt));
+            BatchCall.send(caller, select(items, open), select(wire, open), attempt));
+  }
+
+  private static <T> List<T> select(List<T> all, List<Integer> open) {
+    return open.size() == all.size() ? all : open.stream().map(all::get).toList();
   }
 
   BatchAppend(Caller caller, List<AppendItem> items, CallSettings settings, Sender sender) {
@@ -91,7 +92,7 @@ final class BatchAppend implements Caller.Call {
     this.sender = sender;
     this.outcomes = new AppendOutcome[items.size()];
     this.maybeWritten = new boolean[items.size()];
-    this.open = new ArrayList<>();
+    this.open = new ArrayList<>(items.size());
     for (int i = 0; i < items.size(); i++) {
       open.add(i);
     }
@@ -122,7 +123,7 @@ final class BatchAppend implements Caller.Call {
       }
       attempts++;
       long left = deadlineNanoTime - caller.clock().nanoTime();
-      List<AppendItem> unsettled = open.stream().map(items::get).toList();
+      List<AppendItem> unsettled = select(items, open);
       sent =
           sender.send(
               open,
@@ -146,6 +147,7 @@ final class BatchAppend implements Caller.Call {
 
   /** Notes the replies and plans the next attempt; true if there is none. */
   private synchronized boolean settle(BatchCall.Replies replies) {
+    boolean mayRetry = replies.hasRetryable();
     Set<TimelineKey> writtenLater = new HashSet<>();
     List<Integer> again = new ArrayList<>();
     long retryAfterMillis = 0;
@@ -155,7 +157,9 @@ final class BatchAppend implements Caller.Call {
       TimelineKey timeline = items.get(i).timeline();
       Failure failure = reply.failure();
       if (failure == null) {
-        writtenLater.add(timeline);
+        if (mayRetry) {
+          writtenLater.add(timeline);
+        }
         outcomes[i] = new AppendOutcome(items.get(i), reply.result(), null);
         continue;
       }

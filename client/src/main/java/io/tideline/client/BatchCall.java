@@ -19,11 +19,25 @@ final class BatchCall {
    * @param items one per item, in order
    * @param wholeCall whether the call as such failed, so that all have the same failure
    */
-  record Replies(List<ItemReply> items, boolean wholeCall) {}
+  record Replies(List<ItemReply> items, boolean wholeCall) {
+    boolean hasRetryable() {
+      for (ItemReply item : items) {
+        if (item.isRetryable()) {
+          return true;
+        }
+      }
+      return false;
+    }
+  }
 
   /** Whether all of them may be sent again whatever became of them. */
   static boolean mayRepeat(List<AppendItem> items) {
-    return items.stream().allMatch(item -> kind(item) == WriteKind.REPEATABLE);
+    for (AppendItem item : items) {
+      if (kind(item) != WriteKind.REPEATABLE) {
+        return false;
+      }
+    }
+    return true;
   }
 
   static WriteKind kind(AppendItem item) {
@@ -77,21 +91,19 @@ final class BatchCall {
     }
     List<ItemReply> out = new ArrayList<>(items.size());
     for (int i = 0; i < items.size(); i++) {
-      BatchAppendResult result = results.get(i);
-      String store = items.get(i).timeline().store();
-      settings.saw(
-          result.hasOk()
-              ? result.getOk().getSessionToken()
-              : result.getError().getDetail().getSessionToken());
-      out.add(
-          result.hasOk()
-              ? new ItemReply(WireEntries.fromWire(result.getOk()), null)
-              : new ItemReply(
-                  null,
-                  RetryRules.judge(
-                      ErrorDecoder.ofItem(result.getError(), store), kind(items.get(i)), true)));
+      out.add(reply(items.get(i), results.get(i), settings));
     }
     return new Replies(out, false);
+  }
+
+  private static ItemReply reply(AppendItem item, BatchAppendResult result, CallSettings settings) {
+    if (result.hasOk()) {
+      settings.saw(result.getOk().getSessionToken());
+      return new ItemReply(WireEntries.fromWire(result.getOk()), null);
+    }
+    settings.saw(result.getError().getDetail().getSessionToken());
+    Failure failure = ErrorDecoder.ofItem(result.getError(), item.timeline().store());
+    return new ItemReply(null, RetryRules.judge(failure, kind(item), true));
   }
 
   /** What the failure of the whole call means for each of the items. */

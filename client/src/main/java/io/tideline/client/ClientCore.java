@@ -1,6 +1,8 @@
 package io.tideline.client;
 
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -76,10 +78,23 @@ final class ClientCore {
    * The append as it is sent: with a key if it has none and shall get one, and with its first time.
    */
   AppendItem prepare(AppendItem item) {
-    if (item.messageKey().isEmpty()) {
-      return autoMessageKeys ? item.withGeneratedKey(messageKeys.next(), now()) : item;
+    return prepare(item, now());
+  }
+
+  List<AppendItem> prepareAll(List<AppendItem> items) {
+    Instant now = now();
+    List<AppendItem> prepared = new ArrayList<>(items.size());
+    for (AppendItem item : items) {
+      prepared.add(prepare(item, now));
     }
-    return item.firstAttemptTime().isEmpty() ? item.withFirstAttemptTime(now()) : item;
+    return prepared;
+  }
+
+  private AppendItem prepare(AppendItem item, Instant now) {
+    if (item.messageKey().isEmpty()) {
+      return autoMessageKeys ? item.withGeneratedKey(messageKeys.next(), now) : item;
+    }
+    return item.firstAttemptTime().isEmpty() ? item.withFirstAttemptTime(now) : item;
   }
 
   private Instant now() {

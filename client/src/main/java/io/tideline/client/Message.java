@@ -165,14 +165,21 @@ public final class Message {
 
   /** Collects fields; a second put of a name replaces the first. Not thread-safe. */
   public static final class Builder {
-    private final Map<String, Value> fields = new LinkedHashMap<>();
+    private Map<String, Value> fields = new LinkedHashMap<>();
     private Set<String> jsonNames = Set.of();
+
+    /** Whether a message has {@link #fields}, so that the next put must copy them. */
+    private boolean isShared;
 
     private Builder() {}
 
     public Builder put(String name, Value value) {
       if (name.isEmpty()) {
         throw new IllegalArgumentException("a field name is empty; give it 1 to 255 bytes");
+      }
+      if (isShared) {
+        fields = new LinkedHashMap<>(fields);
+        isShared = false;
       }
       fields.put(Utf8.requireWellFormed(name), value);
       if (!jsonNames.isEmpty()) {
@@ -233,10 +240,10 @@ public final class Message {
     }
 
     public Message build() {
+      isShared = true;
       return fields.isEmpty()
           ? EMPTY
-          : new Message(
-              Collections.unmodifiableMap(new LinkedHashMap<>(fields)), Set.copyOf(jsonNames));
+          : new Message(Collections.unmodifiableMap(fields), Set.copyOf(jsonNames));
     }
   }
 }

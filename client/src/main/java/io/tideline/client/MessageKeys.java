@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,14 +18,19 @@ final class MessageKeys {
   static final int SIZE_MAX = 128;
 
   private static final int PREFIX_BYTES = 12;
+  private static final int RADIX = Character.MAX_RADIX;
 
-  private final String prefix;
+  /** Of the largest counter. */
+  private static final int DIGITS_MAX = 13;
+
+  private final byte[] prefix;
   private final AtomicLong counter = new AtomicLong();
 
   MessageKeys(SecureRandom random) {
     byte[] bytes = new byte[PREFIX_BYTES];
     random.nextBytes(bytes);
-    this.prefix = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes) + "-";
+    String text = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes) + "-";
+    this.prefix = text.getBytes(StandardCharsets.ISO_8859_1);
   }
 
   /**
@@ -39,7 +45,17 @@ final class MessageKeys {
     return messageKey;
   }
 
+  /** {@link Long#toString(long, int)} divides by a variable, which is slow. */
   String next() {
-    return prefix + Long.toString(counter.getAndIncrement(), Character.MAX_RADIX);
+    byte[] key = new byte[prefix.length + DIGITS_MAX];
+    int start = key.length;
+    long rest = counter.getAndIncrement();
+    do {
+      key[--start] = (byte) Character.forDigit((int) (rest % RADIX), RADIX);
+      rest /= RADIX;
+    } while (rest > 0);
+    start -= prefix.length;
+    System.arraycopy(prefix, 0, key, start, prefix.length);
+    return new String(key, start, key.length - start, StandardCharsets.ISO_8859_1);
   }
 }

@@ -272,7 +272,7 @@ public final class TidelineClient implements AutoCloseable {
    * @throws IllegalArgumentException if the items are of several stores, none or too many
    */
   public List<AppendOutcome> appendAll(List<AppendItem> items) {
-    List<AppendItem> sent = items.stream().map(core::prepare).toList();
+    List<AppendItem> sent = core.prepareAll(items);
     return Caller.await(
         appendAllAsync(sent),
         true,
@@ -281,7 +281,7 @@ public final class TidelineClient implements AutoCloseable {
 
   /** As {@link #appendAll}, without waiting. */
   public CompletableFuture<List<AppendOutcome>> appendAllAsync(List<AppendItem> items) {
-    List<AppendItem> prepared = items.stream().map(core::prepare).toList();
+    List<AppendItem> prepared = core.prepareAll(items);
     return BatchAppend.of(core.caller(), prepared, settings).begin();
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -24,6 +25,28 @@ class ValuesTest {
           .put("list", List.of("a", "", "😀"))
           .put("geo", new GeoPoint(31.2, 121.5))
           .build();
+
+  @Test
+  void aBuilderDoesNotChangeWhatItHasBuilt() {
+    Message.Builder builder = Message.builder().put("a", "1");
+    Message first = builder.build();
+    Message second = builder.put("a", "2").build();
+    Message third = builder.putJson("b", "3").build();
+
+    assertThat(first).isEqualTo(Message.of("a", "1"));
+    assertThat(second).isEqualTo(Message.of("a", "2"));
+    assertThat(third.fields().keySet()).containsExactly("a", "b");
+  }
+
+  @Test
+  void generatedKeysCountInBase36() {
+    MessageKeys keys = new MessageKeys(new SecureRandom());
+    String first = keys.next();
+    assertThat(first).matches("[\\w-]{16}-0");
+    for (int i = 1; i < 2_000; i++) {
+      assertThat(keys.next()).isEqualTo(first.substring(0, 17) + Long.toString(i, 36));
+    }
+  }
 
   @Test
   void messagesComeBackFromTheWire() throws Exception {

@@ -45,13 +45,16 @@ import org.jspecify.annotations.Nullable;
 final class MultiplexStream implements DuplexStream.Listener {
 
   /** Reads of a turn. Their replies leave before the next, so the caller has work meanwhile. */
-  private static final int TURN_READS_MAX = 16;
+  private static final int TURN_READS = 16;
+
+  /** A message costs as much as several empty polls. So more reads with short replies share one. */
+  private static final int TURN_SHORT_READS_MAX = 64;
 
   /** Writes of a turn: as many as make a log entry worth its cost. */
   private static final int TURN_WRITES_MAX = 256;
 
-  /** Edits read their entries. They may be as much work in a turn as its reads. */
-  private static final long TURN_BYTES_MAX = TURN_READS_MAX * CallContext.AT_ONCE_BYTES_MAX;
+  /** The work of a turn's reads, and of its edits, which read their entries. */
+  private static final long TURN_BYTES_MAX = TURN_READS * CallContext.AT_ONCE_BYTES_MAX;
 
   /** A sync of some thirty timelines. A larger read is worth a thread. */
   private static final int LOOP_READ_BYTES_MAX = 1 << 10;
@@ -69,6 +72,8 @@ final class MultiplexStream implements DuplexStream.Listener {
   private final ThreadedCalls threaded;
   private final ProposedWrites writes;
   private final ReadRounds reads;
+  private final Consumer<CarriedCall> addWrite;
+  private final Consumer<CarriedCall> addRead;
   private final ArrayDeque<CarriedCall> queue = new ArrayDeque<>();
 
   /** Each tells a refusal that is held back, when it completes. */
@@ -76,6 +81,9 @@ final class MultiplexStream implements DuplexStream.Listener {
 
   /** Calls that have arrived and are not in the outbox yet. */
   private int unanswered;
+
+  /** The most that there have been: about as many as the caller keeps in flight. */
+  private int unansweredPeak;
 
   private boolean isTurnDue;
   private boolean isMessageRequested = true;
@@ -97,6 +105,8 @@ final class MultiplexStream implements DuplexStream.Listener {
     this.threaded = new ThreadedCalls(this, duplex, node.threads);
     this.writes = new ProposedWrites(this, duplex);
     this.reads = new ReadRounds(this, node, duplex);
+    this.addWrite = writes::add;
+    this.addRead = reads::add;
   }
 
   @Override
@@ -122,6 +132,7 @@ final class MultiplexStream implements DuplexStream.Listener {
     List<Envelope> calls = batch.calls();
     node.calls.add(calls.size());
     unanswered += calls.size();
+    unansweredPeak = Math.max(unansweredPeak, unanswered);
     for (Envelope call : calls) {
       if (call.trace() == null) {
         admit(call);
@@ -224,10 +235,10 @@ final class MultiplexStream implements DuplexStream.Listener {
   }
 
   private void beginCalls() {
-    int readsLeft = TURN_READS_MAX;
+    int readCount = 0;
     int writesLeft = TURN_WRITES_MAX;
     long bytesLeft = TURN_BYTES_MAX;
-    while (readsLeft > 0
+    while (hasRoomForRead(readCount)
         && writesLeft > 0
         && bytesLeft > 0
         && !queue.isEmpty()
@@ -238,14 +249,21 @@ final class MultiplexStream implements DuplexStream.Listener {
         runInThread(call);
       } else if (isWrite) {
         writesLeft--;
-        withTrace(call, writes::add);
+        withTrace(call, addWrite);
         bytesLeft -= call.context.attemptedBytes();
       } else {
-        readsLeft--;
-        withTrace(call, reads::add);
+        readCount++;
+        withTrace(call, addRead);
+        bytesLeft -= call.context.attemptedBytes();
       }
     }
     reads.submit();
+  }
+
+  /** The caller works on one half of its calls while the node works on the other. */
+  private boolean hasRoomForRead(int readCount) {
+    return readCount < TURN_READS
+        || (readCount < Math.min(unansweredPeak / 2, TURN_SHORT_READS_MAX) && outbox.isShort());
   }
 
   /** Takes a step of a call so that the log names its trace. */

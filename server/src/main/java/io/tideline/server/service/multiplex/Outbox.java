@@ -30,6 +30,9 @@ final class Outbox {
   /** One flow-control window: a caller who leaves so much waiting has stopped reading. */
   private static final int SMALL_BYTES_MAX = 1 << 20;
 
+  /** Up to one HTTP/2 frame, most of a message's cost does not depend on its size. */
+  private static final int SHORT_BYTES_MAX = 16 << 10;
+
   private final DuplexStream stream;
   private final ArrayDeque<Answer> small = new ArrayDeque<>();
   private final ArrayDeque<Answer> large = new ArrayDeque<>();
@@ -56,6 +59,11 @@ final class Outbox {
   /** Replies that were not sent yet. */
   int count() {
     return small.size() + large.size();
+  }
+
+  /** Whether the replies that wait make one short message. */
+  boolean isShort() {
+    return smallBytes < SHORT_BYTES_MAX && large.isEmpty();
   }
 
   /** Whether more replies would only wait, too. */

@@ -9,6 +9,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 /**
  * The writes of a stream, from their proposal to their answer. No thread waits for them.
@@ -59,9 +60,10 @@ final class ProposedWrites {
 
   private void finishAnswered() {
     isLookDue.set(false);
+    Consumer<CarriedCall> finish = this::finish;
     for (CarriedCall call = answered.poll(); call != null; call = answered.poll()) {
       if (parked.unpark(call)) {
-        stream.withTrace(call, this::finish);
+        stream.withTrace(call, finish);
       }
     }
   }

@@ -73,10 +73,7 @@ public final class RpcMetrics {
      */
     public void finish(String code, long receivedBytes, long sentBytes) {
       long tookNanos = nanos() - startNanos;
-      timers
-          .computeIfAbsent(method, m -> new ConcurrentHashMap<>())
-          .computeIfAbsent(code, c -> newTimer(method, c))
-          .record(tookNanos, java.util.concurrent.TimeUnit.NANOSECONDS);
+      timer(method, code).record(tookNanos, java.util.concurrent.TimeUnit.NANOSECONDS);
       if (isForwarded) {
         forwarded
             .computeIfAbsent(new Series(method, code), _ -> new AtomicLongArray(BUCKETS.length + 1))
@@ -134,6 +131,12 @@ public final class RpcMetrics {
 
   private long nanos() {
     return registry.config().clock().monotonicTime();
+  }
+
+  private Timer timer(String method, String code) {
+    Map<String, Timer> byCode = timers.computeIfAbsent(method, _ -> new ConcurrentHashMap<>());
+    Timer known = byCode.get(code);
+    return known != null ? known : byCode.computeIfAbsent(code, _ -> newTimer(method, code));
   }
 
   private Timer newTimer(String method, String code) {

@@ -363,7 +363,7 @@ public final class CallContext {
   }
 
   private void endHeavyWork() {
-    Pace pace = heavyWork.getAndSet(null);
+    Pace pace = isHeavy ? heavyWork.getAndSet(null) : null;
     if (pace != null) {
       pace.close();
     }

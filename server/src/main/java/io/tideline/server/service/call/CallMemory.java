@@ -94,8 +94,12 @@ public final class CallMemory {
     if (account != null) {
       shares.release(account, small, large);
     }
-    smallBytes.addAndGet(-small);
-    largeBytes.addAndGet(-large);
+    if (small != 0) {
+      smallBytes.addAndGet(-small);
+    }
+    if (large != 0) {
+      largeBytes.addAndGet(-large);
+    }
   }
 
   public long usedBytes() {

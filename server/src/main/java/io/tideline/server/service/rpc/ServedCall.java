@@ -153,8 +153,10 @@ public final class ServedCall<Q> {
   }
 
   private Q awaitedRequest() throws InterruptedException {
-    context.refuseIfExpired();
-    context.refuseIfOver();
+    if (context.isOver()) {
+      context.refuseIfExpired();
+      context.refuseIfOver();
+    }
     return request();
   }
 

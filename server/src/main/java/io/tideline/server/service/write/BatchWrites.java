@@ -68,8 +68,10 @@ public final class BatchWrites {
     context.refuseIfOver();
     WriteScatter<Command.Append> scatter = new WriteScatter<>(stores, batch.route(), context);
     List<IdentifierField> schema = store.schema();
+    // The cluster's clock takes a lock.
+    InstantSource now = InstantSource.fixed(clock.instant());
     for (int place = 0; place < batch.count(); place++) {
-      Command.Append command = batch.command(place, schema, clock);
+      Command.Append command = batch.command(place, schema, now);
       scatter.add(store, command.timeline(), command);
     }
     BatchReply reply = new BatchReply(batch.count());

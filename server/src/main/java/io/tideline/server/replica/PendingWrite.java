@@ -105,10 +105,18 @@ final class PendingWrite<R> {
     return future;
   }
 
+  CallWatch watch() {
+    return watch;
+  }
+
+  void enter(Phase next) {
+    enter(next, watch.nowNanos());
+  }
+
   /** Tells the caller's watch. An entry may be applied after its writes were given up. */
-  synchronized void enter(Phase next) {
+  synchronized void enter(Phase next, long nowNanos) {
     if (!isAnswered) {
-      watch.move(phase, next);
+      watch.move(phase, next, nowNanos);
       phase = next;
     }
   }

@@ -2,12 +2,14 @@ package io.tideline.lab.bench.messenger;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The messenger on one backend: it makes the operations of the workloads, and has each answer
@@ -23,7 +25,7 @@ final class Application {
   /** Rare, since it waits for delivery. A prime, so that it meets all kinds of operations. */
   private static final int TIMED_EVERY = 199;
 
-  /** The users whose inboxes are read to the end after a series of rounds. */
+  /** After bare sends, reading all inboxes would take longer than the rounds. */
   private static final int AUDITED_USERS = 32;
 
   private final Backend backend;
@@ -34,6 +36,11 @@ final class Application {
   private final Device[] devices;
   private final Device[] devicesBehind;
   private final Recorder toDeviceMicros = new Recorder(3);
+
+  /** The last send of each audited user. Racing senders may leave either's. */
+  private final @Nullable Line[] lastSent = new Line[AUDITED_USERS];
+
+  private int connectedDevices;
 
   Application(
       Backend backend, Population people, List<Question> questions, LongSupplier nanoClock) {
@@ -59,8 +66,9 @@ final class Application {
 
   /** Puts the devices that these workloads need at the ends of their inboxes. */
   void connectDevices(Collection<Workload> workloads, Callers callers) throws InterruptedException {
-    int count = workloads.stream().anyMatch(Workload::isMix) ? people.users() : AUDITED_USERS;
-    callers.forEach(count, user -> devices[user] = new Device(backend, ledger, user));
+    connectedDevices =
+        workloads.stream().anyMatch(Workload::isMix) ? people.users() : AUDITED_USERS;
+    callers.forEach(connectedDevices, user -> devices[user] = new Device(backend, ledger, user));
   }
 
   void operate(Workload workload, long number) {
@@ -80,11 +88,17 @@ final class Application {
     String text = people.text(random);
     Line line = new Line(conversation, backend.send(conversation, sender, text), sender, text);
     ledger.acknowledge(line);
+    if (sender < AUDITED_USERS) {
+      lastSent[sender] = line;
+    }
     return line;
   }
 
   private void search(RandomGenerator random) {
-    Question question = questions.get(random.nextInt(questions.size()));
+    ask(questions.get(random.nextInt(questions.size())));
+  }
+
+  private void ask(Question question) {
     List<Line> hits = backend.search(question.user(), question.word());
     hits.forEach(hit -> ledger.witness(question.user(), hit));
     question.check(hits);
@@ -106,6 +120,7 @@ final class Application {
     } else {
       devices[reader].pull();
     }
+    ledger.willMarkRead(reader, line);
     ledger.markedRead(reader, line, backend.markRead(line.conversation(), reader, line.id()));
     if (number % LIST_EVERY == 2) {
       ledger.checkList(reader, backend::list);
@@ -124,10 +139,13 @@ final class Application {
     return toDeviceMicros.getIntervalHistogram();
   }
 
-  /** An acknowledgement alone does not show that anything was delivered. */
+  /** An acknowledgement alone does not show that anything was delivered or indexed. */
   void audit(Callers callers) throws InterruptedException {
     ledger.checkDense();
-    callers.forEach(AUDITED_USERS, user -> devices[user].checkComplete());
+    callers.forEach(connectedDevices, user -> devices[user].checkComplete());
+    callers.forEach(
+        AUDITED_USERS,
+        user -> Optional.ofNullable(lastSent[user]).flatMap(Question::about).ifPresent(this::ask));
   }
 
   long messages() {

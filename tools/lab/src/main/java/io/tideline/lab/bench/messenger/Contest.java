@@ -33,6 +33,11 @@ final class Contest {
       Duration turn,
       Duration firstMinute) {}
 
+  /** A server rests if it uses less than a quarter of a processor for so long. */
+  private static final Duration REST = Duration.ofMillis(500);
+
+  private static final Duration REST_WAIT_MAX = Duration.ofMinutes(2);
+
   private final Plan plan;
   private final Callers callers;
   private final Report report;
@@ -88,12 +93,34 @@ final class Contest {
       Application application =
           new Application(server.backend(byThreeCalls), plan.people, plan.questions, nanoClock);
       application.load(workloads, callers);
+      server.flush();
+      awaitRest(server);
       if (!byThreeCalls) {
-        report.loaded(server.name(), application.messages(), server.flush());
+        report.loaded(server.name(), application.messages(), server.diskBytes());
       }
       server.reins().halt();
       sides.add(new Side(server, application, callers, nanoClock));
     }
+  }
+
+  /** The merges that loading has caused belong neither to a turn nor to the size on disk. */
+  private void awaitRest(Server server) throws IOException, InterruptedException {
+    for (long polls = REST_WAIT_MAX.dividedBy(REST); polls > 0; polls--) {
+      long before = cpuMillis(server);
+      Thread.sleep(REST);
+      if (cpuMillis(server) - before < REST.toMillis() / 4) {
+        return;
+      }
+    }
+    progress.accept(
+        server.name() + " is still busy after " + REST_WAIT_MAX.toSeconds() + " s; going on");
+  }
+
+  private static long cpuMillis(Server server) throws IOException {
+    server.reins().halt();
+    long millis = server.sample().cpuMillis();
+    server.reins().resume();
+    return millis;
   }
 
   /** Loading has warmed the node up, so it is restarted. */

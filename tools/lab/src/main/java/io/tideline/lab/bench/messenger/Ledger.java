@@ -17,13 +17,20 @@ final class Ledger {
   /** By user and slot. */
   private final List<AtomicLongArray> readMarks;
 
+  /** The same with the marks that are under way. */
+  private final List<AtomicLongArray> askedMarks;
+
   Ledger(Population people) {
     this.people = people;
     this.transcripts = Stream.generate(Transcript::new).limit(people.conversations()).toList();
-    this.readMarks =
-        IntStream.range(0, people.users())
-            .mapToObj(user -> new AtomicLongArray(people.conversationsOf(user).length))
-            .toList();
+    this.readMarks = noMarks(people);
+    this.askedMarks = noMarks(people);
+  }
+
+  private static List<AtomicLongArray> noMarks(Population people) {
+    return IntStream.range(0, people.users())
+        .mapToObj(user -> new AtomicLongArray(people.conversationsOf(user).length))
+        .toList();
   }
 
   void acknowledge(Line line) {
@@ -37,11 +44,18 @@ final class Ledger {
     return slot;
   }
 
+  void willMarkRead(int user, Line line) {
+    askedMarks
+        .get(user)
+        .accumulateAndGet(people.slot(user, line.conversation()), line.id(), Math::max);
+  }
+
   void markedRead(int user, Line line, long answer) {
-    if (answer < line.id()) {
+    int slot = people.slot(user, line.conversation());
+    if (answer < line.id() || answer > askedMarks.get(user).get(slot)) {
       throw new WrongAnswerException("user %d has read %s, but is at %d", user, line, answer);
     }
-    readMarks.get(user).accumulateAndGet(people.slot(user, line.conversation()), answer, Math::max);
+    readMarks.get(user).accumulateAndGet(slot, answer, Math::max);
   }
 
   /** Of each of the user's conversations. */
@@ -64,8 +78,10 @@ final class Ledger {
       int slot = people.slot(user, row.last().conversation());
       if (row.last().id() < lastIds[slot]
           || row.readThrough() < marks[slot]
+          || row.readThrough() > askedMarks.get(user).get(slot)
           || row.time().isAfter(previous)) {
-        throw new WrongAnswerException("%s of user %d is stale or out of order", row, user);
+        throw new WrongAnswerException(
+            "%s of user %d is stale, read too far or out of order", row, user);
       }
       transcripts.get(row.last().conversation()).checkUnread(user, row);
       slots.set(slot);

@@ -53,7 +53,9 @@ final class PostgresServer implements Server {
         NodeProcess.start(
             programs.command("postgres", "-D", data.toString(), "-p", port),
             directory.resolve("postgres.log"));
-    reins = new Reins(process.pid());
+    // The reins end it after Ctrl-C. If it were killed, its shared memory would stay.
+    reins = new Reins(process.pid(), "QUIT");
+    process.release();
     for (int i = 0; i < connections; i++) {
       database.add(
           connect(process, "jdbc:postgresql://127.0.0.1:" + port + "/postgres?prepareThreshold=1"));
@@ -112,8 +114,12 @@ final class PostgresServer implements Server {
   }
 
   @Override
-  public long flush() {
+  public void flush() {
     database.execute("checkpoint");
+  }
+
+  @Override
+  public long diskBytes() {
     return database.number("size");
   }
 
@@ -128,12 +134,12 @@ final class PostgresServer implements Server {
     if (process == null) {
       return;
     }
-    try (NodeProcess server = process) {
-      try (database;
-          Reins held = reins()) {
+    try (Reins held = reins()) {
+      try (database) {
         held.resume();
+      } finally {
+        process.stop(WAIT_MAX);
       }
-      server.stop(WAIT_MAX);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -23,10 +23,11 @@ interface Server extends Closeable {
   /** An empty messenger, which replaces the previous one. */
   Backend backend(boolean byThreeCalls);
 
-  /**
-   * Writes what is in memory to disk, and tells the size of tables and indexes, without the log.
-   */
-  long flush() throws IOException;
+  /** Writes what is in memory to disk. */
+  void flush();
+
+  /** Of tables and indexes, without the log. */
+  long diskBytes();
 
   /** Of the halted server. */
   ProcessSample sample() throws IOException;

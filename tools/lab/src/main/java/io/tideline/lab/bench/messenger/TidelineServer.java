@@ -80,8 +80,12 @@ final class TidelineServer implements Server {
   }
 
   @Override
-  public long flush() throws IOException {
+  public void flush() {
     var _ = client().admin().flushPartitions();
+  }
+
+  @Override
+  public long diskBytes() {
     return size(node.data(0).resolve("partitions").toFile());
   }
 

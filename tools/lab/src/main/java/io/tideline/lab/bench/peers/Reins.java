@@ -13,7 +13,8 @@ import java.util.stream.Collectors;
  * <p>A shell sends the signals, which Java cannot. It kills the server when its input ends: also if
  * this process is killed, which a halted server would never notice.
  *
- * <p>Threading: confined. Lifetime: close it before the server is ended.
+ * <p>Threading: confined. Lifetime: close it no later than the server, whose process id may be
+ * reused.
  */
 public final class Reins implements AutoCloseable {
 
@@ -25,8 +26,8 @@ public final class Reins implements AutoCloseable {
         kill -s "$signal" $children 2>/dev/null
         kill -s "$signal" "$0" 2>/dev/null; echo $?
       done
-      kill -s KILL "$0"
-      kill -s CONT $last
+      kill -s "$1" "$0"
+      kill -s CONT "$0" $last 2>/dev/null
       """;
 
   private final long pid;
@@ -36,9 +37,14 @@ public final class Reins implements AutoCloseable {
   private String children = "";
 
   public Reins(long pid) throws IOException {
+    this(pid, "KILL");
+  }
+
+  /** With the name of another signal that ends the server. */
+  public Reins(long pid, String lastSignal) throws IOException {
     this.pid = pid;
     this.shell =
-        new ProcessBuilder("/bin/sh", "-c", SCRIPT, Long.toString(pid))
+        new ProcessBuilder("/bin/sh", "-c", SCRIPT, Long.toString(pid), lastSignal)
             .redirectErrorStream(true)
             .start();
     this.signals = shell.outputWriter(StandardCharsets.US_ASCII);

@@ -27,6 +27,7 @@ class Node(grpc.GenericRpcHandler):
         self.methods = ""
         self.streams = "served"
         self.keys = []
+        self.tokens = {}
         self.slow = queue.SimpleQueue()
         self.cancelled = queue.SimpleQueue()
 
@@ -37,8 +38,13 @@ class Node(grpc.GenericRpcHandler):
         plain = {"Append": self.append, "Get": lambda *_: self.entry(PLAIN)}.get(name)
         return plain and grpc.unary_unary_rpc_method_handler(plain)
 
+    def note_token(self, key, context):
+        token = dict(context.invocation_metadata()).get("authorization")
+        self.tokens.setdefault(key, []).append(token)
+
     def append(self, request, context):
         key = wire.AppendRequest.FromString(request).message_key
+        self.note_token(key, context)
         if key == "slow":
             ended = queue.SimpleQueue()
             if context.add_callback(lambda: ended.put(None)):
@@ -58,6 +64,7 @@ class Node(grpc.GenericRpcHandler):
                 self.cancelled.put(number)
             for call in request.calls if self.streams == "served" else ():
                 self.keys.append(key := call.append.message_key)
+                self.note_token(key, context)
                 if key == "break" or call.method.endswith("/PutMeta"):
                     context.abort(grpc.StatusCode.INVALID_ARGUMENT, "of the stream only")
                 elif key == "slow":
@@ -74,6 +81,9 @@ class Node(grpc.GenericRpcHandler):
             return {"error": {"code": 3, "detail": {"reason": error_pb2.ERROR_REASON_REQUIRED}}}
         if key == "hot" and self.keys.count(key) == 1:
             return {"error": {"code": 8, "detail": {"reason": error_pb2.ERROR_REASON_HOT_TIMELINE}}}
+        if key == "expire" and self.keys.count(key) == 1:
+            expired = {"reason": error_pb2.ERROR_REASON_CREDENTIAL_EXPIRED}
+            return {"error": {"code": 16, "detail": expired}}
         return {"append": {"sequence_id": SHARED}}
 
 
@@ -147,6 +157,20 @@ def test_each_call_has_its_own_result_error_retry_and_deadline(form, node):
             assert await failure_of(busy.append("slow")) == ("DEADLINE_EXCEEDED", True, "slow")
             assert not slow.done()
         assert await failure_of(slow) == ("CLIENT_CLOSED", True, "slow")
+
+    asyncio.run(run())
+
+
+@both_forms
+def test_a_call_whose_token_expires_on_the_stream_is_repeated_with_the_next(form, node):
+    async def run():
+        async with on_stream(form, node) as busy:
+            # The constructor would ask for TLS.
+            busy.client._caller._token = lambda: "new" if "expire" in node.keys else "old"
+            while (await busy.append()).id == PLAIN:
+                pass
+            await busy.append("expire")
+            assert node.tokens["expire"] == ["Bearer old", "Bearer new"]
 
     asyncio.run(run())
 

@@ -46,7 +46,7 @@ def now_ms() -> int:
     return time.time_ns() // 1_000_000
 
 
-@dataclass
+@dataclass(slots=True)
 class Attempts:
     """The attempts of one call, within its timeout. All durations are in seconds."""
 

@@ -37,6 +37,8 @@ class Json:
 def encode_text(text: str, field: str) -> str:
     if not isinstance(text, str):
         raise TypeError(f"{field} must be a str, not {type(text).__name__}")
+    if text.isascii():
+        return text
     try:
         text.encode()
     except UnicodeEncodeError as error:
@@ -140,9 +142,12 @@ def _fill_fields(
 ) -> None:
     if not isinstance(fields, (dict, Mapping)):
         raise TypeError(f"{path} must be a dict, not {type(fields).__name__}")
-    names = f"each name in {path}"
     for name, value in fields.items():
-        _fill_value(target[encode_text(name, names)], value, f'{path}["{name}"]')
+        if type(name) is type(value) is str and name.isascii() and value.isascii():
+            target[name].string_value = value  # It cannot fail, so it needs no path for an error.
+        else:
+            field = target[encode_text(name, f"each name in {path}")]
+            _fill_value(field, value, f'{path}["{name}"]')
 
 
 def encode_message(message: Mapping[str, object], path: str = "message") -> types_pb2.Message:

@@ -42,18 +42,14 @@ class Appends(StoreCalls):
         expected_last_id: int | None = None,
     ) -> Appended:
         """Appends one message. Pass your own `key` to repeat this safely after your own crash."""
-        request = wire.AppendRequest(
-            store=self._store,
-            message_key=key_or_new(key),
-            expected_last_sequence_id=expected_last_id,
-        )
+        key = key_or_new(key)
+        request = wire.AppendRequest(store=self._store, message_key=key)
+        if expected_last_id is not None:
+            request.expected_last_sequence_id = expected_last_id
         fill_id(request.timeline, timeline)
         fill_message(request.message, message)
         reply = await self._caller.call(
-            lambda attempts: _timed(request, attempts),
-            wire.AppendResponse,
-            Kind.REPEATABLE,
-            request.message_key,
+            lambda attempts: _timed(request, attempts), wire.AppendResponse, Kind.REPEATABLE, key
         )
         return _replies.appended(reply)
 

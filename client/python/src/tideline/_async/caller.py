@@ -131,7 +131,7 @@ class Caller:
             await sleep(pause)
 
     async def attempt(self, request: Message, reply_type: type[R], attempts: Attempts) -> R:
-        token = await self.token()
+        token = None if self._token is None else await self.token()
         if self.is_closed:
             raise _errors.closed()
         address = self.nodes.current

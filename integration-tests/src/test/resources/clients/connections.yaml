@@ -81,3 +81,35 @@ a tail and calls go on with the next token:
   - append: {timeline: [~room], message: {text: b}}
   - next: {count: 1}
     gives: [{id: 2}]
+
+calls on a shared stream go on with the next token, also those that are unsafe to repeat:
+  - newToken: {role: WRITER}
+  - connect: {addresses: [<secured>], ca: <ca>, tokenFile: <tokenFile>}
+  - untilOnStream: {$each: {op: append, timeline: [~busy], message: {text: a}}, to: 24}
+  - newToken: {role: WRITER}
+  - revokeFormerToken: true
+  - parallel: {$each: {op: putMeta, timeline: [~room<n>], fields: {title: a}}, to: 12}
+  - untilOnStream: {$each: {op: append, timeline: [~busy], message: {text: a}}, to: 24}
+
+a revoked token writes nothing on its shared stream:
+  - newToken: {role: WRITER}
+  - connect: {addresses: [<secured>], ca: <ca>, token: <token>}
+  - untilOnStream: {$each: {op: append, timeline: [~busy], message: {text: a}}, to: 24}
+  - newToken: {role: WRITER}
+  - revokeFormerToken: true
+  - parallel: {$each: {op: append, timeline: [~room], message: {text: a}}, to: 6}
+    fails: {reason: UNAUTHENTICATED, unknown: false}
+  - scan: {timeline: [~room]}
+    by: admin
+    gives: []
+
+a busy end user needs no shared stream, and gets the next token:
+  - append: {timeline: [~ana], message: {text: a}}
+    by: admin
+  - newToken: {user: ~ana, expired: true}
+  - connect: {addresses: [<secured>], ca: <ca>, tokenFile: <tokenFile>}
+  - parallel: {$each: {op: scan, timeline: [~ana]}, to: 4}
+    fails: {reason: CREDENTIAL_EXPIRED}
+  - newToken: {user: ~ana}
+  - parallel: {$each: {op: scan, timeline: [~ana]}, to: 12}
+    gives: {$each: [{id: 1}], to: 12}

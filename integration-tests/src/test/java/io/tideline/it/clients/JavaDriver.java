@@ -111,8 +111,8 @@ final class JavaDriver implements Driver {
         TidelineClient.builder()
             .addresses(JavaValues.strings(request.required("addresses")).toArray(String[]::new))
             .deadline(Duration.ofMillis(request.required("timeoutMs").asLong()))
-            // The proxy must see each call.
-            .multiplex(false);
+            // The proxy must see each call. The node with TLS has none.
+            .multiplex(request.has("ca"));
     if (request.has("ca")) {
       builder.tls(TlsOptions.trusting(Path.of(request.get("ca").asText())));
     }

@@ -71,6 +71,12 @@ final class SecuredNode implements AutoCloseable {
     return admin;
   }
 
+  long callsOnStreams() throws Exception {
+    String name = "tideline_multiplex_calls_total ";
+    String line = node.metrics().lines().filter(it -> it.startsWith(name)).findAny().orElseThrow();
+    return Math.round(Double.parseDouble(line.substring(name.length())));
+  }
+
   /** The token of a new account with this role in the store. */
   String accountToken(Role role) {
     String account = "app-" + accountTokens.size();

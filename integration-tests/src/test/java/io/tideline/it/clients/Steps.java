@@ -1,6 +1,7 @@
 package io.tideline.it.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -11,6 +12,7 @@ import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FanOutRequest;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -85,6 +87,7 @@ final class Steps {
       case "lastCallNamedCluster" ->
           assertThat(proxy.lastCallNamedCluster()).isEqualTo(arguments.asBoolean());
       case "attemptsKeepFirstTime" -> attemptsKeepFirstTime(arguments.asText());
+      case "untilOnStream" -> untilOnStream(arguments, step);
       case "newToken" -> newToken(arguments);
       case "revokeFormerToken" -> secured.revokeFormerToken();
       default -> call(action, arguments, step);
@@ -123,6 +126,20 @@ final class Steps {
 
   private static long time(Message request, String field) {
     return (Long) request.getField(request.getDescriptorForType().findFieldByName(field));
+  }
+
+  /** It awaits many calls, because the probe that opens a stream counts as one. */
+  private void untilOnStream(JsonNode calls, JsonNode step) throws Exception {
+    long enough = secured.callsOnStreams() + calls.size();
+    await()
+        .atMost(Driver.PATIENCE)
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(1))
+        .until(
+            () -> {
+              call("parallel", calls, step);
+              return secured.callsOnStreams() >= enough;
+            });
   }
 
   private void newToken(JsonNode whose) throws IOException {

@@ -6,6 +6,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TlsOptions;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.tls.CertifiedKey;
 import io.tideline.server.tls.TestCertificates;
 import io.tideline.tools.Main;
 import io.tideline.tools.cli.ToolContext;
@@ -13,10 +14,15 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 
 /** A node in this process that enforces rights, and a command line that is logged in as admin. */
 public final class ClosedNode implements AutoCloseable {
@@ -49,6 +55,17 @@ public final class ClosedNode implements AutoCloseable {
 
   public String endpoint() {
     return node.server().info().address().grpcAddress();
+  }
+
+  /** As Prometheus reads them. */
+  public String metrics() throws Exception {
+    URI uri = URI.create("https://" + node.server().info().address().httpAddress() + "/metrics");
+    SSLContext admin = certificates.clientContext(CertifiedKey.read(certificates.account("admin")));
+    try (HttpClient http =
+        HttpClient.newBuilder().sslContext(admin).version(HttpClient.Version.HTTP_1_1).build()) {
+      return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
+          .body();
+    }
   }
 
   /** One that trusts the node, and has no credentials yet. */

@@ -53,6 +53,7 @@ final class NodeTraining {
       String endpoint = server.info().address().grpcAddress();
       command(endpoint, "import", chat(directory).toString(), "--inbox", "inbox");
       CommandTraining.useEveryDay(endpoint);
+      MessengerTraining.run(endpoint);
     }
   }
 

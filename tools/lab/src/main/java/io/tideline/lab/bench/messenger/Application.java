@@ -114,7 +114,6 @@ final class Application {
       reader = people.member(line.conversation(), random);
     } while (reader == line.sender());
     if (number % TIMED_EVERY == 0) {
-      backend.awaitDelivery(line.conversation(), line.id());
       devices[reader].receive(line);
       toDeviceMicros.recordValue(TimeUnit.NANOSECONDS.toMicros(nanoClock.getAsLong() - start));
     } else {

@@ -31,9 +31,6 @@ interface Backend {
   /** Returns the message's id once it is durable. */
   long send(int conversation, int sender, String text);
 
-  /** Waits until a sent message is in all its inboxes. */
-  default void awaitDelivery(int conversation, long id) {}
-
   /** Whether an inbox has the messages of a conversation in the order of their ids. */
   default boolean keepsOrder() {
     return true;

@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
 import java.util.Arrays;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Pulls a user's inbox, and checks that each message comes once and, where promised, in order.
@@ -8,6 +9,11 @@ import java.util.Arrays;
  * <p>Threading: the monitor lets one pull run at a time.
  */
 final class Device {
+  private static final long POLL_NANOS = 2_000_000;
+
+  /** A minute or more. */
+  private static final int POLLS_MAX = 30_000;
+
   private final Ledger ledger;
   private final int user;
   private final boolean isOrdered;
@@ -61,12 +67,19 @@ final class Device {
     } while (size == Backend.PAGE);
   }
 
-  /** Catches up, which must bring a message that is delivered. */
-  synchronized void receive(Line line) {
-    catchUp();
-    if (isOrdered && counts[ledger.witness(user, line)] < line.id()) {
-      throw new WrongAnswerException("user %d has not got %s", user, line);
+  /** Polls until a message has come. Asking the server to await its delivery would hasten that. */
+  void receive(Line line) {
+    for (int polls = 1; !catchesUpWith(line); polls++) {
+      if (polls == POLLS_MAX) {
+        throw new WrongAnswerException("user %d has not got %s", user, line);
+      }
+      LockSupport.parkNanos(POLL_NANOS);
     }
+  }
+
+  private synchronized boolean catchesUpWith(Line line) {
+    catchUp();
+    return !isOrdered || counts[ledger.witness(user, line)] >= line.id();
   }
 
   /** No send may be under way. */

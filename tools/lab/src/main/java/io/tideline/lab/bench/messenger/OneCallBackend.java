@@ -54,11 +54,6 @@ final class OneCallBackend implements Backend {
   }
 
   @Override
-  public void awaitDelivery(int conversation, long id) {
-    messenger.awaitDelivery(name(conversation), id);
-  }
-
-  @Override
   public Position endOfInbox(int user) {
     DevicePage page = messenger.sync(userName(user), DevicePosition.NOW);
     while (page.hasMore()) {

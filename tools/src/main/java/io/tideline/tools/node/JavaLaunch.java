@@ -47,6 +47,7 @@ public record JavaLaunch(Path java, List<String> jvmOptions, String classPath, S
         || option.startsWith("--sun-misc-unsafe-memory-access")
         || option.startsWith("--add-")
         || option.startsWith("-XX:+UseCompactObjectHeaders")
+        || option.matches("-XX:(FreqInlineSize|InlineSmallCode|MaxInlineLevel|LoopOptsCount)=.*")
         || option.startsWith("-XX:AOTCache=")
         || option.startsWith("-Xlog:aot=off")
         || option.startsWith("-XX:+ExitOnOutOfMemoryError")

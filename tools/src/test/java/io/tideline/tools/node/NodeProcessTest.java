@@ -77,6 +77,7 @@ class NodeProcessTest {
                 "-Xmx8g",
                 "-agentlib:jdwp=transport=dt_socket",
                 "-XX:+UseCompactObjectHeaders",
+                "-XX:FreqInlineSize=50",
                 "-XX:AOTCache=/opt/t/lib/tideline.aot",
                 "--enable-native-access=ALL-UNNAMED",
                 "-Dtideline.home=/opt/t",
@@ -84,6 +85,7 @@ class NodeProcessTest {
         .filteredOn(JavaLaunch::isInherited)
         .containsExactly(
             "-XX:+UseCompactObjectHeaders",
+            "-XX:FreqInlineSize=50",
             "-XX:AOTCache=/opt/t/lib/tideline.aot",
             "--enable-native-access=ALL-UNNAMED",
             "-Dtideline.home=/opt/t");

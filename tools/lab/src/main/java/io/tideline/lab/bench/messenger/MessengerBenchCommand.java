@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
       "Starts one server of each on this machine and loads them alike. They take turns at the same",
       "operations from 32 blocking callers, while the other is halted. A turn ends when all is",
       "delivered and indexed. Every answer is checked. A ratio is Tideline's rate divided by",
-      "PostgreSQL's. Takes five minutes. Linux only.",
+      "PostgreSQL's. Takes seven minutes. Linux only.",
       "",
       "Examples:",
       "  tideline bench messenger --peers postgres",
@@ -92,7 +92,7 @@ public final class MessengerBenchCommand extends LabCommand {
   @Option(
       names = "--rounds",
       paramLabel = "N",
-      defaultValue = "6",
+      defaultValue = "8",
       description = "Turns for each workload; the later half counts (default: ${DEFAULT-VALUE}).")
   private int rounds;
 

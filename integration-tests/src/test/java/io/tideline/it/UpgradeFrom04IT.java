@@ -10,6 +10,9 @@ import io.tideline.client.ScanSpec;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.search.Query;
+import io.tideline.client.search.SearchScope;
+import io.tideline.client.search.SearchSpec;
 import io.tideline.it.harness.ChildProcess;
 import io.tideline.it.harness.InProcessCli;
 import io.tideline.it.harness.PreviousRelease;
@@ -86,6 +89,7 @@ final class UpgradeFrom04IT {
               .build();
       var _ = client.stores().create(spec);
     }
+    tideline(0, "store index add chat text:text");
   }
 
   private void replace(int node, JavaLaunch program) {
@@ -113,8 +117,21 @@ final class UpgradeFrom04IT {
         assertThat(client.append(TIMELINE, written.getLast()).sequenceId())
             .isEqualTo(written.size());
         assertHasAllMessages(client, TIMELINE);
+        assertFindsAllMessages(client);
       }
     }
+  }
+
+  /** Both versions write to one index, and only the newer gives documents a timeline's hash. */
+  private void assertFindsAllMessages(TidelineClient client) {
+    var _ = client.append(TimelineKey.of("chat", "b"), Message.of("text", "message elsewhere"));
+    SearchSpec search =
+        SearchSpec.builder("chat", Query.match("text", "message"))
+            .scope(SearchScope.timelines(List.of(TIMELINE.identifier())))
+            .build();
+    assertThat(client.search().messages(search).hits())
+        .extracting(hit -> hit.entry().message())
+        .isEqualTo(written.reversed());
   }
 
   /** These make the asked node call the others. */

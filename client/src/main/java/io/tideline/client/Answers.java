@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,15 +20,18 @@ final class Answers {
 
   private final List<Answer> answers = new ArrayList<>();
 
-  /** The first that no thread has taken. */
-  private final AtomicInteger next = new AtomicInteger();
-
-  private final AtomicInteger told = new AtomicInteger();
-
   private record Answer(
       PendingAppend item, @Nullable AppendResult result, @Nullable TidelineException failure) {
 
+    /** Idempotent. */
     void tell() {
+      if (!item.future.isDone()) {
+        complete();
+      }
+      item.told.complete(null);
+    }
+
+    private void complete() {
       if (failure != null) {
         item.future.completeExceptionally(failure);
       } else {
@@ -46,34 +48,30 @@ final class Answers {
     answers.add(new Answer(item, null, failure));
   }
 
-  /** The futures that do not have their answer yet. */
+  /** Adds what a flush waits for: the items whose futures have no answer yet. */
   void addOpenTo(List<CompletableFuture<?>> open) {
     for (Answer answer : answers) {
       if (!answer.item.future.isDone()) {
-        open.add(answer.item.future);
+        open.add(answer.item.told);
       }
     }
   }
 
   /**
-   * Tells those that no other thread tells.
+   * Tells those that no other thread has told.
    *
-   * @param allTold run once, when the last callback has returned
+   * @param allTold run at least once, when all futures have their answers
    */
   void tell(ClientClock clock, Runnable allTold) {
-    if (next.get() >= answers.size()) {
+    if (answers.isEmpty()) {
       return;
     }
     ClientClock.Timer relief = clock.schedule(RELIEF_NANOS, () -> tell(clock, allTold));
     try {
-      for (int i = next.getAndIncrement(); i < answers.size(); i = next.getAndIncrement()) {
-        answers.get(i).tell();
-        if (told.incrementAndGet() == answers.size()) {
-          allTold.run();
-        }
-      }
+      answers.forEach(Answer::tell);
     } finally {
       relief.cancel();
     }
+    allTold.run();
   }
 }

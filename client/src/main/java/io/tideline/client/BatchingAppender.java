@@ -318,7 +318,8 @@ public final class BatchingAppender implements AutoCloseable {
                     .withTraces(commonTrace(items))
                     .ofAttempt(left, BatchCall.mayRepeat(sent), caller.channels().toSeveral()))
             .exceptionally(defect -> BatchCall.failed(sent, defect))
-            .thenAccept(replies -> answered(batch, replies))
+            // After a quick answer, the sender would otherwise run the callbacks of other threads.
+            .thenAcceptAsync(replies -> answered(batch, replies), core.callbacks())
             .whenComplete(
                 (done, defect) -> {
                   if (defect != null) {
@@ -478,7 +479,7 @@ public final class BatchingAppender implements AutoCloseable {
     try {
       queues.values().forEach(queue -> queue.flushThrough(nextSequence - 1));
       sendDue(actions);
-      pending.toList().forEach(item -> open.add(item.future));
+      pending.toList().forEach(item -> open.add(item.told));
       telling.forEach(answers -> answers.addOpenTo(open));
     } finally {
       lock.unlock();

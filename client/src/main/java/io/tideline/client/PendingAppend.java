@@ -21,6 +21,12 @@ final class PendingAppend {
   final byte[] wire;
   final CompletableFuture<AppendResult> future = new CompletableFuture<>();
 
+  /**
+   * Completes after {@link #future}. A flush waits for this one, because the application may cancel
+   * that one, or chain a callback to it that blocks.
+   */
+  final CompletableFuture<Void> told = new CompletableFuture<>();
+
   /** Whether MESSAGE_KEY_REUSED for it leaves the appender running. */
   boolean keyMayBeTaken;
 

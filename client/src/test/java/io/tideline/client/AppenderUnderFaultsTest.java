@@ -242,8 +242,7 @@ class AppenderUnderFaultsTest {
       FakeServer server, List<? extends Future<?>> writers, Random chance) throws Exception {
     for (int kill = 0; kill < 3; kill++) {
       for (Future<?> writer : writers) {
-        if (!writer.isDone()) {
-          awaitAtMost(writer, chance.nextInt(200) + 1);
+        if (!endsWithin(writer, chance.nextInt(200) + 1)) {
           break;
         }
       }
@@ -252,11 +251,12 @@ class AppenderUnderFaultsTest {
     }
   }
 
-  private static void awaitAtMost(Future<?> writer, long millis) throws Exception {
+  private static boolean endsWithin(Future<?> writer, long millis) throws Exception {
     try {
       writer.get(millis, TimeUnit.MILLISECONDS);
+      return true;
     } catch (java.util.concurrent.TimeoutException stillWriting) {
-      assertThat(writer).isNotDone();
+      return false;
     }
   }
 

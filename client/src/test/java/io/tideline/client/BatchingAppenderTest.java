@@ -443,6 +443,35 @@ class BatchingAppenderTest {
   }
 
   @Test
+  void flushDoesNotWaitForACallbackThatBlocks() throws Exception {
+    server.faults().always("BatchAppend", Fault::hang);
+    BatchingAppender appender = client.batchingAppender(options);
+    CompletableFuture<AppendResult> item = appender.add(A, text(1));
+    CompletableFuture<Void> flush = appender.flushAsync();
+    CompletableFuture<Void> callback = item.handle((result, failure) -> flush.join());
+
+    CompletableFuture<Void> closed = CompletableFuture.runAsync(appender::closeNow);
+    advanceUntil(flush, Duration.ofMillis(5));
+
+    assertThat(item).isDone();
+    get(callback);
+    get(closed);
+  }
+
+  @Test
+  void flushWaitsForAnItemWhoseFutureIsCancelled() {
+    server.faults().always("BatchAppend", Fault::hang);
+    BatchingAppender appender = client.batchingAppender(options);
+    appender.add(A, text(1)).cancel(false);
+
+    CompletableFuture<Void> flush = appender.flushAsync();
+
+    assertThat(flush).isNotDone();
+    appender.closeNow();
+    assertThat(flush).isDone();
+  }
+
+  @Test
   void anItemThatIsNotDeliveredInTimeSaysWhetherItMayBeWritten() {
     server.faults().always("BatchAppend", Fault::hang);
     BatchingAppender appender =

@@ -302,7 +302,7 @@ final class GrpcPort {
     server.shutdown();
     http.stopCalls(graceMillis);
     if (!server.awaitTermination(graceMillis, TimeUnit.MILLISECONDS)) {
-      log.warn("calls still in flight after {} ms are cut off", graceMillis);
+      log.warn("calls and silent connections that remain after {} ms are cut off", graceMillis);
       server.shutdownNow();
       server.awaitTermination(graceMillis, TimeUnit.MILLISECONDS);
     }

@@ -30,7 +30,7 @@ public final class RequestReader<Q> {
   private static final int ORDINARY_BYTES_MAX = 512 << 10;
 
   /** The same for their objects: 10,000 inboxes are few bytes, but much work. */
-  private static final int ORDINARY_OBJECT_BYTES_MAX = 2 << 20;
+  private static final int ORDINARY_OBJECT_BYTES_MAX = 1_536 << 10;
 
   private final Message prototype;
   private final Parser<? extends Message> parser;

@@ -7,6 +7,7 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import io.tideline.lsm.prefetch.SlowReads;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.service.error.FailureException;
 import java.util.ArrayList;
@@ -75,6 +76,30 @@ final class PaceTest {
       calls.getLast().beginHeavyWork();
     } finally {
       calls.forEach(CallContext::releaseAll);
+    }
+  }
+
+  @Test
+  void theLargestFanOutTakesATurnEvenWithTheSmallestIds() throws Exception {
+    assertThat(turnsOfAFanOut(1_000)).isZero();
+    assertThat(turnsOfAFanOut(10_000)).isOne();
+  }
+
+  private static int turnsOfAFanOut(int inboxes) throws InterruptedException {
+    FanOutRequest.Builder request = FanOutRequest.newBuilder();
+    for (int user = 0; user < inboxes; user++) {
+      request.addInboxesBuilder().addFieldsBuilder().setInt64Value(user);
+    }
+    int free = Pace.TURNS.availablePermits();
+    CallContext call =
+        new CallContext(null, 60_000, new CallMemory(64 << 20, MonotonicClock.SYSTEM));
+    try {
+      var _ =
+          RequestReader.of(FanOutRequest.getDefaultInstance())
+              .read(request.build().toByteArray(), call);
+      return free - Pace.TURNS.availablePermits();
+    } finally {
+      call.releaseAll();
     }
   }
 

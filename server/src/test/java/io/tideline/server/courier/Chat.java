@@ -56,14 +56,18 @@ final class Chat implements AutoCloseable {
   /** Partitions whose writes stay in flight. */
   final Set<Long> hung = new HashSet<>();
 
-  private final SequenceMode inboxMode;
+  private final StoreOptions inboxOptions;
 
   Chat() throws IOException {
     this(SequenceMode.SEQUENCE_MODE_DENSE, 1_000, Residents.WEIGHT_MAX);
   }
 
   Chat(SequenceMode inboxMode, int fanOutMax, int weightMax) throws IOException {
-    this.inboxMode = inboxMode;
+    this(StoreOptions.newBuilder().setSequenceMode(inboxMode).build(), fanOutMax, weightMax);
+  }
+
+  Chat(StoreOptions inboxOptions, int fanOutMax, int weightMax) throws IOException {
+    this.inboxOptions = inboxOptions;
     StoreOptions.Builder options =
         StoreOptions.newBuilder().setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE);
     StoreOptions.Builder delivered = options.clone().setDeliveryId(7);
@@ -82,11 +86,7 @@ final class Chat implements AutoCloseable {
   }
 
   void createInboxes() throws IOException {
-    cluster.create(
-        INBOXES,
-        "inboxes",
-        StoreOptions.newBuilder().setSequenceMode(inboxMode).setTtlMs(INBOX_TTL_MILLIS),
-        "user");
+    cluster.create(INBOXES, "inboxes", inboxOptions.toBuilder().setTtlMs(INBOX_TTL_MILLIS), "user");
     cluster.divide(INBOXES, List.of(name("m")));
   }
 

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,24 +48,29 @@ final class CourierModelTest {
 
   @ParameterizedTest
   @CsvSource({
-    "SEQUENCE_MODE_DENSE, 1000",
-    "SEQUENCE_MODE_DENSE, 12",
-    "SEQUENCE_MODE_MONOTONIC, 1000"
+    "SEQUENCE_MODE_DENSE, false, 1000",
+    "SEQUENCE_MODE_DENSE, false, 12",
+    "SEQUENCE_MODE_MONOTONIC, false, 1000",
+    "SEQUENCE_MODE_MONOTONIC, true, 1000"
   })
-  void eachInboxGetsItsMessagesOnceAndInOrder(SequenceMode mode, int weightMax) throws IOException {
-    play(mode, weightMax, 4, 8, 250);
+  void eachInboxGetsItsMessagesOnceAndInOrder(SequenceMode mode, boolean timeIds, int weightMax)
+      throws IOException {
+    play(mode, timeIds, weightMax, 4, 8, 250);
   }
 
   @Test
   @Tag("long")
   void twoThousandMessagesReachTwoHundredChangingMembers() throws IOException {
-    play(SequenceMode.SEQUENCE_MODE_DENSE, 1_000, 1, 200, 2_000);
+    play(SequenceMode.SEQUENCE_MODE_DENSE, false, 1_000, 1, 200, 2_000);
   }
 
-  private void play(SequenceMode mode, int weightMax, int conversations, int users, int count)
+  private void play(
+      SequenceMode mode, boolean timeIds, int weightMax, int conversations, int users, int count)
       throws IOException {
     Random random = new Random(SEED * 31 + weightMax + mode.getNumber());
-    try (Chat chat = new Chat(mode, 1_000, weightMax)) {
+    StoreOptions inboxes =
+        StoreOptions.newBuilder().setSequenceMode(mode).setTimeIds(timeIds).build();
+    try (Chat chat = new Chat(inboxes, 1_000, weightMax)) {
       while (messages.size() < count) {
         String conversation = "c" + random.nextInt(conversations);
         String user = "u" + random.nextInt(users);

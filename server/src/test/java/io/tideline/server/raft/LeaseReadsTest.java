@@ -11,6 +11,7 @@ import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
+import com.alipay.sofa.jraft.util.Utils;
 import io.tideline.server.FreePorts;
 import io.tideline.server.raft.RaftHosts.Host;
 import io.tideline.server.raft.election.MemberNode;
@@ -19,6 +20,7 @@ import io.tideline.server.raft.storage.Membership;
 import io.tideline.server.raft.transport.GroupNames;
 import io.tideline.server.replica.PartitionStatus.Role;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -78,6 +80,18 @@ final class LeaseReadsTest {
     assertThat(isCurrentAtOnce(leader, true)).isFalse();
     closeOthers(leader);
     assertThat(byLease(leader)).isNotEqualTo("ok");
+  }
+
+  /** JRaft dates a leader's lease by its slowest follower, such as one that was just cut off. */
+  @Test
+  void aLeaderGrantsNoPreVoteEvenIfOneFollowerHasLongBeenSilent() throws Exception {
+    start(DEFAULT_TIMEOUT, false);
+    MemberNode leader = node(cluster.leader(1, SOON));
+    Field leaseStart = NodeImpl.class.getDeclaredField("lastLeaderTimestamp");
+    leaseStart.setAccessible(true);
+    leaseStart.setLong(leader, Utils.monotonicMs() - 2 * DEFAULT_TIMEOUT.toMillis());
+
+    assertThat(granted(leader, true)).isFalse();
   }
 
   /** A message that asks a member to take over may arrive when the hand-over was given up. */

@@ -626,6 +626,11 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
       return refused();
     }
     Message answer = super.handlePreVoteRequest(request);
+    // JRaft dates a leader's lease by its slowest follower, so one that is cut off could depose it.
+    // A leader without a majority steps down by itself.
+    if (getNodeState() == State.STATE_LEADER && isGranted(answer)) {
+      return refused();
+    }
     return yieldingTo(
         isOfNewerMembers(request)
             ? RequestVoteResponse.newBuilder()
@@ -672,8 +677,12 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     return isPromised(request) ? refused() : answer;
   }
 
+  private static boolean isGranted(Message answer) {
+    return answer instanceof RequestVoteResponse vote && vote.getGranted();
+  }
+
   private Message yieldingTo(Message answer) {
-    if (answer instanceof RequestVoteResponse vote && vote.getGranted()) {
+    if (isGranted(answer)) {
       yieldsUntilMillis = clock.millis() + YIELD_MILLIS;
     }
     return answer;

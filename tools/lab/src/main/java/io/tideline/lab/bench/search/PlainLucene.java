@@ -55,6 +55,7 @@ final class PlainLucene {
         new NumericDocValuesField(Fields.ID, row.sequenceId()),
         NumericDocValuesField.indexedField(Fields.TIME, row.timeMillis()),
         new KeywordField(Chat.SENDER, row.line().sender(), Field.Store.NO),
-        new TextField(Chat.TEXT, row.line().text(), Field.Store.NO));
+        new TextField(Chat.TEXT, row.line().text(), Field.Store.NO),
+        new NumericDocValuesField(Fields.TIMELINE_HASH, Fields.timelineHash(row.timeline())));
   }
 }

@@ -86,12 +86,22 @@ final class LeaseReadsTest {
   @Test
   void aLeaderGrantsNoPreVoteEvenIfOneFollowerHasLongBeenSilent() throws Exception {
     start(DEFAULT_TIMEOUT, false);
-    MemberNode leader = node(cluster.leader(1, SOON));
+    Host host = cluster.leader(1, SOON);
+    Host gone = others(host).getFirst();
+    await().atMost(SOON).until(() -> RaftHosts.applied(gone, 1).contains("before"));
+    gone.close();
+    MemberNode leader = node(host);
+    assertThat(grantsWithAnOldLease(leader)).isFalse();
+
+    assertThat(leader.transferLeadershipTo(Membership.first(gone.name())).isOk()).isTrue();
+    assertThat(grantsWithAnOldLease(leader)).as("during a hand-over").isFalse();
+  }
+
+  private static boolean grantsWithAnOldLease(MemberNode leader) throws Exception {
     Field leaseStart = NodeImpl.class.getDeclaredField("lastLeaderTimestamp");
     leaseStart.setAccessible(true);
     leaseStart.setLong(leader, Utils.monotonicMs() - 2 * DEFAULT_TIMEOUT.toMillis());
-
-    assertThat(granted(leader, true)).isFalse();
+    return granted(leader, true);
   }
 
   /** A message that asks a member to take over may arrive when the hand-over was given up. */

@@ -628,7 +628,8 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     Message answer = super.handlePreVoteRequest(request);
     // JRaft dates a leader's lease by its slowest follower, so one that is cut off could depose it.
     // A leader without a majority steps down by itself.
-    if (getNodeState() == State.STATE_LEADER && isGranted(answer)) {
+    State state = getNodeState();
+    if ((state == State.STATE_LEADER || state == State.STATE_TRANSFERRING) && isGranted(answer)) {
       return refused();
     }
     return yieldingTo(

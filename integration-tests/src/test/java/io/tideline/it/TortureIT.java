@@ -114,7 +114,7 @@ class TortureIT {
   @Test
   @Tag("long")
   void threeNodesOf04AreUpgradedBetweenFaults() throws IOException {
-    var _ = upgrade(PreviousRelease.V0_4, "pause,split,merge");
+    assertFinalized(upgrade(PreviousRelease.V0_4, "kill,pause,split,merge"));
   }
 
   private Cli.Result upgrade(PreviousRelease from, String faults) throws IOException {

@@ -14,10 +14,12 @@ public enum ClusterVersion {
 
   V0_4(2, "0.4"),
 
-  V0_5(3, "0.5");
+  V0_5(3, "0.5"),
+
+  V0_6(4, "0.6");
 
   /** The newest that this program supports. */
-  public static final ClusterVersion NEWEST = V0_5;
+  public static final ClusterVersion NEWEST = V0_6;
 
   private final int number;
   private final String text;

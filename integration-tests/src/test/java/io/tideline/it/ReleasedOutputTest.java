@@ -43,7 +43,10 @@ final class ReleasedOutputTest {
           "cluster_version",
           "id",
           "java",
+          "job_id",
           "master_key_fingerprint",
+          "position",
+          "progress",
           "public_key_pem",
           "supported_cluster_version",
           "timelines",
@@ -118,7 +121,8 @@ final class ReleasedOutputTest {
 
   private static List<String> run(ClosedNode node, Path directory, String command) {
     boolean callsNoNode = command.matches("version|backup (list|verify) .*");
-    return node.tideline(command + " --output json" + (callsNoNode ? "" : " --timeout 2m"))
+    String output = command.startsWith("changes ") ? "" : " --output json";
+    return node.tideline(command + output + (callsNoNode ? "" : " --timeout 2m"))
         .replace(directory.toString(), "DIR")
         .replaceAll("127\\.0\\.0\\.1:\\d+", "HOST:PORT")
         .replaceAll("\"(tl|tlsk)_\\p{XDigit}+", "\"$1_SECRET")

@@ -22,7 +22,9 @@ public enum PreviousRelease {
   V0_2("0.2.0", "448ef821f471944c137293943684cb10b2a339ec", "tideline.previous"),
 
   /** Release 0.4.0 calls itself 0.2.0, also in the names of its jars. */
-  V0_4("0.2.0", "ad21fb41e734db3b861c89ce84fce6ab8433edd0", "tideline.release.0.4.0");
+  V0_4("0.2.0", "ad21fb41e734db3b861c89ce84fce6ab8433edd0", "tideline.release.0.4.0"),
+
+  V0_5("0.5.0", "7d3e3d8b59c22c7640da581f2551a7f6ebba4fc6", "tideline.release.0.5.0");
 
   private static final Duration BUILD_MAX = Duration.ofMinutes(30);
 
@@ -56,6 +58,10 @@ public enum PreviousRelease {
     this.version = version;
     this.commit = commit;
     this.property = property;
+  }
+
+  public static PreviousRelease newest() {
+    return List.of(values()).getLast();
   }
 
   /** Skips the test if the checkout lacks the release's commit, as a shallow clone does. */

@@ -7,6 +7,7 @@ import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Entry;
 import io.tideline.server.command.ChangePage.Stretch;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -71,7 +72,7 @@ final class SupersededChanges {
   /** Sweeps a timeline if it is due. */
   void sweep(ChangeIndex index) throws IOException {
     Progress progress = index.sweep;
-    if (progress.sinceMark < KEPT
+    if (progress.sinceMark < SmallLimit.KEPT_CHANGES.or(KEPT)
         || progress.mark > context.conversations().removableThrough(index.timeline)) {
       return;
     }

@@ -10,6 +10,7 @@ import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import io.tideline.server.command.delivery.InboxRows;
+import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -134,7 +135,7 @@ final class Withdrawals {
   }
 
   private boolean isSpent() {
-    return rowsRead >= ROWS_MAX || bytesRead >= BYTES_MAX;
+    return rowsRead >= SmallLimit.WITHDRAWAL_ROWS.or(ROWS_MAX) || bytesRead >= BYTES_MAX;
   }
 
   /** Which of a conversation's rows a withdrawal means. */

@@ -22,11 +22,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Delivers for the conversation partitions that this node leads, on one thread.
+ * Delivers for the conversation partitions that this node leads, on one thread. Only the simulation
+ * extends it, to take the steps itself.
  *
  * <p>Threading: safe for many threads.
  */
-public final class Courier implements AutoCloseable {
+public class Courier implements AutoCloseable {
   /** Longer than an election, and than reactions are held. */
   private static final long WARNING_LAG_MILLIS = 30_000;
 
@@ -60,6 +61,11 @@ public final class Courier implements AutoCloseable {
   /** Must hear of what this node's replicas apply, from before {@link #start}. */
   public ChangeListener listener() {
     return dispatcher;
+  }
+
+  /** For tests, which put a network of their own before it. */
+  Cluster cluster() {
+    return cluster;
   }
 
   /** For tests, which take the steps themselves. */

@@ -13,6 +13,8 @@ import io.tideline.proto.v1.OriginKind;
 import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberPeriods;
+import io.tideline.server.failpoint.SeededBug;
+import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -161,6 +163,10 @@ final class InboxLeg extends Leg {
     } else if (copies && !stretch.rows().isEmpty() && stretch.leavesCopiesAlone()) {
       conversation.sentReactions(step);
     }
+    if (SeededBug.WITHDRAWAL_BEFORE_APPEND.isPlanted()) {
+      outbox.addAll(withdrawal);
+      withdrawal = List.of();
+    }
     if (!isForerunner) {
       outbox.addAll(Turn.appends(conversation.writes, due, stretch, members));
     }
@@ -173,7 +179,7 @@ final class InboxLeg extends Leg {
     }
     long inboxTtl = conversation.source.route.inboxStore().options().getTtlMs();
     return new Stretch.Limits(
-        Math.min(TURN_ITEMS_MAX, Math.ceilDiv(TURN_ROWS_MAX, receivers)),
+        Math.min(SmallLimit.TURN_ITEMS.or(TURN_ITEMS_MAX), Math.ceilDiv(TURN_ROWS_MAX, receivers)),
         Writes.APPEND_BYTES_MAX / receivers,
         Math.max(step.expiredBefore(inboxTtl), step.expiredBefore(due.state().getTtlMs())));
   }
@@ -285,7 +291,7 @@ final class InboxLeg extends Leg {
     for (InboxBehind behind : outcome.getBehindList()) {
       lowestMark = Math.min(lowestMark, behind.getThrough());
     }
-    if (outcome.getUnfinishedCount() > 0) {
+    if (outcome.getUnfinishedCount() > 0 && !SeededBug.UNFINISHED_SEARCH_DROPPED.isPlanted()) {
       outbox.add(
           write.toBuilder()
               .setWithdraw(

@@ -4,6 +4,7 @@ import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.server.clock.Backoff;
 import io.tideline.server.clock.Scheduler;
+import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
@@ -41,7 +42,7 @@ final class Lane {
     long sentBytes;
 
     boolean isFull() {
-      return writes.size() >= COMMANDS_MAX
+      return writes.size() >= SmallLimit.LANE_COMMANDS.or(COMMANDS_MAX)
           || writtenBytes >= WRITTEN_BYTES_MAX
           || sentBytes >= SENT_BYTES_MAX;
     }

@@ -7,6 +7,7 @@ import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.server.command.delivery.TaggedKeys;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +49,7 @@ record MemberPage(List<NamedMember> members, @Nullable UserRange rest) {
         view.records(which.table, TaggedKeys.member(conversation, users.start()), end)) {
       while (records.next()) {
         byte[] user = TaggedKeys.user(conversation, records.key());
-        if (members.size() == limit || bytes >= BYTES_MAX) {
+        if (members.size() == SmallLimit.PAGE_MEMBERS.or(limit) || bytes >= BYTES_MAX) {
           return new MemberPage(members, users.from(user));
         }
         byte[] state = records.value();

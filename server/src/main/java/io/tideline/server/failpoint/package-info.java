@@ -1,4 +1,4 @@
-/** Places where a test may end this process, as a power cut would. */
+/** Places where a test may end this process as a power cut would, lower a limit, or plant a bug. */
 @NullMarked
 package io.tideline.server.failpoint;
 

@@ -56,6 +56,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -86,6 +87,7 @@ public final class TidelineServer implements AutoCloseable {
 
   private final FileSystem files;
   private final RecoveryChoice recovery;
+  private final UnaryOperator<Courier> couriers;
   private final long startTimeMillis;
 
   private final ClosingStack parts = new ClosingStack();
@@ -111,13 +113,15 @@ public final class TidelineServer implements AutoCloseable {
       InstantSource clock,
       MonotonicClock expiryTimer,
       FileSystem files,
-      RecoveryChoice recovery) {
+      RecoveryChoice recovery,
+      UnaryOperator<Courier> couriers) {
     this.config = config;
     this.live = new LiveConfig(config);
     this.clock = clock;
     this.expiryTimer = expiryTimer;
     this.files = files;
     this.recovery = recovery;
+    this.couriers = couriers;
     this.startTimeMillis = clock.millis();
   }
 
@@ -168,12 +172,24 @@ public final class TidelineServer implements AutoCloseable {
       FileSystem files,
       Recovery recovery)
       throws ConfigException, StartException, IOException, InterruptedException {
+    return start(config, clock, expiryTimer, files, recovery, UnaryOperator.identity());
+  }
+
+  /** As above, with what a simulation makes of the node's courier. */
+  static TidelineServer start(
+      NodeConfig config,
+      InstantSource clock,
+      MonotonicClock expiryTimer,
+      FileSystem files,
+      Recovery recovery,
+      UnaryOperator<Courier> couriers)
+      throws ConfigException, StartException, IOException, InterruptedException {
     RecoveryChoice first = new RecoveryChoice(recovery);
     try {
-      return new TidelineServer(config, clock, expiryTimer, files, first).started();
+      return new TidelineServer(config, clock, expiryTimer, files, first, couriers).started();
     } catch (CorruptionException e) {
       RecoveryChoice second = first.afterDamage(e);
-      return new TidelineServer(config, clock, expiryTimer, files, second).started();
+      return new TidelineServer(config, clock, expiryTimer, files, second, couriers).started();
     }
   }
 
@@ -287,12 +303,13 @@ public final class TidelineServer implements AutoCloseable {
     Courier courier =
         opened(
             "courier",
-            new Courier(
-                host.catalog(),
-                host.router(),
-                host.localReplicas(),
-                host.clock()::passed,
-                monotonic));
+            couriers.apply(
+                new Courier(
+                    host.catalog(),
+                    host.router(),
+                    host.localReplicas(),
+                    host.clock()::passed,
+                    monotonic)));
     host.addListener(courier.listener());
     InboundBudget inbound = new InboundBudget(memory.networkBytes(), monotonic);
     Jobs jobs =

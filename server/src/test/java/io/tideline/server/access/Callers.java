@@ -42,7 +42,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Makes accounts, and channels that call the nodes of one cluster with their credentials. */
-final class Callers implements AutoCloseable {
+public final class Callers implements AutoCloseable {
   /** Ends only what hangs. */
   private static final long DEADLINE_SECONDS = 30;
 
@@ -57,11 +57,11 @@ final class Callers implements AutoCloseable {
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
   private final Map<Optional<Path>, HttpClient> httpClients = new HashMap<>();
 
-  Callers(Path directory) throws Exception {
+  public Callers(Path directory) throws Exception {
     this.certificates = new TestCertificates(directory.resolve("certs"));
   }
 
-  TestCertificates certificates() {
+  public TestCertificates certificates() {
     return certificates;
   }
 
@@ -83,7 +83,7 @@ final class Callers implements AutoCloseable {
         key -> NettyChannelBuilder.forTarget(address(node)).usePlaintext().build());
   }
 
-  Channel bearer(TestNode node, String token) {
+  public Channel bearer(TestNode node, String token) {
     return with(stranger(node), "authorization", "Bearer " + token);
   }
 

@@ -32,11 +32,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** An application's server: has a key, signs tokens with it, and writes memberships. */
-final class TestIssuer {
+public final class TestIssuer {
   static final long TTL_SECONDS = 900;
 
   /** The store of membership records. */
-  static final String MEMBERSHIPS = "memberships";
+  public static final String MEMBERSHIPS = "memberships";
 
   private final String name;
   private final String keyId;
@@ -52,7 +52,8 @@ final class TestIssuer {
   }
 
   /** One that the cluster knows, with the key "1" and limits that no test reaches. */
-  static TestIssuer create(TestNode node, String name, InstantSource clock, PolicyRule... rules) {
+  public static TestIssuer create(
+      TestNode node, String name, InstantSource clock, PolicyRule... rules) {
     TestIssuer issuer = new TestIssuer(name, "1", node.server().info().clusterId(), clock);
     var _ =
         Callers.access(node.channel())
@@ -100,7 +101,7 @@ final class TestIssuer {
     return RevokeUserRequest.newBuilder().setIssuer(name).setUser(user).build();
   }
 
-  String token(String user) {
+  public String token(String user) {
     return sign(header(), claims(user, 0, TTL_SECONDS, ""));
   }
 
@@ -154,7 +155,7 @@ final class TestIssuer {
     return Policy.newBuilder().addAllRules(List.of(rules)).build();
   }
 
-  static PolicyRule own(String store) {
+  public static PolicyRule own(String store) {
     return PolicyRule.newBuilder()
         .setStore(store)
         .setTimelines(UserTimelines.USER_TIMELINES_OWN)
@@ -162,7 +163,7 @@ final class TestIssuer {
         .build();
   }
 
-  static PolicyRule member(String store) {
+  public static PolicyRule member(String store) {
     return own(store).toBuilder()
         .setTimelines(UserTimelines.USER_TIMELINES_MEMBER)
         .setMembershipStore(MEMBERSHIPS)
@@ -170,7 +171,7 @@ final class TestIssuer {
   }
 
   /** A store whose identifiers are two strings. */
-  static void createPairs(TestNode node, String store, StoreOptions options) {
+  public static void createPairs(TestNode node, String store, StoreOptions options) {
     IdentifierField.Builder text =
         IdentifierField.newBuilder().setType(IdentifierType.IDENTIFIER_TYPE_STRING);
     var _ =
@@ -184,7 +185,7 @@ final class TestIssuer {
                     .build());
   }
 
-  static TimelineId pair(String first, String second) {
+  public static TimelineId pair(String first, String second) {
     return TestNode.timeline(first).toBuilder().mergeFrom(TestNode.timeline(second)).build();
   }
 

@@ -26,6 +26,7 @@ import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.Transient;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.courier.Courier;
 import io.tideline.server.tls.CertificateFolder;
 import io.tideline.server.tls.CertifiedKey;
 import io.tideline.server.tls.TestCertificates;
@@ -43,6 +44,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * A node on free loopback ports with small memory, and stubs that speak to it through real gRPC.
@@ -87,6 +89,16 @@ public final class TestNode implements AutoCloseable {
         config,
         TidelineServer.start(
             config, machine.clock(), machine.monotonic(), machine.disk(), recovery));
+  }
+
+  /** With what a simulation makes of its courier. */
+  public static TestNode start(
+      NodeConfig config, TestCluster.Machine machine, UnaryOperator<Courier> couriers)
+      throws Exception {
+    return new TestNode(
+        config,
+        TidelineServer.start(
+            config, machine.clock(), machine.monotonic(), machine.disk(), Recovery.NONE, couriers));
   }
 
   /** Ports chosen by the machine, little memory, small files. */

@@ -16,6 +16,7 @@ import io.tideline.proto.internal.v1.ChangeRange;
 import io.tideline.server.command.changes.RecentChanges;
 import io.tideline.server.command.delivery.TaggedKeys;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.failpoint.SeededBug;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -126,6 +127,9 @@ final class NotePass {
       throws IOException, InterruptedException {
     List<Pending> events = eventsOf(timeline, note);
     int sent = isResumed(timeline) && index == pass.getNoteIndex() ? pass.getSentEvents() : 0;
+    if (sent > 0 && SeededBug.RESUMED_CHANGES_SKIP_ONE.isPlanted()) {
+      sent++;
+    }
     for (; sent < events.size(); sent++) {
       ByteString event = events.get(sent).make();
       if (!page.step() || (event != null && !page.offer(event))) {

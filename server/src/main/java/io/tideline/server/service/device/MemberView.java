@@ -22,6 +22,7 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Limits;
@@ -53,7 +54,7 @@ final class MemberView {
     private final Room room;
     private final Pace pace;
     private final CallContext context;
-    private int rowsLeft = ROWS_MAX;
+    private int rowsLeft = SmallLimit.DEVICE_ROWS.or(ROWS_MAX);
 
     Budget(Room room, Pace pace, CallContext context) {
       this.room = room;

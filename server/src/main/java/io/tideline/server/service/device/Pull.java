@@ -6,6 +6,7 @@ import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.SyncInboxResponse;
+import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
 import java.util.ArrayList;
@@ -116,14 +117,14 @@ final class Pull {
 
   /** Moves the fall-back past them. */
   private List<ByteString> nextConversations() throws Exception {
-    List<ByteString> listed =
-        sources.memberships(position.fallBackFrom(), CONVERSATIONS_PER_STEP + 1);
-    if (listed.size() <= CONVERSATIONS_PER_STEP) {
+    int count = SmallLimit.FALL_BACK_CONVERSATIONS.or(CONVERSATIONS_PER_STEP);
+    List<ByteString> listed = sources.memberships(position.fallBackFrom(), count + 1);
+    if (listed.size() <= count) {
       position.endFallBack();
       return listed;
     }
     position.fallBackFrom(listed.getLast());
-    return listed.subList(0, CONVERSATIONS_PER_STEP);
+    return listed.subList(0, count);
   }
 
   /** Whether the device then has everything. */

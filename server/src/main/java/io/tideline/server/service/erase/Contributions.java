@@ -13,6 +13,7 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.delivery.InboxRows;
+import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.Limits;
@@ -112,7 +113,7 @@ final class Contributions {
       return;
     }
     Optional<String> name = UserValidator.textOf(request.getUser());
-    if (name.isPresent()) {
+    if (name.isPresent() && !SeededBug.ERASURE_KEEPS_REACTIONS.isPlanted()) {
       unreact(entry, name.get());
     }
   }

@@ -1,0 +1,34 @@
+package io.tideline.server.failpoint;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A bug that a simulation must find. For tests of the tests only: without assertions ({@code -ea})
+ * none can be planted, and compiled code carries nothing of them.
+ */
+public enum SeededBug {
+  /** A search for copies that has used up its budget is not continued. */
+  UNFINISHED_SEARCH_DROPPED,
+  /** A turn withdraws copies before it has moved the inboxes' marks past them. */
+  WITHDRAWAL_BEFORE_APPEND,
+  /** An erased user's reactions stay. */
+  ERASURE_KEEPS_REACTIONS,
+  /** A change stream skips an event if its page has ended within a log entry. */
+  RESUMED_CHANGES_SKIP_ONE;
+
+  private static final boolean IS_ENABLED = SeededBug.class.desiredAssertionStatus();
+
+  private static volatile @Nullable SeededBug planted;
+
+  /** Gives the whole process this bug, or with null none. */
+  public static void plant(@Nullable SeededBug bug) {
+    if (!IS_ENABLED) {
+      throw new IllegalStateException("seeded bugs are for tests only, and need -ea");
+    }
+    planted = bug;
+  }
+
+  public boolean isPlanted() {
+    return IS_ENABLED && this == planted;
+  }
+}

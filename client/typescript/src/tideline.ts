@@ -1,7 +1,6 @@
 import { createStore, dropStore, type StoreOptions } from "./calls/stores.js";
 import { ChangeStream } from "./changes/stream.js";
 import { checkOptions } from "./data/options.js";
-import { isPlainObject } from "./data/scalars.js";
 import type { Fields } from "./data/values.js";
 import type { InboxOptions } from "./inbox/events.js";
 import { InboxSync } from "./inbox/sync.js";
@@ -32,7 +31,6 @@ export class Tideline {
   }
 
   async dropStore(name: string, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, names.CALL);
     return dropStore({ caller: this.#caller, store: name }, options);
   }
 
@@ -48,8 +46,6 @@ export class Tideline {
 
   /** Brings one device of a user up to date, from an inbox that the application writes. */
   inboxSync(options: InboxOptions): InboxSync {
-    // A class that implements the callbacks has members of its own.
-    if (isPlainObject(options)) checkOptions<InboxOptions>(options, names.INBOX);
     return new InboxSync(this.#caller, options);
   }
 

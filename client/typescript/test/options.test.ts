@@ -4,71 +4,59 @@ import { test } from "node:test";
 import { query, Tideline } from "@tideline/client";
 import { connect, fakeNode } from "./fake-node.js";
 
-const WITHOUT_OPTIONS = ["constructor", "store", "messenger", "changes", "close", "readConversations"];
-const OPTIONS_REQUIRED = ["createStore", "inboxSync", "changeMembers"];
-
 const unknown = (value: string, field = "options") => ({ reason: "INVALID_NAME", field, value });
 
-test("every call refuses an unknown option", async (t) => {
-  const tideline = connect(t, await fakeNode(t, {}));
-  const rooms = tideline.store("rooms");
-  const inbox = { store: "inboxes", timeline: "ana" };
-  const sync = tideline.inboxSync({
-    inbox,
-    conversationStore: "rooms",
-    reference: () => undefined,
-    memberships: () => [],
-  });
-
-  for (const owner of [
-    tideline,
-    rooms,
-    rooms.meta,
-    rooms.cursors,
-    tideline.messenger("chat"),
-    tideline.changes("rooms"),
-    sync,
-  ]) {
-    for (const name of Object.getOwnPropertyNames(Object.getPrototypeOf(owner))) {
-      if (WITHOUT_OPTIONS.includes(name)) continue;
-      const method = Reflect.get(owner, name) as (...given: unknown[]) => Partial<AsyncIterator<unknown>>;
-      const length = name === "awaitDelivery" ? 2 : method.length - Number(OPTIONS_REQUIRED.includes(name));
-      const call = async () => {
-        const result = method.call(owner, ...Array.from({ length }), { misspelt: 1 });
-        return await (result.next?.() ?? result);
-      };
-      await assert.rejects(call, unknown("misspelt"), `${owner.constructor.name}.${name}`);
-    }
-  }
-});
-
-test("options of other calls, within options and of queries are refused too", async (t) => {
+test("a near-miss of a restriction is refused", async (t) => {
   const node = await fakeNode(t, {});
   const tideline = connect(t, node);
   const rooms = tideline.store("rooms");
-  const search = (options: object) => () => rooms.search(query.all(), options);
-  const wrong = { misspelt: 1 } as object;
-  const memberships = { store: "members", user: "ana", ...wrong };
-  const delivery = { inboxStore: "inboxes", membershipStore: "members", ...wrong };
+  const chat = tideline.messenger("chat");
+  const calls: [(options: object) => unknown, string[], string?][] = [
+    [(o) => rooms.search(query.all(), o), ["timeline", "timeLines", "prefxi", "where_meta", "where"]],
+    [(o) => rooms.searchMeta(query.all(), o), ["preffix"]],
+    [(o) => rooms.scan("team", o), ["filter", "wher", "From", "field"]],
+    [(o) => rooms.conversations(o), ["membership"]],
+    [(o) => rooms.conversations({ memberships: { store: "m", user: "ana", ...o } }), ["were"], "options.memberships"],
+    [(o) => rooms.append("team", {}, o), ["expectedLastID", "expectedLastSequenceId"]],
+    [(o) => rooms.update("team", 1, {}, o), ["onlyif", "condition", "expectedRevition"]],
+    [(o) => rooms.update("team", 1, o), ["text"], "changes"],
+    [(o) => rooms.delete("team", 1, o), ["expectedRevision"]],
+    [(o) => rooms.recall("team", 1, o), ["onlyIf", "keep"]],
+    [(o) => rooms.meta.put("team", {}, o), ["if_absent"]],
+    [(o) => rooms.meta.update("team", {}, o), ["only_if"]],
+    [(o) => chat.edit("team", 1, {}, o), ["only_if"]],
+    [(o) => chat.recall("team", 1, o), ["keepFields"]],
+    [(o) => chat.sync("ana", o), ["positon"]],
+    [(o) => new Tideline(node, o), ["TLS", "clusterID"]],
+    [(o) => query.range("n", o), ["ge", "to"], "query.range"],
+  ];
 
-  assert.throws(search({ timeline: "team" }), { ...unknown("timeline"), limit: /timelines/ });
-  assert.throws(search({ constructor: 1 }), unknown("constructor"));
-  assert.throws(search(["team"]), { reason: "MALFORMED_REQUEST", field: "options" });
-  assert.throws(search({ sort: [{ field: "n", desc: true }] }), unknown("desc", "options.sort"));
-  assert.throws(() => rooms.conversations({ memberships }), unknown("misspelt", "options.memberships"));
-  assert.throws(() => new Tideline(node, wrong), unknown("misspelt"));
-  assert.throws(() => new Tideline(node, { tls: wrong }), unknown("misspelt", "options.tls"));
-  assert.throws(() => query.range("n", wrong), unknown("misspelt", "query.range"));
-  for (const build of [query.searchBox, query.match, query.phrase]) {
-    assert.throws(() => build("text", "hi", wrong), unknown("misspelt"));
+  for (const [call, names, field] of calls) {
+    for (const name of names) await assert.rejects(async () => await call({ [name]: 1 }), unknown(name, field));
   }
-  await assert.rejects(rooms.delete("team", 1, { expectedRevision: 1 } as object), unknown("expectedRevision"));
-  await assert.rejects(rooms.put("team", 1, {}, { key: "k" } as object), unknown("key"));
-  await assert.rejects(tideline.createStore("s", { id: {}, delivery }), unknown("misspelt", "options.delivery"));
-  await assert.rejects(
-    tideline.createStore("s", { id: {}, index: { text: { type: "text", ...wrong } } }),
-    unknown("misspelt", "index.text"),
-  );
+  assert.throws(() => rooms.search(query.all(), { timeline: "team" } as object), { limit: /timelines/ });
+  assert.throws(() => rooms.search(query.all(), ["team"] as object), { reason: "MALFORMED_REQUEST" });
+});
+
+test("an application's own members, and options of other calls, are ignored", async (t) => {
+  const node = await fakeNode(t, {
+    append: () => ({ sequenceId: 7n }),
+    put: () => ({}),
+    deleteTimeline: () => ({}),
+    scan: () => ({ entries: [{ sequenceId: 7n }], coverage: {} }),
+  });
+  const { signal } = new AbortController();
+  const context = { signal, user: "ana", key: "k", announce: true, form: 1, header: 1, _fields: 1, timeoutMs: 120_000 };
+  const rooms = connect(t, node, context).store("rooms");
+  const scoped = { ...context, timeline: "team", timelines: ["team"], sort: [{ field: "n", label: "Number" }] };
+
+  for (const options of [context, signal, 0]) assert.equal((await rooms.append("team", {}, options as object)).id, 7n);
+  assert.equal((await rooms.scan("team", context).toArray()).length, 1);
+  await assert.doesNotReject(rooms.put("team", 1, {}, context));
+  await assert.doesNotReject(rooms.deleteTimeline("team", context));
+  assert.doesNotThrow(() => rooms.search(query.match("text", "hi", context as object), scoped));
+  assert.doesNotThrow(() => rooms.cursors.tail(["team"], context));
+  assert.deepEqual(query.range("n", { ...context, gt: 1 }), query.range("n", { gt: 1 }));
 });
 
 test("calls may share their options, and items may have other members", async (t) => {

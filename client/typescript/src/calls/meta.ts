@@ -70,7 +70,6 @@ export class MetaCalls {
     given: readonly MetaItem[],
     options: CallOptions & Pick<MetaUpdateOptions, "key"> = {},
   ): Promise<bigint[]> {
-    checkOptions(options, names.KEYED);
     const { caller, store } = this.#target;
     return withKey(options.key, "request_id", (requestId) => {
       const items = given.map((item, index) =>
@@ -86,7 +85,7 @@ export class MetaCalls {
 
   /** An update that only sets and removes is repeated after an unknown outcome only if it has a `key`. */
   async update(timeline: Timeline, changes: Changes, options: MetaUpdateOptions = {}) {
-    checkOptions(options, names.META_UPDATE);
+    checkOptions(options, names.UPDATE);
     const { caller, store } = this.#target;
     const request = {
       store,
@@ -133,7 +132,6 @@ export class MetaCalls {
 
   /** Whether there was any. The entries stay. */
   async delete(timeline: Timeline, options: CallOptions = {}): Promise<boolean> {
-    checkOptions(options, names.SINGLE);
     const { caller, store } = this.#target;
     const request = { store, timeline: encodeTimeline(timeline) };
     return (await caller.call("single", method.deleteMeta, request, options)).existed;

@@ -1,4 +1,3 @@
-import { checkOptions } from "../data/options.js";
 import { encodeOptionalInt64, encodeText } from "../data/scalars.js";
 import { invalid, ofOlderNode, unless } from "../errors.js";
 import { IndexFieldType } from "../gen/tideline/v1/index_pb.js";
@@ -101,7 +100,7 @@ function encodeIndex(schema: IndexSchema, option: string) {
   const fields = Object.entries(schema).map(([name, given]) => {
     const field = `${option}.${name}`;
     const spelledOut: IndexField = typeof given === "string" ? { type: given } : given;
-    const { type, language = "" } = checkOptions(spelledOut, { type: true, language: true }, field);
+    const { type, language = "" } = spelledOut;
     return { name, type: choose(INDEX_TYPES, type, field), language: encodeText(language, `${field}.language`) };
   });
   return { fields };

@@ -39,7 +39,7 @@ export class ChangeStream<M extends object = Fields> {
 
   /** One page, by default of up to 500 events. */
   async read(options: ChangeReadOptions = {}): Promise<ChangePage<M>> {
-    checkOptions(options, names.CHANGE_READ);
+    checkOptions(options, names.CHANGES);
     return read<M>(this.#target, options);
   }
 
@@ -61,14 +61,12 @@ export class ChangeStream<M extends object = Fields> {
     handler: ChangeHandler<M>,
     options: { snapshot?: boolean } = {},
   ): Promise<ChangeWorker> {
-    checkOptions(options, names.CONSUME);
     const lease = new Lease(this.#target, consumer, options.snapshot);
     await lease.acquire();
     return new RunningWorker(this.#target.caller, lease, new ShareReads<M>(this.#target), handler);
   }
 
   async consumers(options: CallOptions = {}): Promise<ConsumerStatus[]> {
-    checkOptions(options, names.CALL);
     const { caller, store } = this.#target;
     const { consumers } = await caller.call("read", method.listConsumers, { store }, options);
     return consumers.map(({ name, workers, shares, lagMs, slowestPartitionId, expired, inSnapshot }) => {
@@ -78,7 +76,6 @@ export class ChangeStream<M extends object = Fields> {
 
   /** Forgets a consumer and its positions; stop its workers first. Tells whether it existed at the last attempt. */
   async deleteConsumer(consumer: string, options: CallOptions = {}): Promise<boolean> {
-    checkOptions(options, names.CALL);
     const { caller, store } = this.#target;
     return (await caller.call("repeatable", method.deleteConsumer, { store, consumer }, options)).existed;
   }

@@ -1,7 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { invalid, TidelineError } from "../errors.js";
 import type { FieldOperationSchema } from "../gen/tideline/v1/operation_pb.js";
-import { checkOptions } from "./options.js";
 import { encodeTexts, type Int64 } from "./scalars.js";
 import { encodeMap, encodeValue, type Typed } from "./values.js";
 
@@ -19,18 +18,13 @@ export interface Changes {
 
 type Operation = MessageInitShape<typeof FieldOperationSchema>;
 
-const NAMES = {
-  set: true,
-  remove: true,
-  setIfAbsent: true,
-  increment: true,
-  addToSet: true,
-  removeFromSet: true,
-} as const;
+const NAMES = ["set", "remove", "setIfAbsent", "increment", "addToSet", "removeFromSet"];
 
 /** Only what needs them is sent as operations, because a cluster below version 0.4 refuses those. */
 export function encodeChanges(changes: Changes, needsOperations = false) {
-  checkOptions(changes, NAMES, "changes");
+  const misspelt = Object.entries(changes).find(([name, value]) => value !== undefined && !NAMES.includes(name))?.[0];
+  if (misspelt !== undefined) throw invalid("INVALID_NAME", "changes", misspelt, `one of ${NAMES.join(", ")}`);
+
   const removeFields = encodeTexts(changes.remove ?? [], "remove_fields");
   const ofValues = (name: "set" | "setIfAbsent" | "increment") =>
     encodeMap(changes[name] ?? {}, "operations", (value, field): Operation => {

@@ -1,38 +1,53 @@
-// JavaScript lets a misspelt option pass, and a search or an edit would then run without its condition.
+// JavaScript lets a misspelt option pass, and a search or an edit would then run without its condition. But programs
+// also pass objects with members of their own, and share them among calls. So only near-misses are refused.
 import { invalid } from "../errors.js";
 import { describe } from "./scalars.js";
 
-/** True for an option, false for a name that is accepted without effect, or the names within an option's objects. */
-interface Table {
-  readonly [name: string]: boolean | Table;
-}
+/** The options without which a call would read, change or allow more, each with the names that are mistaken for it. */
+export type Restrictions<T> = { readonly [Name in keyof T]?: readonly string[] };
 
-/** Every option of the type T. */
-export type Names<T> = Record<keyof T, true | Table>;
+/** One letter turns a shorter name into other words, such as "from" into "form". */
+const TYPO_LENGTH_MIN = 5;
 
-/** Refuses an unknown option, unless it is undefined. A call compiles only if `names` has all options of their type. */
-export function checkOptions<T extends object>(options: T, names: NoInfer<Names<T>> & Table, field = "options"): T {
-  check(options, names, field);
+/** Refuses a member that seems meant for a restriction which is not given. */
+export function checkOptions<T extends object>(options: T, known: NoInfer<Restrictions<T>>, field = "options"): T {
+  const members = membersOf(options, field);
+  const restrictions: Restrictions<typeof members> = known;
+  for (const name of Object.keys(members)) {
+    if (members[name] === undefined || Object.hasOwn(restrictions, name)) continue;
+    const meant = Object.keys(restrictions).filter((one) => resembles(name, one) || restrictions[one]?.includes(name));
+    if (meant.length > 0 && meant.every((one) => members[one] === undefined)) {
+      throw invalid("INVALID_NAME", field, name, `${meant.join(" or ")}, or left out`);
+    }
+  }
   return options;
 }
 
-function check(options: unknown, names: Table, field: string): void {
-  if (!isObject(options) || Array.isArray(options) || options instanceof AbortSignal) {
-    throw invalid("MALFORMED_REQUEST", field, describe(options), "an object of options");
-  }
-  for (const name of Object.keys(options)) {
-    const value = options[name];
-    if (value === undefined) continue;
-    if (!Object.hasOwn(names, name)) {
-      const known = Object.keys(names).filter((one) => names[one]);
-      throw invalid("INVALID_NAME", field, name, `one of ${known.sort().join(", ")}`);
-    }
-    const inner = names[name];
-    if (typeof inner !== "object" || !isObject(value)) continue;
-    for (const one of [value].flat()) check(one, inner, `${field}.${name}`);
-  }
+/** Refuses the restrictions of a similar call, which this one cannot obey. */
+export function refuseOptions(options: object, names: readonly string[]): void {
+  const members = membersOf(options, "options");
+  const name = names.find((one) => members[one] !== undefined);
+  if (name) throw invalid("INVALID_NAME", "options", name, "left out, because this call cannot obey it");
 }
 
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null;
+function membersOf(options: unknown, field: string): Record<string, unknown> {
+  if (options === undefined || options === null || typeof options === "string" || Array.isArray(options)) {
+    throw invalid("MALFORMED_REQUEST", field, describe(options), "an object of options");
+  }
+  return options as Record<string, unknown>;
+}
+
+/** Whether they differ only in case, in separators between words, and by one typo. */
+function resembles(given: string, option: string): boolean {
+  const a = given.toLowerCase().replace(/[_-]/g, "");
+  const b = option.toLowerCase();
+  if (given.startsWith("_")) return false;
+  if (a === b || b.length < TYPO_LENGTH_MIN) return a === b;
+  let at = 0;
+  while (a[at] === b[at]) at++;
+  // Another first letter makes another word, such as "header" of "reader".
+  if (at === 0) return false;
+  const agreeAfter = (inA: number, inB: number) => a.slice(at + inA) === b.slice(at + inB);
+  const isSwapped = a[at] === b[at + 1] && a[at + 1] === b[at];
+  return agreeAfter(1, 1) || agreeAfter(1, 0) || agreeAfter(0, 1) || (isSwapped && agreeAfter(2, 2));
 }

@@ -1,5 +1,6 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { type Query, QuerySchema } from "../gen/tideline/v1/search_pb.js";
+import * as names from "../option-names.js";
 import { checkOptions } from "./options.js";
 import { encodeText } from "./scalars.js";
 import { encodeValue, type GeoPoint } from "./values.js";
@@ -19,25 +20,19 @@ function matching(kind: "prefix" | "suffix" | "wildcard") {
 export const query = {
   all: () => of(undefined),
   /** Whatever a user has typed, with phrases, `-word` and `word*`. With `prefix`, the last word may go on. */
-  searchBox: (field: string, text: string, options: { prefix?: boolean } = {}) => {
-    const { prefix } = checkOptions(options, { prefix: true });
-    return of({ case: "searchBox", value: { field, text, prefix } });
-  },
+  searchBox: (field: string, text: string, { prefix }: { prefix?: boolean } = {}) =>
+    of({ case: "searchBox", value: { field, text, prefix } }),
   /** Words without operators: all of them, or `atLeast` so many. */
-  match: (field: string, text: string, options: { atLeast?: number; prefix?: boolean } = {}) => {
-    const { atLeast, prefix } = checkOptions(options, { atLeast: true, prefix: true });
-    return of({ case: "match", value: { field, text, minimumMatch: atLeast, prefix } });
-  },
-  phrase: (field: string, text: string, options: { slop?: number } = {}) => {
-    const { slop } = checkOptions(options, { slop: true });
-    return of({ case: "phrase", value: { field, text, slop } });
-  },
+  match: (field: string, text: string, { atLeast, prefix }: { atLeast?: number; prefix?: boolean } = {}) =>
+    of({ case: "match", value: { field, text, minimumMatch: atLeast, prefix } }),
+  phrase: (field: string, text: string, { slop }: { slop?: number } = {}) =>
+    of({ case: "phrase", value: { field, text, slop } }),
   /** Equal to one of the values. */
   terms: (field: string, ...values: unknown[]) =>
     of({ case: "terms", value: { field, values: values.map((value) => encodeValue(value, "query.terms")) } }),
   /** Give at most one lower and one upper bound. */
   range: (field: string, bounds: Partial<Record<"gt" | "gte" | "lt" | "lte", unknown>>) => {
-    const { gt, gte, lt, lte } = checkOptions(bounds, { gt: true, gte: true, lt: true, lte: true }, "query.range");
+    const { gt, gte, lt, lte } = checkOptions(bounds, names.RANGE, "query.range");
     const [excludeFrom, excludeTo] = [gt !== undefined, lt !== undefined];
     return of({
       case: "range",

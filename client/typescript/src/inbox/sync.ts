@@ -1,10 +1,8 @@
 import { encodePositions, sync } from "../calls/reads.js";
 import { type StreamOptions, timing } from "../calls/tail.js";
-import { checkOptions } from "../data/options.js";
 import type { Fields } from "../data/values.js";
 import { promised, TidelineError } from "../errors.js";
 import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
-import * as names from "../option-names.js";
 import type { Caller, CallOptions } from "../rpc/caller.js";
 import { interruptible } from "../rpc/waits.js";
 import type { InboxBatch, InboxOptions } from "./events.js";
@@ -40,7 +38,6 @@ export class InboxSync {
 
   /** Reads what comes next. A pull that fails changes nothing. */
   async pull(options: CallOptions = {}): Promise<InboxBatch> {
-    checkOptions(options, names.CALL);
     const conversations = { caller: this.#caller, store: this.#options.conversationStore };
     const pull = new Pull(conversations, this.#options, structuredClone(this.#state), options);
     let hasMore = true;
@@ -67,7 +64,6 @@ export class InboxSync {
 
   /** Catches up, and again whenever the inbox has news. It outlasts temporary failures, as a tail does. */
   follow(options: StreamOptions = {}): AsyncGenerator<InboxBatch, void> {
-    checkOptions(options, names.STREAM);
     return interruptible(options.signal, (signal) => this.#follow({ ...options, signal }));
   }
 

@@ -47,21 +47,18 @@ export class Messenger<M extends object = Fields> {
    * taken over with the members of their membership records; stop the programs that write those first.
    */
   async createStores(options: MessengerOptions = {}): Promise<this> {
-    checkOptions(options, names.MESSENGER);
     await new Setup(this.#target.caller, options).run(this.#prefix);
     return this;
   }
 
   /** A conversation begins with its first join. */
   async join(conversation: string, join: readonly string[], options: members.MemberOptions<Partial<M>> = {}) {
-    checkOptions(options, names.MEMBERS);
-    return this.changeMembers(conversation, { ...options, join });
+    return this.changeMembers(conversation, { ...options, join, leave: [] });
   }
 
   /** Former members may still read what they could. */
   async leave(conversation: string, leave: readonly string[], options: members.MemberOptions<Partial<M>> = {}) {
-    checkOptions(options, names.MEMBERS);
-    return this.changeMembers(conversation, { ...options, leave });
+    return this.changeMembers(conversation, { ...options, join: [], leave });
   }
 
   /**
@@ -75,12 +72,10 @@ export class Messenger<M extends object = Fields> {
 
   /** The present members, by name. */
   members(conversation: string, options: PageOptions = {}): Pages<string> {
-    checkOptions(options, names.PAGE);
     return members.list(this.#target, conversation, options);
   }
 
   async describe(conversation: string, options: CallOptions = {}): Promise<members.ConversationInfo> {
-    checkOptions(options, names.CALL);
     return members.describe(this.#target, conversation, options);
   }
 
@@ -90,7 +85,6 @@ export class Messenger<M extends object = Fields> {
     ttlMs: number,
     options: CallOptions & { removeOlder?: boolean } = {},
   ): Promise<void> {
-    checkOptions(options, names.TTL);
     return members.setTtl(this.#target, conversation, ttlMs, options);
   }
 
@@ -101,19 +95,16 @@ export class Messenger<M extends object = Fields> {
     message: M | Omit<M, "sender">,
     options: sends.SendOptions = {},
   ): Promise<sends.Sent> {
-    checkOptions(options, names.SEND);
     return sends.send(this.#target, conversation, sender, message, options);
   }
 
   /** Waits until all through this id is delivered; without one, all that the conversation has now, edits included. */
   async awaitDelivery(conversation: string, id: Int64 = 0, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, names.CALL);
     return sends.awaitDelivery(this.#target, conversation, id, options);
   }
 
   /** Sets these fields of a message. Who may edit, recall or react is for the application to decide. */
   async edit(conversation: string, id: Int64, fields: Partial<M>, options: EditOptions = {}): Promise<Updated> {
-    checkOptions(options, names.MESSAGE_UPDATE);
     return this.store.update(conversation, id, { set: fields }, { ...options, announce: true });
   }
 
@@ -123,7 +114,6 @@ export class Messenger<M extends object = Fields> {
     id: Int64,
     options: Omit<RecallOptions, "announce"> = {},
   ): Promise<Edited | undefined> {
-    checkOptions(options, names.MESSAGE_RECALL);
     return this.store.tryRecall(conversation, id, { ...options, announce: true });
   }
 
@@ -135,7 +125,6 @@ export class Messenger<M extends object = Fields> {
     reaction: string,
     options: EditOptions = {},
   ): Promise<Updated> {
-    checkOptions(options, names.MESSAGE_UPDATE);
     const addToSet = { [REACTION_PREFIX + reaction]: [user] };
     return this.store.update(conversation, id, { addToSet }, { ...options, announce: true });
   }
@@ -147,7 +136,6 @@ export class Messenger<M extends object = Fields> {
     reaction: string,
     options: EditOptions = {},
   ): Promise<Updated> {
-    checkOptions(options, names.MESSAGE_UPDATE);
     const removeFromSet = { [REACTION_PREFIX + reaction]: [user] };
     return this.store.update(conversation, id, { removeFromSet }, { ...options, announce: true });
   }
@@ -168,7 +156,7 @@ export class Messenger<M extends object = Fields> {
    * the first read, and resumes on any node. Leave the loop, or close the client, to end it.
    */
   tail(user: string, options: devices.DeviceOptions = {}): AsyncGenerator<devices.DevicePage<M>, void> {
-    checkOptions(options, names.DEVICE_TAIL);
+    checkOptions(options, names.DEVICE_SYNC);
     return interruptible(options.signal, (signal) => devices.tail<M>(this.#target, user, { ...options, signal }));
   }
 
@@ -180,13 +168,13 @@ export class Messenger<M extends object = Fields> {
 
   /** The conversations that the user is or was in, newest first. */
   conversations(user: string, options: users.MembershipFilter & PageOptions = {}): Pages<Conversation<M>> {
-    checkOptions(options, names.USER_CONVERSATIONS);
+    checkOptions(options, names.FILTERED);
     return users.conversations<M>(this.#target, user, options);
   }
 
   /** The number for a badge. The user's own messages are not unread. */
   async unread(user: string, options: users.MembershipFilter & CallOptions = {}): Promise<users.UnreadTotal> {
-    checkOptions(options, names.UNREAD);
+    checkOptions(options, names.FILTERED);
     return users.unread(this.#target, user, options);
   }
 
@@ -205,7 +193,6 @@ export class Messenger<M extends object = Fields> {
 
   /** What waits for delivery, for each partition. */
   async backlog(options: CallOptions = {}): Promise<sends.PartitionBacklog[]> {
-    checkOptions(options, names.CALL);
     return sends.backlog(this.#target, options);
   }
 }

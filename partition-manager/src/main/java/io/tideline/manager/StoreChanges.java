@@ -176,10 +176,19 @@ final class StoreChanges {
     var facts = store.facts().toBuilder();
     if (present.hasDelivery() && !options.hasDelivery()) {
       facts.setLastDelivery(present.getDelivery());
+    } else if (options.hasDelivery() && !present.hasDelivery() && facts.hasLastDelivery()) {
+      orderRepair(facts);
     }
     return Outcomes.done(
         edit.put(
             store.with(facts.setOptions(options).setOptionsRevision(store.optionsRevision() + 1))));
+  }
+
+  /** While a store does not deliver, nothing guards its membership records. */
+  private static void orderRepair(StoreRecord.Builder facts) {
+    if (facts.getClusterVersion() >= ClusterVersion.V0_6.number()) {
+      facts.setMembershipRepairs(facts.getMembershipRepairs() + 1);
+    }
   }
 
   /** The node that took the request has checked this, but against options that may be old. */
@@ -273,9 +282,13 @@ final class StoreChanges {
   }
 
   private StoreDescriptor recovered(StoreDescriptor dropped, RecoverStore recover) {
+    var facts = dropped.facts().toBuilder();
+    if (dropped.options().hasDelivery()) {
+      orderRepair(facts);
+    }
     return edit.put(
         dropped.with(
-            dropped.facts().toBuilder()
+            facts
                 .setState(StoreState.LIVE)
                 .clearDropTimeMs()
                 .setRequestId(recover.getRequestId())));

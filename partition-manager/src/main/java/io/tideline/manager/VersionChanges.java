@@ -35,13 +35,17 @@ final class VersionChanges {
           .setTimeMs(Math.max(1, timeMillis))
           .setUpgraded(nodes.getActiveVersion() >= ClusterVersion.V0_3.number());
     }
+    int guarded = ClusterVersion.V0_6.number();
+    boolean beginsToGuardMemberships = nodes.getActiveVersion() < guarded && version >= guarded;
     edit.setNodes(nodes.setActiveVersion(version).build());
     for (StoreDescriptor store : edit.stores()) {
+      var facts = store.facts().toBuilder();
+      if (beginsToGuardMemberships && store.options().hasDelivery()) {
+        facts.setMembershipRepairs(1);
+      }
       edit.put(
           store.with(
-              store.facts().toBuilder()
-                  .setClusterVersion(version)
-                  .setOptionsRevision(store.optionsRevision() + 1)));
+              facts.setClusterVersion(version).setOptionsRevision(store.optionsRevision() + 1)));
     }
     return Outcomes.nodes(edit.nodes());
   }

@@ -70,7 +70,7 @@ final class ArchitectureTest {
           .layer("metrics")
           .layer("search")
           .layer("cold", "command", "log", "projection")
-          .layer("fields", "identifier", "receipt")
+          .layer("fields", "identifier", "messenger", "receipt")
           .layer("clock", "failpoint", "health", "json", "text", "trace");
 
   private static final PackageOrder SERVICE =

@@ -303,8 +303,14 @@ public sealed interface Command {
   /**
    * Removes all entries and the meta of a timeline; the numbering goes on after its last id.
    * Answers a {@link DeleteTimelineResult}.
+   *
+   * @param ofMembership as in {@link PutMeta}
    */
-  record DeleteTimeline(byte[] timeline) implements Command {
+  record DeleteTimeline(byte[] timeline, boolean ofMembership) implements Command {
+
+    public DeleteTimeline(byte[] timeline) {
+      this(timeline, false);
+    }
 
     public DeleteTimeline {
       Objects.requireNonNull(timeline, "timeline");
@@ -323,8 +329,11 @@ public sealed interface Command {
    * @param value opaque content
    * @param requestId names the caller's request; empty for none. If that has put this value within
    *     the dedup window, nothing is written, and the answer is the first one
+   * @param ofMembership whether the meta is a membership record, of which only the application's
+   *     fields change. From cluster version 0.6
    */
-  record PutMeta(byte[] timeline, long expectedVersion, byte[] value, byte[] requestId)
+  record PutMeta(
+      byte[] timeline, long expectedVersion, byte[] value, byte[] requestId, boolean ofMembership)
       implements Command {
 
     /** Put whatever is there. */
@@ -336,6 +345,10 @@ public sealed interface Command {
     /** Without a request id. */
     public PutMeta(byte[] timeline, long expectedVersion, byte[] value) {
       this(timeline, expectedVersion, value, new byte[0]);
+    }
+
+    public PutMeta(byte[] timeline, long expectedVersion, byte[] value, byte[] requestId) {
+      this(timeline, expectedVersion, value, requestId, false);
     }
 
     public PutMeta {
@@ -392,8 +405,16 @@ public sealed interface Command {
     }
   }
 
-  /** Removes the meta of a timeline, if any. Answers a {@link DeleteMetaResult}. */
-  record DeleteMeta(byte[] timeline) implements Command {
+  /**
+   * Removes the meta of a timeline, if any. Answers a {@link DeleteMetaResult}.
+   *
+   * @param ofMembership as in {@link PutMeta}
+   */
+  record DeleteMeta(byte[] timeline, boolean ofMembership) implements Command {
+
+    public DeleteMeta(byte[] timeline) {
+      this(timeline, false);
+    }
 
     public DeleteMeta {
       Objects.requireNonNull(timeline, "timeline");

@@ -56,6 +56,9 @@ public final class CommandFormat {
   private static final int DELIVER = 41;
   private static final int WRITE_CONSUMER = 42;
   private static final int APPEND_OF_MEMBER = 43;
+  private static final int PUT_MEMBERSHIP = 50;
+  private static final int DELETE_MEMBERSHIP = 51;
+  private static final int DELETE_MEMBERSHIP_TIMELINE = 52;
 
   // Flags of APPEND: which optional fields follow.
   private static final int HAS_MESSAGE_KEY = 1;
@@ -305,6 +308,8 @@ public final class CommandFormat {
               .putBytes(c.value());
       case Command.Trim c ->
           out.putByte(TRIM).putBytes(c.timeline()).putLong(c.throughSequenceId());
+      case Command.PutMeta c when c.ofMembership() ->
+          writePutMeta(out.putByte(PUT_MEMBERSHIP), c).putBytes(c.requestId());
       case Command.PutMeta c when c.requestId().length == 0 ->
           writePutMeta(out.putByte(PUT_META), c);
       case Command.PutMeta c -> writePutMeta(out.putByte(PUT_META_ONCE), c).putBytes(c.requestId());
@@ -328,14 +333,17 @@ public final class CommandFormat {
             .putLong(c.sequenceId());
         writeEditEnd(out, c.announcement(), c.requestId());
       }
-      case Command.DeleteTimeline c -> out.putByte(DELETE_TIMELINE).putBytes(c.timeline());
+      case Command.DeleteTimeline c ->
+          out.putByte(c.ofMembership() ? DELETE_MEMBERSHIP_TIMELINE : DELETE_TIMELINE)
+              .putBytes(c.timeline());
       case Command.UpdateFields c -> {
         out.putByte(UPDATE_FIELDS).putBytes(c.timeline());
         out.putByte(c.sequenceId().isPresent() ? 1 : 0);
         c.sequenceId().ifPresent(out::putLong);
         out.putLength(c.roomBytes()).putBytes(c.update());
       }
-      case Command.DeleteMeta c -> out.putByte(DELETE_META).putBytes(c.timeline());
+      case Command.DeleteMeta c ->
+          out.putByte(c.ofMembership() ? DELETE_MEMBERSHIP : DELETE_META).putBytes(c.timeline());
       case Command.AdvanceTime c -> out.putByte(ADVANCE_TIME);
       case Command.WriteConsumer c ->
           out.putByte(WRITE_CONSUMER).putBytes(ProtoFormat.encode(c.write()));
@@ -478,9 +486,12 @@ public final class CommandFormat {
       case PUT_META -> new Command.PutMeta(in.readBytes(), in.readLong(), in.readBytes());
       case PUT_META_ONCE ->
           new Command.PutMeta(in.readBytes(), in.readLong(), in.readBytes(), in.readBytes());
+      case PUT_MEMBERSHIP ->
+          new Command.PutMeta(in.readBytes(), in.readLong(), in.readBytes(), in.readBytes(), true);
       case REPLACE_ENTRY -> readReplaceEntry(in);
       case DELETE_ENTRY -> readDeleteEntry(in);
       case DELETE_TIMELINE -> new Command.DeleteTimeline(in.readBytes());
+      case DELETE_MEMBERSHIP_TIMELINE -> new Command.DeleteTimeline(in.readBytes(), true);
       case UPDATE_FIELDS ->
           new Command.UpdateFields(
               in.readBytes(),
@@ -488,6 +499,7 @@ public final class CommandFormat {
               in.readLength(),
               in.readBytes());
       case DELETE_META -> new Command.DeleteMeta(in.readBytes());
+      case DELETE_MEMBERSHIP -> new Command.DeleteMeta(in.readBytes(), true);
       case ADVANCE_TIME -> new Command.AdvanceTime();
       case WRITE_CONSUMER ->
           new Command.WriteConsumer(

@@ -197,6 +197,9 @@ final class Deliveries {
         outcome.addErasedUsers(member.getUser());
       } else if (version(present, write) < member.getState().getVersion()) {
         putMembership(key, present, member.getState(), write);
+        if (write.getCountsCreated()) {
+          outcome.setCreatedCount(outcome.getCreatedCount() + 1);
+        }
       }
     }
   }

@@ -3,13 +3,18 @@ package io.tideline.server.command;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.proto.v1.ChangeType;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.delivery.KeptMetas;
+import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.result.DeleteTimelineResult;
 import io.tideline.server.command.result.EditResult;
 import io.tideline.server.command.result.Effect;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The commands that change or remove what a timeline has. */
@@ -228,10 +233,28 @@ final class Edits {
       context.conversations().withdraw(timeline, head.lastSequenceId());
     }
     if (meta != null) {
-      context.deleteMeta(timeline, meta);
+      deleteMeta(context, timeline, meta, delete.ofMembership());
+    }
+    if (context.conversations().areTracked()) {
+      KeptMetas.delete(context.view, context.out, timeline);
     }
     boolean changes = meta != null || head.lastSequenceId() > head.trimmedThrough();
     return new DeleteTimelineResult.Done(head.lastSequenceId(), effect(context, changes));
+  }
+
+  /** Deletes meta for an application. Of a member's record, the cluster's fields stay. */
+  static void deleteMeta(
+      ApplyContext context, byte[] timeline, MetaRecord present, boolean ofMembership)
+      throws IOException {
+    Optional<Message> rest =
+        ofMembership
+            ? MembershipRecords.deleted(Message.parseFrom(present.value()))
+            : Optional.empty();
+    if (rest.isPresent()) {
+      var _ = context.putNextMeta(timeline, present, ProtoFormat.encode(rest.get()));
+    } else {
+      context.deleteMeta(timeline, present);
+    }
   }
 
   private static boolean canAnnounce(

@@ -14,6 +14,7 @@ import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.UpdateMode;
+import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;
@@ -128,6 +129,9 @@ public final class FieldUpdates {
     boolean startsAnew = !exists || UpdateModes.replaces(mode);
     try {
       Message fields = FieldOperations.apply(startsAnew ? NO_FIELDS : present.getMessage(), update);
+      if (update.getOfMembership()) {
+        fields = MembershipRecords.written(exists ? present.getMessage() : null, fields);
+      }
       if (startsAnew && command.sequenceId().isPresent() && Edits.isManual(context)) {
         return put(fields);
       }
@@ -245,7 +249,7 @@ public final class FieldUpdates {
   private FieldUpdateOutcome delete() throws IOException {
     RememberedUpdate.Builder result = RememberedUpdate.newBuilder();
     if (meta != null) {
-      context.deleteMeta(command.timeline(), meta);
+      Edits.deleteMeta(context, command.timeline(), meta, update.getOfMembership());
       return finish(result, NO_FIELDS, false);
     }
     Command.DeleteEntry delete =

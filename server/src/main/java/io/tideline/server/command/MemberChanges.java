@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import com.google.protobuf.ByteString;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.DueWork;
@@ -10,9 +11,11 @@ import io.tideline.proto.internal.v1.MembersChange;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.server.command.delivery.DeliveryDefaults;
+import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberPeriods;
 import io.tideline.server.command.delivery.PendingRecords;
+import io.tideline.server.messenger.Sight;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -95,15 +98,40 @@ final class MemberChanges {
               EntryKind.ENTRY_KIND_MESSAGE_VALUE,
               change.getEntry().toByteArray());
     }
+    long keptMeta = leavers.isEmpty() ? 0 : keepMeta();
     leavers.forEach(
-        (user, member) -> put(user, MemberPeriods.left(member, Math.max(last, sequenceId))));
+        (user, member) ->
+            put(
+                user,
+                MemberPeriods.left(member, Math.max(last, sequenceId))
+                    .setKeptMetaVersion(keptMeta)));
     memberCount -= leavers.size();
     finish(changedState(), last);
+  }
+
+  /** Returns the version of the meta that leavers keep; 0 for none. */
+  private long keepMeta() throws IOException {
+    MetaRecord meta = context.isActive(ClusterVersion.V0_6) ? context.meta(conversation) : null;
+    if (meta == null) {
+      return 0;
+    }
+    KeptMetas.put(
+        context.out,
+        conversation,
+        context.head(conversation).epoch(),
+        meta.version(),
+        meta.value());
+    return meta.version();
   }
 
   private void join(ByteString user, long last, boolean withHistory) throws IOException {
     Optional<MemberState> before = records.member(user);
     if (before.filter(MemberIds::isPresent).isPresent()) {
+      if (withHistory
+          && context.isActive(ClusterVersion.V0_6)
+          && !Sight.of(before.get()).isWhole()) {
+        put(user, before.get().toBuilder().setHistoryThrough(last));
+      }
       return;
     }
     long delivered = context.conversations().due(conversation).getDeliveredThrough();

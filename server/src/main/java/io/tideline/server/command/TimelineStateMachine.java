@@ -9,10 +9,13 @@ import io.tideline.lsm.WriteBatch;
 import io.tideline.lsm.prefetch.Prefetch;
 import io.tideline.lsm.prefetch.SlowReads;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.changes.ConsumerRecords;
 import io.tideline.server.command.changes.RecentChanges;
+import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.DeleteMetaResult;
@@ -479,7 +482,12 @@ public final class TimelineStateMachine implements StateMachine {
     if (put.expectedVersion() != Command.PutMeta.ANY_VERSION && put.expectedVersion() != version) {
       return new PutMetaResult.Conflict(version, present == null ? 0 : present.revision());
     }
-    MetaRecord meta = context.putNextMeta(put.timeline(), present, put.value());
+    byte[] value = put.value();
+    if (put.ofMembership()) {
+      Message before = present == null ? null : Message.parseFrom(present.value());
+      value = ProtoFormat.encode(MembershipRecords.written(before, Message.parseFrom(value)));
+    }
+    MetaRecord meta = context.putNextMeta(put.timeline(), present, value);
     return new PutMetaResult.Done(meta.revision(), meta.version(), context.stamp);
   }
 
@@ -504,7 +512,7 @@ public final class TimelineStateMachine implements StateMachine {
       throws IOException {
     MetaRecord present = context.meta(delete.timeline());
     if (present != null) {
-      context.deleteMeta(delete.timeline(), present);
+      Edits.deleteMeta(context, delete.timeline(), present, delete.ofMembership());
     }
     return new DeleteMetaResult(present != null);
   }

@@ -67,6 +67,9 @@
  * 41 DELIVER              := DeliveryWrite bytes, of inbox_writes.proto
  * 42 WRITE_CONSUMER       := ConsumerWrite bytes, of change_notes.proto
  * 43 APPEND_OF_MEMBER     := the body of APPEND | sender bytes
+ * 50 PUT_MEMBERSHIP       := the body of PUT_META_ONCE; 50 to 52 from cluster version 0.6 on
+ * 51 DELETE_MEMBERSHIP    := timeline bytes
+ * 52 DELETE_MEMBERSHIP_TIMELINE := timeline bytes
  * </pre>
  *
  * <p><b>Fields.</b> {@code options}: {@code StoreOptions} of store.proto. {@code announcement}: an

@@ -27,11 +27,6 @@ public final class Projector {
     return FieldTimes.withFields(entry, apply(projection, entry.getMessage())).build();
   }
 
-  /** An entry as it is shown to somebody who had left before its last edit. */
-  public static Entry withhold(Entry entry) {
-    return entry.toBuilder().clearMessage().clearEditSequenceId().setWithheld(true).build();
-  }
-
   public static Message apply(Projection projection, Message message) {
     if (isAll(projection)) {
       return message;

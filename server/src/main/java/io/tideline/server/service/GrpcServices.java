@@ -42,6 +42,8 @@ public final class GrpcServices {
         new Repairer(
             node.catalog(),
             node.router(),
+            shared.stores,
+            node.events(),
             shared.inspections,
             shared.repairs,
             node.runner().memory(),

@@ -22,6 +22,8 @@ import io.tideline.server.service.erase.Handlers;
 import io.tideline.server.service.member.Adoptions;
 import io.tideline.server.service.member.ConversationTtls;
 import io.tideline.server.service.member.MemberCalls;
+import io.tideline.server.service.member.MemberQueries;
+import io.tideline.server.service.member.MemberUpdates;
 import io.tideline.server.service.member.RosterListing;
 import io.tideline.server.service.member.Rosters;
 import io.tideline.server.service.person.UserHistory;
@@ -72,12 +74,25 @@ final class MessengerServices {
                 new MemberCalls(shared.stores, rosters, waits, shared.messages)::change)
             .onRead(MemberServiceGrpc.getListMembersMethod(), rosters::list)
             .on(
+                MemberServiceGrpc.getUpdateMemberMethod(),
+                new MemberUpdates(
+                        shared.stores,
+                        shared.versions,
+                        shared.inspections,
+                        shared.metaCalls,
+                        shared.messages)
+                    ::update)
+            .on(
+                MemberServiceGrpc.getQueryMembersMethod(),
+                new MemberQueries(shared.stores, shared.versions, rosters, shared.metaBatches)
+                    ::query)
+            .on(
                 MemberServiceGrpc.getSetConversationTtlMethod(),
                 new ConversationTtls(shared.stores, shared.forwarding, node.clock())::set)
             .on(MemberServiceGrpc.getListConversationTtlsMethod(), rosterListing::listTtls)
             .on(
                 MemberServiceGrpc.getAdoptMembersMethod(),
-                new Adoptions(shared.stores, shared.metas)::adopt)
+                new Adoptions(shared.stores, shared.metas, node.events())::adopt)
             .build(),
         new ServiceTable(NodeRosterServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeRosterServiceGrpc.getReadRosterMethod(), rosters::readForNode)

@@ -6,9 +6,13 @@ import io.tideline.server.service.admin.CompactCalls;
 import io.tideline.server.service.conversation.ConversationCalls;
 import io.tideline.server.service.conversation.MembershipWalks;
 import io.tideline.server.service.conversation.Summaries;
+import io.tideline.server.service.read.MemberStatuses;
 import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.read.TimelineListing;
 import io.tideline.server.service.read.TimelineReads;
+import io.tideline.server.service.records.MembershipWrites;
+import io.tideline.server.service.records.MetaBatches;
+import io.tideline.server.service.records.MetaCalls;
 import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.repair.Inspections;
 import io.tideline.server.service.repair.RepairStatus;
@@ -39,6 +43,8 @@ final class SharedHandlers {
   final SyncReads sync;
   final TimelineListing listing;
   final MetaListing metas;
+  final MetaCalls metaCalls;
+  final MetaBatches metaBatches;
   final TimelineEdits edits;
   final Summaries summaries;
   final ConversationCalls conversations;
@@ -72,8 +78,17 @@ final class SharedHandlers {
     conversations = new ConversationCalls(stores, forwarding, summaries, versions, node.clock());
     walks = new MembershipWalks(stores, forwarding, summaries);
     memberships = new Memberships(metas, node.clock(), node.door().membershipBytes());
-    gate = new UserGate(node.catalog(), stores, memberships, node.clock());
+    gate =
+        new UserGate(
+            node.catalog(),
+            stores,
+            memberships,
+            new MemberStatuses(stores, forwarding),
+            node.clock());
     inspections = new Inspections(node.catalog(), stores, forwarding);
+    MembershipWrites guard = new MembershipWrites(stores, inspections);
+    metaCalls = new MetaCalls(stores, forwarding, messages, operations, guard);
+    metaBatches = new MetaBatches(stores, forwarding, versions, new MetaValidator(messages), guard);
     repairs = new RepairStatus(node.catalog(), inspections);
     compactions =
         new CompactCalls(node.jobs(), node.reclaimer(), node.members(), node.peers(), stores);

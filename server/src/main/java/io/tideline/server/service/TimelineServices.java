@@ -27,7 +27,6 @@ import io.tideline.server.service.user.UserMeta;
 import io.tideline.server.service.user.UserReads;
 import io.tideline.server.service.user.UserSyncs;
 import io.tideline.server.service.user.UserTails;
-import io.tideline.server.service.validate.MetaValidator;
 import io.tideline.server.service.write.AppendTimes;
 import io.tideline.server.service.write.BatchWrites;
 import io.tideline.server.service.write.FanOutWrites;
@@ -50,8 +49,7 @@ final class TimelineServices {
     this.shared = shared;
     this.tails = tails;
     this.batchReads = new BatchReads(shared.stores, shared.reads, shared.sync);
-    this.metaCalls =
-        new MetaCalls(shared.stores, shared.forwarding, shared.messages, shared.operations);
+    this.metaCalls = shared.metaCalls;
   }
 
   List<ServerServiceDefinition> definitions(Multiplexer multiplexer) {
@@ -129,9 +127,7 @@ final class TimelineServices {
   }
 
   private ServerServiceDefinition metaService() {
-    MetaBatches batches =
-        new MetaBatches(
-            shared.stores, shared.forwarding, shared.versions, new MetaValidator(shared.messages));
+    MetaBatches batches = shared.metaBatches;
     UserMeta users = new UserMeta(shared.gate, metaCalls, shared.metas, batches);
     return new ServiceTable(MetaServiceGrpc.getServiceDescriptor(), node.runner(), true)
         .onWrite(MetaServiceGrpc.getPutMetaMethod(), metaCalls::planPut)

@@ -197,6 +197,21 @@ final class CommandFormatTest {
     assertThat(CommandFormat.decode(bytes)).usingRecursiveComparison().isEqualTo(batch);
   }
 
+  @Test
+  void bytesOfWritesToMembershipRecords() throws Exception {
+    CommandBatch batch =
+        new CommandBatch(
+            0x0203,
+            List.of(
+                new Command.PutMeta(text("a"), 258, text("v"), text("r"), true),
+                new Command.DeleteMeta(text("b"), true),
+                new Command.DeleteTimeline(text("c"), true)));
+    byte[] bytes = CommandFormat.encode(batch);
+    assertThat(HexFormat.of().formatHex(bytes, 0, bytes.length - Integer.BYTES))
+        .endsWith("320161" + "0201000000000000" + "01760172" + "330162" + "340163");
+    assertThat(CommandFormat.decode(bytes)).usingRecursiveComparison(BY_EQUALS).isEqualTo(batch);
+  }
+
   /** In the golden file both bytes are 1. */
   @Test
   void bytesOfAPutThatMayNotOverwrite() {

@@ -13,7 +13,7 @@ import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.delivery.MemberIds;
-import io.tideline.server.service.read.Sight;
+import io.tideline.server.messenger.Sight;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

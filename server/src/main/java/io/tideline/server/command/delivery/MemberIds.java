@@ -4,6 +4,7 @@ import io.tideline.proto.internal.v1.MemberPeriod;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.messenger.Sight;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,7 @@ public final class MemberIds {
   }
 
   public static boolean mayRead(MemberState member, long id) {
-    return id <= member.getHistoryThrough() || receives(member, id);
+    return Sight.of(member).has(id);
   }
 
   /** The last id up to this one that the cluster owes the user's inbox; 0 for none. */
@@ -51,38 +52,22 @@ public final class MemberIds {
 
   /** The fields of the user's membership record, which allow what {@link #mayRead} does. */
   public static Map<String, Value> fields(MemberState member, long deliveryId) {
-    List<MemberPeriod> ranges = readable(member);
-    MemberPeriod last = ranges.removeLast();
+    Sight sight = Sight.of(member);
+    List<Sight.Range> ranges = new ArrayList<>(sight.ranges());
+    Sight.Range last = ranges.removeLast();
     Map<String, Value> fields = new TreeMap<>();
     fields.put(VERSION_FIELD, number(member.getVersion()));
     fields.put(DELIVERY_ID_FIELD, number(deliveryId));
-    fields.put("after", number(last.getAfter()));
-    if (last.hasThrough()) {
-      fields.put("through", number(last.getThrough()));
+    fields.put("after", number(last.after()));
+    if (!sight.isMember()) {
+      fields.put("through", number(last.through()));
     }
     if (!ranges.isEmpty()) {
       StringList.Builder earlier = StringList.newBuilder();
-      ranges.forEach(range -> earlier.addValues(range.getAfter() + "-" + range.getThrough()));
+      ranges.forEach(range -> earlier.addValues(range.after() + "-" + range.through()));
       fields.put("earlier", Value.newBuilder().setStringListValue(earlier).build());
     }
     return fields;
-  }
-
-  private static List<MemberPeriod> readable(MemberState member) {
-    long history = member.getHistoryThrough();
-    List<MemberPeriod> ranges = new ArrayList<>();
-    if (history > 0) {
-      ranges.add(MemberPeriod.newBuilder().setThrough(history).build());
-    }
-    for (MemberPeriod period : member.getPeriodsList()) {
-      if (ranges.isEmpty() || end(ranges.getLast()) < period.getAfter()) {
-        ranges.add(period);
-      } else if (end(ranges.getLast()) < end(period)) {
-        long after = ranges.removeLast().getAfter();
-        ranges.add(period.toBuilder().setAfter(after).build());
-      }
-    }
-    return ranges;
   }
 
   private static long end(MemberPeriod period) {

@@ -17,7 +17,7 @@ public final class MemberPeriods {
    * @param deliveredThrough no period that ends later is forgotten
    */
   public static MemberState.Builder joined(MemberState before, long after, long deliveredThrough) {
-    MemberState.Builder member = before.toBuilder();
+    MemberState.Builder member = before.toBuilder().clearKeptMetaVersion();
     add(member, MemberPeriod.newBuilder().setAfter(after));
     while (member.getPeriodsCount() > PERIODS_MAX
         && member.getPeriods(0).getThrough() <= deliveredThrough) {

@@ -17,6 +17,7 @@ import java.util.Arrays;
  *   conversation  0xF1                   ConversationState
  *   conversation  0xF2  user             MemberState
  *   inbox         0xF3  hash, 16 bytes   InboxMark
+ *   conversation  0xF4  version i64      KeptMeta
  *   0x00          name                   ConsumerState
  * </pre>
  *
@@ -30,6 +31,7 @@ public final class TaggedKeys {
   private static final int STATE = 0xF1;
   private static final int MEMBER = 0xF2;
   private static final int MARK = 0xF3;
+  private static final int KEPT_META = 0xF4;
   private static final int HASH_BYTES = 16;
   private static final byte[] NONE = {};
 
@@ -62,6 +64,14 @@ public final class TaggedKeys {
   /** Above all members of a conversation. */
   public static byte[] membersEnd(byte[] conversation) {
     return key(conversation, MEMBER + 1, NONE);
+  }
+
+  public static byte[] keptMeta(byte[] conversation, long version) {
+    return key(conversation, KEPT_META, Longs.toByteArray(version));
+  }
+
+  public static boolean isMember(byte[] conversation, byte[] key) {
+    return key[conversation.length] == (byte) MEMBER;
   }
 
   /** The user in the key of a conversation's member. */

@@ -1,23 +1,24 @@
 package io.tideline.server.search.query;
 
-import com.google.protobuf.ByteString;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.UnreadableException;
 import io.tideline.lsm.disk.DiskHangsException;
 import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.SearchPlan;
 import io.tideline.proto.internal.v1.SortValue;
-import io.tideline.proto.internal.v1.TimelineSight;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.SearchPage;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.search.index.Fields;
 import io.tideline.server.search.index.IndexUnavailableException;
 import io.tideline.server.search.index.IndexView;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
@@ -58,7 +59,7 @@ public final class CompiledSearch {
   private final Query query;
   private final boolean walksTerms;
   private final HitOrder order;
-  private final SightQuery sights;
+  private final Map<BytesRef, Sight> sights;
   private final HitSearch hits;
   private final Grouping grouping;
 
@@ -73,8 +74,8 @@ public final class CompiledSearch {
     this.query = compiler.compile(plan.getQuery());
     this.walksTerms = TimedSearcher.walksTerms(query) || !plan.getPrefix().isEmpty();
     this.order = new HitOrder(plan.getKind(), plan.getHits().getPage().getSortList(), fields);
-    this.sights = new SightQuery(plan.getSightsList());
-    this.hits = new HitSearch(plan.getKind(), plan.getHits(), order, compiler.marks(), sights);
+    this.sights = SightQuery.parse(plan.getSightsList());
+    this.hits = new HitSearch(plan.getKind(), plan.getHits(), order, compiler.marks());
     this.grouping = new Grouping(plan.getGroups(), fields);
     if (plan.getHits().getAfterCount() > 0 && !order.fits(plan.getHits().getAfterList())) {
       throw PageTokens.altered();
@@ -177,7 +178,8 @@ public final class CompiledSearch {
               clauses.count(),
               isOver);
       searcher.requireTime();
-      List<SightQuery> visible = visible(index);
+      SightQuery ofUser = new SightQuery(sights, plan.getMember().toByteArray(), index.rows());
+      List<SightQuery> visible = visible(index, ofUser);
       if (plan.hasGroups()) {
         Groups groups = newGroups();
         searcher.search(
@@ -192,7 +194,7 @@ public final class CompiledSearch {
             isNewestFirst()
                 ? tiers.newest(searcher, part -> finder(part, timelines, visible), before)
                 : finder(searcher, timelines, visible);
-        hits.search(searcher, finder, index.rows(), before, result);
+        hits.search(searcher, finder, index.rows(), ofUser, before, result);
       }
       return result.build();
     } catch (ExitableDirectoryReader.ExitingReaderException e) {
@@ -220,21 +222,20 @@ public final class CompiledSearch {
   }
 
   /** What the user may see, and what is left by trims that the reader lacks. */
-  private List<SightQuery> visible(IndexView index) throws IOException {
+  private static List<SightQuery> visible(IndexView index, SightQuery ofUser) throws IOException {
     List<SightQuery> visible = new ArrayList<>();
-    if (plan.getSightsCount() > 0) {
-      visible.add(sights);
+    if (ofUser.mayHide()) {
+      visible.add(ofUser);
     }
-    List<TimelineSight> retained = new ArrayList<>();
+    Map<BytesRef, Sight> retained = new HashMap<>();
     for (byte[] timeline : index.trimmed()) {
       long first = index.rows().firstRetainedSequenceId(timeline).orElse(Long.MAX_VALUE);
-      TimelineSight.Builder sight =
-          TimelineSight.newBuilder().setTimeline(ByteString.copyFrom(timeline));
-      sight.addRangesBuilder().setAfter(first - 1).setThrough(Long.MAX_VALUE);
-      retained.add(sight.build());
+      retained.put(
+          new BytesRef(timeline),
+          new Sight(List.of(new Sight.Range(first - 1, Sight.OPEN)), true, false));
     }
     if (!retained.isEmpty()) {
-      visible.add(new SightQuery(retained));
+      visible.add(new SightQuery(retained, new byte[0], index.rows()));
     }
     return visible;
   }

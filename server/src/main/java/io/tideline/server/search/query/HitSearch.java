@@ -12,7 +12,6 @@ import io.tideline.proto.internal.v1.HitsPlan;
 import io.tideline.proto.internal.v1.PartitionHit;
 import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.SortValue;
-import io.tideline.proto.internal.v1.TimelineSight;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexKind;
@@ -24,11 +23,13 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.projection.Projector;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.lucene.search.FieldDoc;
@@ -64,18 +65,11 @@ final class HitSearch {
   private final HitsPlan plan;
   private final HitOrder order;
   private final Highlighter highlighter;
-  private final SightQuery sights;
 
-  HitSearch(
-      IndexKind kind,
-      HitsPlan plan,
-      HitOrder order,
-      Map<IndexField, Set<Query>> marks,
-      SightQuery sights) {
+  HitSearch(IndexKind kind, HitsPlan plan, HitOrder order, Map<IndexField, Set<Query>> marks) {
     this.kind = kind;
     this.plan = plan;
     this.order = order;
-    this.sights = sights;
     this.highlighter = new Highlighter(plan.getPage().getHighlight() ? marks : Map.of());
   }
 
@@ -86,6 +80,7 @@ final class HitSearch {
       TimedSearcher searcher,
       Finder finder,
       ReadView rows,
+      SightQuery sights,
       List<SortValue> before,
       PartitionResult.Builder result)
       throws IOException {
@@ -105,13 +100,17 @@ final class HitSearch {
       }
       wanted.add(new Found(values, Float.isNaN(one.score) ? order.score(values) : one.score));
     }
-    addHits(wanted.subList(0, Math.min(limit, wanted.size())), searcher, rows, result);
+    addHits(wanted.subList(0, Math.min(limit, wanted.size())), searcher, rows, sights, result);
     result.setMore(result.getHitsCount() < wanted.size());
   }
 
   /** Adds as many as a page has room for, and at least one. */
   private void addHits(
-      List<Found> wanted, TimedSearcher searcher, ReadView rows, PartitionResult.Builder result)
+      List<Found> wanted,
+      TimedSearcher searcher,
+      ReadView rows,
+      SightQuery sights,
+      PartitionResult.Builder result)
       throws IOException {
     AtomicLong room = new AtomicLong(SearchLimits.PAGE_BYTES_MAX);
     Prefetch.forEach(
@@ -124,7 +123,7 @@ final class HitSearch {
         found -> {
           if (room.get() >= 0) {
             searcher.requireTime();
-            PartitionHit hit = hit(found, rows, searcher::requireTime);
+            PartitionHit hit = hit(found, rows, sights, searcher::requireTime);
             if (room.addAndGet(-hit.getSerializedSize()) >= 0 || result.getHitsCount() == 0) {
               result.addHits(hit);
             }
@@ -141,13 +140,14 @@ final class HitSearch {
     }
   }
 
-  private PartitionHit hit(Found found, ReadView rows, Runnable requireTime) throws IOException {
+  private PartitionHit hit(Found found, ReadView rows, SightQuery sights, Runnable requireTime)
+      throws IOException {
     PartitionHit.Builder hit = PartitionHit.newBuilder().addAllSort(found.values());
     if (!plan.getKeysOnly()) {
       hit.setHit(
           kind == IndexKind.INDEX_KIND_META
               ? meta(found, rows, requireTime)
-              : message(found, rows, requireTime));
+              : message(found, rows, sights, requireTime));
     }
     return hit.build();
   }
@@ -172,7 +172,8 @@ final class HitSearch {
         .toByteString();
   }
 
-  private ByteString message(Found found, ReadView rows, Runnable requireTime) throws IOException {
+  private ByteString message(Found found, ReadView rows, SightQuery sights, Runnable requireTime)
+      throws IOException {
     byte[] timeline = order.timeline(found.values());
     long id = order.sequenceId(found.values());
     if (showsRowsAsStored()) {
@@ -180,15 +181,12 @@ final class HitSearch {
     }
     MessageHit.Builder hit =
         MessageHit.newBuilder().setTimeline(identifier(timeline)).setScore(found.score());
-    VisibleIds visible = sights.of(new BytesRef(timeline));
-    TimelineSight.Range range = visible.rangeOf(id).orElseThrow();
+    Sight visible = sights.of(new BytesRef(timeline));
+    Sight.Range range = Objects.requireNonNull(visible.atOrAfter(id));
     long room = SearchLimits.NEIGHBOUR_BYTES_MAX;
     try (RowCursor row =
         rows.scan(
-            timeline,
-            id,
-            plan.getEntriesAfter() > 0 ? range.getThrough() + 1 : id + 1,
-            Direction.FORWARD)) {
+            timeline, id, plan.getEntriesAfter() > 0 ? range.end() : id + 1, Direction.FORWARD)) {
       if (!row.next() || row.sequenceId() != id) {
         throw new StrayDocumentException(timeline);
       }
@@ -199,7 +197,7 @@ final class HitSearch {
     }
     if (plan.getEntriesBefore() > 0) {
       room -= hit.getAfterList().stream().mapToLong(Entry::getSerializedSize).sum();
-      try (RowCursor row = rows.scan(timeline, range.getAfter() + 1, id, Direction.BACKWARD)) {
+      try (RowCursor row = rows.scan(timeline, range.start(), id, Direction.BACKWARD)) {
         hit.addAllBefore(neighbours(row, visible, plan.getEntriesBefore(), room, hit).reversed());
       }
     }
@@ -243,13 +241,13 @@ final class HitSearch {
 
   /** The nearest first. */
   private List<Entry> neighbours(
-      RowCursor row, VisibleIds visible, int count, long room, MessageHit.Builder hit)
+      RowCursor row, Sight visible, int count, long room, MessageHit.Builder hit)
       throws IOException {
     List<Entry> entries = new ArrayList<>();
     long bytes = 0;
     for (int read = 0; read < count && row.next(); read++) {
-      Entry entry = visible.told(project(entry(row))).orElse(null);
-      if (entry == null) {
+      Entry entry = visible.told(project(entry(row)));
+      if (!visible.shows(entry)) {
         continue;
       }
       bytes += entry.getSerializedSize();

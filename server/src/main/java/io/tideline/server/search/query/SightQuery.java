@@ -1,11 +1,15 @@
 package io.tideline.server.search.query;
 
+import io.tideline.lsm.ReadView;
 import io.tideline.proto.internal.v1.TimelineSight;
+import io.tideline.server.command.delivery.MemberStatus;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.search.index.Fields;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.lucene.index.DocValues;
 import org.apache.lucene.index.LeafReader;
 import org.apache.lucene.index.LeafReaderContext;
@@ -32,17 +36,49 @@ final class SightQuery extends Query {
   /** In Lucene's simple operations: three doc values and a look-up. */
   private static final float MATCH_COST = 20;
 
-  private final Map<BytesRef, VisibleIds> byTimeline = new HashMap<>();
+  private final Map<BytesRef, Sight> given;
+  private final byte[] member;
+  private final ReadView rows;
 
-  SightQuery(List<TimelineSight> sights) {
-    for (TimelineSight sight : sights) {
-      byTimeline.put(
-          new BytesRef(sight.getTimeline().toByteArray()), new VisibleIds(sight.getRangesList()));
-    }
+  /** Only of timelines with a match, so the others cost no read. */
+  private final Map<BytesRef, Sight> ofMember = new ConcurrentHashMap<>();
+
+  /**
+   * @param given of the timelines that are visible only in part
+   * @param member the encoded user whose {@link MemberStatus} decides; empty for none
+   * @param rows no older than the searched index, so a removal is seen before any later message
+   */
+  SightQuery(Map<BytesRef, Sight> given, byte[] member, ReadView rows) {
+    this.given = given;
+    this.member = member;
+    this.rows = rows;
   }
 
-  VisibleIds of(BytesRef timeline) {
-    return byTimeline.getOrDefault(timeline, VisibleIds.ALL);
+  static Map<BytesRef, Sight> parse(List<TimelineSight> sights) {
+    Map<BytesRef, Sight> parsed = new HashMap<>();
+    for (TimelineSight sight : sights) {
+      List<Sight.Range> ranges =
+          sight.getRangesList().stream()
+              .map(range -> new Sight.Range(range.getAfter(), range.getThrough()))
+              .toList();
+      parsed.put(new BytesRef(sight.getTimeline().toByteArray()), new Sight(ranges, false, false));
+    }
+    return parsed;
+  }
+
+  boolean mayHide() {
+    return member.length > 0 || !given.isEmpty();
+  }
+
+  Sight of(BytesRef timeline) throws IOException {
+    Sight recorded = given.getOrDefault(timeline, Sight.WHOLE);
+    Sight sight = member.length == 0 ? recorded : ofMember.get(timeline);
+    if (sight == null) {
+      BytesRef key = BytesRef.deepCopyOf(timeline);
+      sight = MemberStatus.read(rows, key.bytes, member).sight(recorded).orElse(Sight.NONE);
+      ofMember.put(key, sight);
+    }
+    return sight;
   }
 
   @Override
@@ -67,24 +103,24 @@ final class SightQuery extends Query {
 
   @Override
   public String toString(String field) {
-    return "sights of " + byTimeline.size() + " timelines";
+    return "sights of " + given.size() + " timelines";
   }
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof SightQuery query && byTimeline.equals(query.byTimeline);
+    return this == other;
   }
 
   @Override
   public int hashCode() {
-    return classHash() + byTimeline.size();
+    return classHash() + given.size();
   }
 
   private final class Visible extends TwoPhaseIterator {
     private final SortedDocValues timelines;
     private final NumericDocValues ids;
     private final NumericDocValues editIds;
-    private final Map<Integer, VisibleIds> byOrdinal = new HashMap<>();
+    private final Map<Integer, Sight> byOrdinal = new HashMap<>();
 
     Visible(LeafReader segment) throws IOException {
       super(DocIdSetIterator.all(segment.maxDoc()));
@@ -100,7 +136,7 @@ final class SightQuery extends Query {
         return false;
       }
       int ordinal = timelines.ordValue();
-      VisibleIds visible = byOrdinal.get(ordinal);
+      Sight visible = byOrdinal.get(ordinal);
       if (visible == null) {
         visible = of(timelines.lookupOrd(ordinal));
         byOrdinal.put(ordinal, visible);

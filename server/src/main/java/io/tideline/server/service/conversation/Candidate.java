@@ -2,7 +2,7 @@ package io.tideline.server.service.conversation;
 
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.TimelineId;
-import io.tideline.server.service.read.Sight;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.validate.Identifiers;
 import org.jspecify.annotations.Nullable;
 

@@ -8,6 +8,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.ReadOptions;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ReusedMemory;
@@ -15,7 +16,6 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
-import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
@@ -66,18 +66,22 @@ public final class ConversationCalls {
 
   public Reply list(ListConversationsRequest request, CallContext context) throws Exception {
     ConversationValidator.validate(request);
-    return list(request, _ -> Sight.WHOLE, context);
+    return list(request, _ -> Sight.WHOLE, new byte[0], context);
   }
 
   /**
    * Answers a valid request.
    *
    * @param sights of the named timelines by their places; at 0, of all that have the prefix
+   * @param member the encoded user whose sights these are, if rosters decide; else empty
    */
   public Reply list(
-      ListConversationsRequest request, IntFunction<Sight> sights, CallContext context)
+      ListConversationsRequest request,
+      IntFunction<Sight> sights,
+      byte[] member,
+      CallContext context)
       throws Exception {
-    return page(request, store -> selection(request, store, sights, context), context);
+    return page(request, member, store -> selection(request, store, sights, context), context);
   }
 
   /** Answers a valid request for the memberships in {@code records}, which needs no right. */
@@ -86,6 +90,7 @@ public final class ConversationCalls {
       throws Exception {
     return page(
         request,
+        new byte[0],
         store ->
             new MembershipSelection(stores, forwarding, store, records, request.getMemberships()),
         context);
@@ -93,6 +98,7 @@ public final class ConversationCalls {
 
   private Reply page(
       ListConversationsRequest request,
+      byte[] member,
       Function<StoreDescriptor, Selection> selection,
       CallContext context)
       throws Exception {
@@ -103,8 +109,11 @@ public final class ConversationCalls {
             : OptionalLong.empty();
     while (true) {
       StoreDescriptor store = stores.require(request.getStore(), context);
-      Attempt attempt = new Attempt(Query.of(request, store), context);
-      attempt.select(selection.apply(store));
+      Selection selected = selection.apply(store);
+      Query query =
+          member.length == 0 ? Query.of(request, store) : Query.of(request, store, member);
+      Attempt attempt = new Attempt(query, context);
+      attempt.select(selected);
       attempt.complete();
       Optional<Failure> momentary = attempt.page.momentaryFailure();
       if (momentary.isEmpty() || !context.waitsOut(momentary.get())) {

@@ -118,7 +118,7 @@ final class Page {
       Row row = new Row(new Position(timeMillis, candidate.key()), candidate, summary);
       if (summary.hasError()) {
         fail(candidate, ErrorMapper.fromItemError(summary.getError()));
-      } else if (mayHave(row)) {
+      } else if (!summary.getStranger() && mayHave(row)) {
         add(row);
       }
     }

@@ -7,6 +7,7 @@ import com.google.protobuf.WireFormat;
 import io.tideline.lsm.EditMark;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.TimelineHead;
+import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.TimelineSummary;
 import io.tideline.proto.v1.Conversation;
 import io.tideline.proto.v1.Coverage;
@@ -14,14 +15,16 @@ import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.CursorRecord;
 import io.tideline.server.command.MetaRecord;
+import io.tideline.server.command.delivery.KeptMetas;
+import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.FieldSelection;
 import io.tideline.server.service.read.PageReader;
-import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.TimelineFacts;
 import java.io.IOException;
 import java.util.Optional;
@@ -36,6 +39,9 @@ final class PartitionSummaries {
 
   /** The time of a timeline whose messages are all too new for the order. It comes last. */
   static final long ONLY_NEWER = NewestMessages.NO_TIME + 1;
+
+  private static final TimelineSummary STRANGER =
+      TimelineSummary.newBuilder().setStranger(true).build();
 
   private final Query query;
   private final ReadView view;
@@ -70,27 +76,50 @@ final class PartitionSummaries {
         return TimelineSummary.newBuilder().setTimeMs(newestMillis).build();
       }
     }
+    Sight sight = sight(candidate, status(candidate));
+    if (sight == null) {
+      return STRANGER;
+    }
     NewestMessages messages = new NewestMessages(query, NewestMessages.ALL_READ, parser, pace);
-    messages.scan(view, candidate.key(), candidate.sight());
-    return TimelineSummary.newBuilder().setTimeMs(orderTime(messages, candidate, pace)).build();
+    messages.scan(view, candidate.key(), sight);
+    return TimelineSummary.newBuilder()
+        .setTimeMs(orderTime(messages, candidate, sight, pace))
+        .build();
   }
 
   /** With its content, unless that has more than {@code bytesMax}. */
   TimelineSummary summarize(Candidate candidate, int bytesMax, Pace pace)
       throws IOException, InterruptedException {
+    MemberStatus status = status(candidate);
+    Sight sight = sight(candidate, status);
+    if (sight == null) {
+      return STRANGER;
+    }
     TimelineFacts facts = TimelineFacts.read(view, candidate.key(), query.store());
     CursorRecord cursor = cursor(facts);
-    NewestMessages messages = scan(facts, candidate.sight(), readThrough(cursor), pace);
+    Sight unread = sight.unread();
+    long readThrough = readThrough(cursor);
+    long lastAfter = unread.ranges().getLast().after();
+    // History between two periods may hold the last message, but must not be counted.
+    boolean countsApart =
+        unread.ranges().size() > 1 && readThrough < lastAfter && !unread.equals(sight);
+    NewestMessages messages =
+        scan(
+            facts,
+            sight,
+            unread.equals(sight) ? readThrough : Math.max(readThrough, lastAfter),
+            pace);
+    NewestMessages counted = countsApart ? scan(facts, unread, readThrough, pace) : messages;
     Conversation counts =
         Conversation.newBuilder()
-            .setUnreadCount(messages.unread())
-            .setUnreadCapped(messages.isUnreadCapped())
+            .setUnreadCount(counted.unread())
+            .setUnreadCapped(counted.isUnreadCapped())
             .setCursorSequenceId(cursor == null ? 0 : cursor.sequenceId())
-            .setCoverage(coverage(facts, messages, candidate.sight()))
+            .setCoverage(coverage(facts, messages, sight))
             .build();
     NewestMessages.Row last = messages.last();
     ByteString stored = last == null ? ByteString.EMPTY : project(last.value());
-    ByteString meta = candidate.sight().isMember() ? meta(candidate.key(), pace) : null;
+    ByteString meta = meta(facts, status, sight, pace);
     int size =
         counts.getSerializedSize()
             + (last == null
@@ -98,7 +127,9 @@ final class PartitionSummaries {
                 : sizeOf(Conversation.LAST_MESSAGE_FIELD_NUMBER, entrySize(last, stored)))
             + sizeOf(Conversation.META_FIELD_NUMBER, meta);
     TimelineSummary.Builder summary =
-        TimelineSummary.newBuilder().setTimeMs(orderTime(messages, candidate, pace)).setSize(size);
+        TimelineSummary.newBuilder()
+            .setTimeMs(orderTime(messages, candidate, sight, pace))
+            .setSize(size);
     if (size <= bytesMax) {
       memory.take(size);
       byte[] content = new byte[size];
@@ -111,6 +142,19 @@ final class PartitionSummaries {
       summary.setContent(UnsafeByteOperations.unsafeWrap(content));
     }
     return summary.build();
+  }
+
+  private MemberStatus status(Candidate candidate) throws IOException {
+    return query.member().length == 0
+        ? MemberStatus.NO_ROSTER
+        : MemberStatus.read(view, candidate.key(), query.member());
+  }
+
+  /** Null for a stranger. */
+  private @Nullable Sight sight(Candidate candidate, MemberStatus status) {
+    return query.member().length == 0
+        ? candidate.sight()
+        : status.sight(candidate.sight()).orElse(null);
   }
 
   private NewestMessages scan(TimelineFacts facts, Sight sight, long cursor, Pace pace)
@@ -151,7 +195,7 @@ final class PartitionSummaries {
   }
 
   /** Scans again if the last message is too new for the order of this page. */
-  private long orderTime(NewestMessages present, Candidate candidate, Pace pace)
+  private long orderTime(NewestMessages present, Candidate candidate, Sight sight, Pace pace)
       throws IOException, InterruptedException {
     long orderMillis = query.token().orderMillis();
     if (present.timeMillis() <= orderMillis || query.token().isListed(candidate.key())) {
@@ -159,7 +203,7 @@ final class PartitionSummaries {
     }
     NewestMessages earlier = new NewestMessages(query, NewestMessages.ALL_READ, parser, pace);
     earlier.ignoreAfter(orderMillis);
-    earlier.scan(view, candidate.key(), candidate.sight());
+    earlier.scan(view, candidate.key(), sight);
     long timeMillis = earlier.timeMillis();
     return timeMillis == NewestMessages.NO_TIME || timeMillis > orderMillis
         ? ONLY_NEWER
@@ -251,19 +295,44 @@ final class PartitionSummaries {
     return others.concat(UnsafeByteOperations.unsafeWrap(message));
   }
 
-  private @Nullable ByteString meta(byte[] timeline, Pace pace)
+  private @Nullable ByteString meta(
+      TimelineFacts facts, MemberStatus status, Sight sight, Pace pace)
       throws IOException, InterruptedException {
     FieldSelection fields = query.meta();
     if (fields == null) {
       return null;
     }
-    Optional<byte[]> stored = view.record(RecordTables.META, timeline);
+    Optional<byte[]> stored =
+        sight.isMember()
+            ? presentMeta(facts).map(MetaRecord::value)
+            : keptMeta(facts, status.member());
     if (stored.isEmpty()) {
       return null;
     }
     pace.work(stored.get().length);
     parser.makeRoomFor(stored.get().length);
-    return fields.select(new WireFields(MetaRecord.decode(stored.get()).value()));
+    return fields.select(new WireFields(stored.get()));
+  }
+
+  private Optional<MetaRecord> presentMeta(TimelineFacts facts) throws IOException {
+    return view.record(RecordTables.META, facts.timeline()).map(MetaRecord::decode);
+  }
+
+  private Optional<byte[]> keptMeta(TimelineFacts facts, @Nullable MemberState former)
+      throws IOException {
+    if (former == null) {
+      return Optional.empty();
+    }
+    if (former.getKeptMetaVersion() != 0) {
+      TimelineHead head = facts.head();
+      return KeptMetas.read(view, facts.timeline(), head == null ? 0 : head.epoch(), former);
+    }
+    // Before cluster version 0.6 none is kept. The present one serves if it is older than their
+    // leaving, whose time an adopted member may lack.
+    boolean hasLeftHere = Sight.of(former).top() > former.getAdoptedThrough();
+    return presentMeta(facts)
+        .filter(meta -> hasLeftHere && meta.version() < former.getVersion())
+        .map(MetaRecord::value);
   }
 
   private static int sizeOf(int fieldNumber, @Nullable ByteString content) {

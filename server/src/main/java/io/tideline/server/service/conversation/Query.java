@@ -3,20 +3,26 @@ package io.tideline.server.service.conversation;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.UserMemberships;
+import io.tideline.server.command.delivery.MemberStatus;
+import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.FieldSelection;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a valid request asks of each timeline, prepared once for all of them.
  *
+ * @param member the encoded user whose status decides what is visible; empty for none
  * @param reader null if nothing is counted
  * @param meta null if it is not read
  */
 record Query(
     ListConversationsRequest request,
     StoreDescriptor store,
+    byte[] member,
     PageToken token,
     byte @Nullable [] reader,
     @Nullable FieldFilter messageFilter,
@@ -25,10 +31,24 @@ record Query(
     FieldSelection projection,
     @Nullable FieldSelection meta) {
 
+  /** Of a list by memberships, the member is their user if the store delivers to those. */
   static Query of(ListConversationsRequest request, StoreDescriptor store) {
+    UserMemberships asked = request.getMemberships();
+    boolean hasMember =
+        asked.getPrefixCount() > 0
+            && MemberStatus.decidesIn(store.options())
+            && asked.getStore().equals(store.options().getDelivery().getMembershipStore());
+    return of(
+        request,
+        store,
+        hasMember ? IdentifierCodec.encode(List.of(asked.getPrefix(0))) : new byte[0]);
+  }
+
+  static Query of(ListConversationsRequest request, StoreDescriptor store, byte[] member) {
     return new Query(
         request,
         store,
+        member,
         PageToken.of(request.getPageToken(), store),
         request.getReader().isEmpty() ? null : request.getReader().getBytes(StandardCharsets.UTF_8),
         request.hasMessageFilter() ? FieldFilter.of(request.getMessageFilter()) : null,

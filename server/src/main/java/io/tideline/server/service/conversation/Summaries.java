@@ -13,13 +13,13 @@ import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.NamedTimelines;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.Stores;
@@ -118,7 +118,8 @@ public final class Summaries {
 
   private static SummarizeRequest toRequest(
       Query query, Batch batch, List<Integer> places, ReadOptions read) {
-    SummarizeRequest.Builder request = SummarizeRequest.newBuilder();
+    SummarizeRequest.Builder request =
+        SummarizeRequest.newBuilder().setMember(ByteString.copyFrom(query.member()));
     batch.orderSinceMillis().ifPresent(request::setOrderSinceMs);
     NamedTimelines.Builder named = NamedTimelines.newBuilder();
     for (int place : places) {
@@ -161,7 +162,12 @@ public final class Summaries {
                 ? OptionalLong.of(request.getOrderSinceMs())
                 : OptionalLong.empty(),
             place -> request.getScopes(place).getBytesMax());
-    Result result = read(Query.of(asked, store), batch, asked.getRead(), context);
+    Result result =
+        read(
+            Query.of(asked, store, request.getMember().toByteArray()),
+            batch,
+            asked.getRead(),
+            context);
     return Reply.of(
         SummarizeResponse.newBuilder()
             .addAllSummaries(result.summaries())

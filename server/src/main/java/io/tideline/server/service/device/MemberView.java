@@ -23,6 +23,7 @@ import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.failpoint.SmallLimit;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Limits;
@@ -70,6 +71,7 @@ final class MemberView {
   private final TimelineFacts facts;
   private final TimelineId conversation;
   private final MemberState member;
+  private final Sight sight;
   private final ConversationState state;
   private final long nowMillis;
   private final Budget budget;
@@ -91,10 +93,8 @@ final class MemberView {
             .orElse(ConversationState.getDefaultInstance());
     this.nowMillis = nowMillis;
     this.budget = budget;
-    this.top =
-        MemberIds.isPresent(member)
-            ? Long.MAX_VALUE
-            : member.getPeriodsList().getLast().getThrough();
+    this.sight = Sight.of(member);
+    this.top = sight.top();
   }
 
   static MemberPage read(
@@ -214,8 +214,8 @@ final class MemberView {
     long target = change.getTargetSequenceId();
     boolean isUpdate = change.getChangeType() == ChangeType.CHANGE_TYPE_UPDATED;
     if (told.contains(target)
-        || !MemberIds.mayRead(member, target)
-        || (isUpdate && row.sequenceId() > top)) {
+        || !sight.has(target)
+        || (isUpdate && sight.withholds(row.sequenceId()))) {
       return null;
     }
     try (RowCursor original = rowOf(target)) {
@@ -229,7 +229,7 @@ final class MemberView {
 
   private boolean readWithdrawn(List<Long> targets) throws IOException, InterruptedException {
     for (long target : targets) {
-      boolean isTheirs = MemberIds.mayRead(member, target) && floor(target) == target;
+      boolean isTheirs = sight.has(target) && floor(target) == target;
       if (isTheirs && !add(withdrawalOf(target), target, 0)) {
         return false;
       }
@@ -274,12 +274,12 @@ final class MemberView {
     budget.context.reserve(RowDecoder.ENTRY.measure(value, value.length));
     Entry.Builder entry =
         StoredEntry.decode(value, sequenceId).toBuilder().setSequenceId(sequenceId);
-    if (entry.getEditSequenceId() <= top) {
+    if (!sight.withholds(entry.getEditSequenceId())) {
       return entry;
     }
     // Its memory is taken, but the room does not see it: a megabyte ends the page.
     budget.rowsLeft -= value.length / (Limits.PAGE_BYTES_DEFAULT / Budget.ROWS_MAX);
-    return entry.clearMessage().clearEditSequenceId().setWithheld(true);
+    return sight.told(entry.build()).toBuilder();
   }
 
   private DeviceEvent deleted(long sequenceId) {

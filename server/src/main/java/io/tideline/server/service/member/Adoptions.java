@@ -9,6 +9,7 @@ import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.AdoptMembersRequest;
 import io.tideline.proto.v1.AdoptMembersResponse;
+import io.tideline.proto.v1.ClusterEventKind;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.Meta;
@@ -16,15 +17,17 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.event.EventLog;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
-import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Listing;
@@ -37,10 +40,15 @@ import java.util.TreeMap;
 
 /** MemberService.AdoptMembers. A page that fails may be repeated. */
 public final class Adoptions {
+  /** The annotation of a store that was loaded or copied from one with delivery. */
+  public static final String HAD_DELIVERY = "tideline.had_delivery";
+
   private final Stores stores;
+  private final EventLog events;
   private final MetaListing metas;
 
-  public Adoptions(Stores stores, MetaListing metas) {
+  public Adoptions(Stores stores, MetaListing metas, EventLog events) {
+    this.events = events;
     this.stores = stores;
     this.metas = metas;
   }
@@ -56,8 +64,13 @@ public final class Adoptions {
             .build();
     Listing.Page<Meta> page = metas.page(list, all.memberships(), context);
     Map<Long, List<Command.WriteConversation>> byPartition = new TreeMap<>();
+    boolean isLoaded = store.options().getAnnotations().containsValues(HAD_DELIVERY);
+    int skipped = 0;
     for (Meta record : page.items()) {
-      if (!isWrittenBy(store, record)) {
+      if (isLoaded && !MembershipRecords.namesRanges(record.getFields().getFieldsMap().keySet())) {
+        skipped++;
+      } else if (!isWrittenBy(store, record)
+          && !MembershipRecords.isOfAStranger(record.getFields())) {
         Command.WriteConversation command = adoption(record, all.memberships());
         byPartition
             .computeIfAbsent(
@@ -65,8 +78,19 @@ public final class Adoptions {
             .add(command);
       }
     }
+    if (skipped > 0) {
+      events.add(
+          events
+              .now(
+                  ClusterEventKind.CLUSTER_EVENT_KIND_STORE,
+                  "%d records of %s have no ranges, so their users were not made members; join those who are"
+                      .formatted(skipped, all.memberships().name()))
+              .setStore(store.name())
+              .setFailure(true));
+    }
     return Reply.of(
         AdoptMembersResponse.newBuilder()
+            .setSkippedCount(skipped)
             .setAdoptedCount(write(store, byPartition.values(), context))
             .setNextPageToken(page.nextPageToken())
             .build());

@@ -3,19 +3,25 @@ package io.tideline.server.service.member;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationWrite;
+import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.RouteHint;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.RequestIds;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
@@ -29,6 +35,22 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
         store,
         timeline,
         Identifiers.encode(FieldPath.of("timeline"), true, timeline, store.schema()));
+  }
+
+  /** Encodes a user who can have a membership record for it. */
+  ByteString user(FieldPath path, IdentifierValue named, IdentifierField field) {
+    byte[] user = Identifiers.encodeField(path, named, field);
+    Check.bytes(
+        path,
+        user.length,
+        (long) Limits.IDENTIFIER_BYTES_MAX - key.length,
+        "user and conversation together must fit one identifier");
+    return UnsafeByteOperations.unsafeWrap(user);
+  }
+
+  /** The key of a user's membership record. */
+  byte[] recordOf(ByteString user) {
+    return MembershipRecords.key(user, UnsafeByteOperations.unsafeWrap(key));
   }
 
   PartitionDescriptor partition() {

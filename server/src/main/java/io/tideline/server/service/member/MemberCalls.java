@@ -13,12 +13,9 @@ import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.server.service.backlog.DeliveryWaits;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
-import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.MemberValidator;
 import io.tideline.server.service.validate.MessageValidator;
 import java.util.ArrayList;
@@ -86,13 +83,7 @@ public final class MemberCalls {
       Conversation conversation) {
     List<ByteString> users = new ArrayList<>(named.size());
     for (int i = 0; i < named.size(); i++) {
-      byte[] user = Identifiers.encodeField(path.index(i), named.get(i), field);
-      Check.bytes(
-          path.index(i),
-          user.length,
-          (long) Limits.IDENTIFIER_BYTES_MAX - conversation.key().length,
-          "user and conversation together must fit one identifier");
-      users.add(UnsafeByteOperations.unsafeWrap(user));
+      users.add(conversation.user(path.index(i), named.get(i), field));
     }
     users.sort(ByteString.unsignedLexicographicalComparator());
     return users;

@@ -1,8 +1,10 @@
 package io.tideline.server.service.member;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
+import io.tideline.lsm.RowCursor;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.MemberState;
@@ -13,6 +15,8 @@ import io.tideline.proto.internal.v1.ReadRosterResponse;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMembersResponse;
 import io.tideline.proto.v1.ReadOptions;
+import io.tideline.server.command.CursorRecord;
+import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.TaggedKeys;
@@ -20,12 +24,16 @@ import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.MemberValidator;
+import io.tideline.server.service.validate.UserValidator;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 
 /** Reads the members of conversations, linearizably and from any node. */
 public final class Rosters {
@@ -101,7 +109,35 @@ public final class Rosters {
     try (ReadView view = reads.view(stores.route(store, conversation))) {
       ReadRosterResponse.Builder page = page(view, conversation, request, context);
       ConversationRecords.state(view, conversation).ifPresent(page::setState);
+      if (request.getWithCursors()) {
+        addCursors(view, conversation, page, context);
+      }
       return page.build();
+    }
+  }
+
+  private static void addCursors(
+      ReadView view, byte[] conversation, ReadRosterResponse.Builder page, CallContext context)
+      throws IOException, InterruptedException {
+    long epoch = view.head(conversation).map(head -> head.epoch()).orElse(0L);
+    try (Pace pace = new Pace(context);
+        RowCursor newest =
+            MessageRows.scan(view, conversation, 1, Long.MAX_VALUE, Direction.BACKWARD)
+                .pacedBy(pace::passRow)) {
+      page.setLastMessageId(newest.next() ? newest.sequenceId() : 0);
+      for (NamedMember member : page.getMembersList()) {
+        pace.work(Pace.TIMELINE_BYTES);
+        byte[] reader =
+            UserValidator.textOf(IdentifierCodec.decode(member.getUser().toByteArray()).getFirst())
+                .orElse("")
+                .getBytes(StandardCharsets.UTF_8);
+        Optional<byte[]> stored =
+            reader.length == 0 || reader.length > Limits.READER_BYTES_MAX
+                ? Optional.empty()
+                : view.record(RecordTables.CURSOR, CursorRecord.key(conversation, reader));
+        CursorRecord cursor = stored.isPresent() ? CursorRecord.decode(stored.get()) : null;
+        page.addCursors(cursor != null && cursor.epoch() == epoch ? cursor.sequenceId() : 0);
+      }
     }
   }
 

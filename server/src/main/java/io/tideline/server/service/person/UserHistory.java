@@ -13,15 +13,13 @@ import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.ScanDirection;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
-import io.tideline.proto.v1.SequenceMode;
-import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.member.Rosters;
-import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.user.SightedPages;
@@ -89,9 +87,7 @@ public final class UserHistory {
           .withField(USER.toString())
           .toException();
     }
-    return Sight.of(
-            MemberIds.fields(roster.getMembers(0).getState(), 0), SequenceMode.SEQUENCE_MODE_DENSE)
-        .orElseThrow();
+    return Sight.of(roster.getMembers(0).getState());
   }
 
   /** A scan stays within one period of membership, so a page may take several. */

@@ -58,16 +58,22 @@ public final class MetaBatches {
   private final Forwarding forwarding;
   private final VersionGate versions;
   private final MetaValidator validator;
+  private final MembershipWrites memberships;
 
   public MetaBatches(
-      Stores stores, Forwarding forwarding, VersionGate versions, MetaValidator validator) {
+      Stores stores,
+      Forwarding forwarding,
+      VersionGate versions,
+      MetaValidator validator,
+      MembershipWrites memberships) {
+    this.memberships = memberships;
     this.stores = stores;
     this.forwarding = forwarding;
     this.versions = versions;
     this.validator = validator;
   }
 
-  public Write<Reply> planPut(BatchPutMetaRequest request, CallContext context) {
+  public Write<Reply> planPut(BatchPutMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] requestId = request.getRequestIdBytes().toByteArray();
@@ -79,12 +85,14 @@ public final class MetaBatches {
     List<Command.PutMeta> puts = new ArrayList<>(request.getItemsCount());
     for (BatchPutMetaItem item : request.getItemsList()) {
       FieldPath path = ITEMS.index(puts.size()).field("timeline");
+      byte[] key = Identifiers.encode(path, item.hasTimeline(), item.getTimeline(), store.schema());
       puts.add(
           new Command.PutMeta(
-              Identifiers.encode(path, item.hasTimeline(), item.getTimeline(), store.schema()),
+              key,
               item.getMustNotExist() ? Command.PutMeta.ABSENT : Command.PutMeta.ANY_VERSION,
               StoredEntry.encode(item.getFields()),
-              requestId));
+              requestId,
+              memberships.guards(store, key, item.getFields(), context)));
     }
     List<byte[]> keys = puts.stream().map(Command.PutMeta::timeline).toList();
     ManyTimelines.requireRoom(ITEMS, keys);
@@ -121,7 +129,12 @@ public final class MetaBatches {
 
   public Reply get(BatchGetMetaRequest request, CallContext context) throws Exception {
     MetaValidator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore(), context);
+    return Reply.of(get(request, stores.require(request.getStore(), context), context), context);
+  }
+
+  /** Of a valid request, whose caller has the permissions. At least one meta is not left out. */
+  public BatchGetMetaResponse get(
+      BatchGetMetaRequest request, StoreDescriptor store, CallContext context) throws Exception {
     context.reserve((long) Limits.RESULT_BYTES * request.getTimelinesCount());
     BatchGetMetaResponse.Builder reply = read(request, store, context);
     if (!context.isForwarded() && reply.getResultsList().stream().allMatch(LEFT_OUT::equals)) {
@@ -131,7 +144,7 @@ public final class MetaBatches {
           .setResults(0, first.getResults(0))
           .setSessionToken(reply.getSessionToken().concat(first.getSessionToken()));
     }
-    return Reply.of(reply.build(), context);
+    return reply.build();
   }
 
   private static BatchGetMetaRequest part(BatchGetMetaRequest request, List<Integer> places) {

@@ -84,12 +84,18 @@ public final class MetaCalls {
   private final MetaValidator validator;
   private final MessageValidator messages;
   private final OperationWrites operations;
+  private final MembershipWrites memberships;
 
   /** That no update is lost does not depend on it but on the version each put names. */
   private final UpdateLocks updating = new UpdateLocks();
 
   public MetaCalls(
-      Stores stores, Forwarding forwarding, MessageValidator messages, OperationWrites operations) {
+      Stores stores,
+      Forwarding forwarding,
+      MessageValidator messages,
+      OperationWrites operations,
+      MembershipWrites memberships) {
+    this.memberships = memberships;
     this.stores = stores;
     this.forwarding = forwarding;
     this.validator = new MetaValidator(messages);
@@ -97,7 +103,7 @@ public final class MetaCalls {
     this.operations = operations;
   }
 
-  public Write<Reply> planPut(PutMetaRequest request, CallContext context) {
+  public Write<Reply> planPut(PutMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] key =
@@ -106,7 +112,12 @@ public final class MetaCalls {
     long expected =
         request.getMustNotExist() ? Command.PutMeta.ABSENT : Command.PutMeta.ANY_VERSION;
     Command.PutMeta command =
-        new Command.PutMeta(key, expected, StoredEntry.encode(request.getFields()));
+        new Command.PutMeta(
+            key,
+            expected,
+            StoredEntry.encode(request.getFields()),
+            new byte[0],
+            memberships.guards(store, key, request.getFields(), context));
     return Write.of(context, () -> partition.putMeta(command))
         .map(applied -> putReply(request, store, partition, applied));
   }
@@ -144,8 +155,7 @@ public final class MetaCalls {
   public Write<Reply> planUpdate(UpdateMetaRequest sent, CallContext context) throws Exception {
     validator.validate(sent);
     UpdateMetaRequest request = sent;
-    boolean isAppliedInLog = sent.getOperationsCount() > 0 || sent.hasMode();
-    if (isAppliedInLog) {
+    if (isAppliedInLog(sent)) {
       operations.requireActive();
       if (sent.hasMode()) {
         OperationWrites.requireRights(
@@ -162,6 +172,13 @@ public final class MetaCalls {
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
+    return planUpdate(request, store, key, context);
+  }
+
+  /** Of a valid request, whose caller has the permissions. */
+  public Write<Reply> planUpdate(
+      UpdateMetaRequest request, StoreDescriptor store, byte[] key, CallContext context)
+      throws Exception {
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
     // The put depends on what was read, so it is decided where that can be read.
     Optional<Reply> elsewhere =
@@ -170,14 +187,18 @@ public final class MetaCalls {
     if (elsewhere.isPresent()) {
       return Write.done(elsewhere.get());
     }
-    if (isAppliedInLog) {
+    if (isAppliedInLog(request)) {
       return operate(request, store, partition, key, context);
     }
     return updating.exclusive(
         partition.partitionId(),
         key,
         context,
-        () -> update(sent, store, partition, key, 0, context));
+        () -> update(request, store, partition, key, 0, context));
+  }
+
+  private static boolean isAppliedInLog(UpdateMetaRequest request) {
+    return request.getOperationsCount() > 0 || request.hasMode();
   }
 
   private Write<Reply> operate(
@@ -192,6 +213,7 @@ public final class MetaCalls {
             .putAllOperations(request.getOperationsMap())
             .setRequestId(request.getRequestId())
             .setCreateIfAbsent(request.getCreateIfAbsent())
+            .setOfMembership(memberships.guards(store, key, request, context))
             .setOmitValues(request.getOmitValues());
     if (request.hasMode()) {
       update.setMode(request.getMode()).addAllLaterRequestIds(request.getLaterRequestIdsList());
@@ -250,7 +272,12 @@ public final class MetaCalls {
                     request.getRemoveFieldsList()),
                 "DeleteMeta");
     Command.PutMeta command =
-        new Command.PutMeta(key, present.version(), StoredEntry.encode(merged));
+        new Command.PutMeta(
+            key,
+            present.version(),
+            StoredEntry.encode(merged),
+            new byte[0],
+            memberships.guards(store, key, request, context));
     return Write.of(context, () -> partition.putMeta(command), PutMetaResult.Done.class::isInstance)
         .map(
             applied ->
@@ -371,7 +398,8 @@ public final class MetaCalls {
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
-    return Write.of(context, () -> partition.deleteMeta(new Command.DeleteMeta(key)))
+    Command.DeleteMeta command = new Command.DeleteMeta(key, stores.guardOf(store).isPresent());
+    return Write.of(context, () -> partition.deleteMeta(command))
         .map(
             applied ->
                 Reply.of(

@@ -2,6 +2,7 @@ package io.tideline.server.service.repair;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 
+import com.google.protobuf.ByteString;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
@@ -71,7 +72,11 @@ public final class Inspections {
       long bytes = (long) probe.getConversation().size() + probe.getUser().size();
       Check.bytes(PROBES, bytes, IdentifierCodec.ENCODED_BYTES_MAX, "use shorter identifiers");
     }
-    return Reply.of(ask(store, partition, request.getProbesList(), context), context);
+    return Reply.of(
+        context.isForwarded()
+            ? readHere(store, partition, request.getProbesList(), context)
+            : ask(store, partition, request.getProbesList(), context),
+        context);
   }
 
   /** The answers to at most {@link #PROBES_MAX} probes, of any partitions. */
@@ -90,6 +95,22 @@ public final class Inspections {
       }
     }
     return facts;
+  }
+
+  /** What the conversation knows of the user in a membership record's key, linearizably. */
+  public ConversationFacts member(StoreDescriptor store, byte[] recordKey, CallContext context)
+      throws Exception {
+    ConversationProbe probe = probeOf(recordKey);
+    return ask(store, partitionOf(probe, store), List.of(probe), context).getFacts(0);
+  }
+
+  static ConversationProbe probeOf(byte[] recordKey) {
+    int userBytes = IdentifierCodec.prefixes(recordKey).getFirst().length;
+    ByteString both = ByteString.copyFrom(recordKey);
+    return ConversationProbe.newBuilder()
+        .setUser(both.substring(0, userBytes))
+        .setConversation(both.substring(userBytes))
+        .build();
   }
 
   /** The answer without probes. */
@@ -113,7 +134,7 @@ public final class Inspections {
       List<ConversationProbe> probes,
       CallContext context)
       throws Exception {
-    if (!forwarding.hasReplica(partition) && !context.isForwarded()) {
+    if (!forwarding.hasReplica(partition)) {
       InspectRequest request =
           InspectRequest.newBuilder()
               .setPartitionId(partition.partitionId())
@@ -126,6 +147,15 @@ public final class Inspections {
           InspectResponse.parser(),
           context);
     }
+    return readHere(store, partition, probes, context);
+  }
+
+  private InspectResponse readHere(
+      StoreDescriptor store,
+      PartitionDescriptor partition,
+      List<ConversationProbe> probes,
+      CallContext context)
+      throws Exception {
     try (ReadView view = view(stores.partition(store, partition), context);
         Pace pace = new Pace(context)) {
       InspectResponse.Builder answer =

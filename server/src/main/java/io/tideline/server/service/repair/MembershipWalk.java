@@ -1,6 +1,5 @@
 package io.tideline.server.service.repair;
 
-import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.manager.StoreDescriptor;
@@ -10,10 +9,10 @@ import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.MembershipRepair;
 import io.tideline.proto.v1.Message;
 import io.tideline.server.command.MetaRecord;
+import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.erasure.Progress;
-import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import java.io.IOException;
@@ -22,10 +21,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes back the joins and leaves that membership records have, and their conversations have lost.
+ * Makes membership records say what their conversations know. A restore may have lost joins and
+ * leaves, and applications may have overwritten ranges. The application's fields stay.
  */
 final class MembershipWalk implements Walk {
 
@@ -34,6 +35,9 @@ final class MembershipWalk implements Walk {
   /** Null for the first record. */
   private byte @Nullable [] from;
 
+  private long memberCount;
+  private long strangerCount;
+
   MembershipWalk(Inspections inspections) {
     this.inspections = inspections;
   }
@@ -41,33 +45,32 @@ final class MembershipWalk implements Walk {
   @Override
   public Progress step(Partition partition, StoreDescriptor conversations, CallContext context)
       throws Exception {
-    long deliveryId = conversations.options().getDeliveryId();
-    Map<ConversationProbe, Long> versions = new LinkedHashMap<>();
+    Map<ConversationProbe, Message> records = new LinkedHashMap<>();
     byte[] next;
     try (ReadView view = Inspections.view(partition, context)) {
-      next = read(view, deliveryId, versions);
+      next = read(view, records);
     }
     Map<ConversationProbe, ConversationFacts> facts =
-        inspections.facts(conversations, versions.keySet(), context);
+        inspections.facts(conversations, records.keySet(), context);
     List<DeliveryWrite> writes = new ArrayList<>();
-    versions.forEach(
-        (probe, version) -> {
-          ConversationFacts truth = Objects.requireNonNull(facts.get(probe));
-          if (truth.getMember().getVersion() < version) {
-            MembershipRepair.Builder repair =
-                MembershipRepair.newBuilder().setUser(probe.getUser()).setLostVersion(version);
-            if (truth.hasMember()) {
-              repair.setState(truth.getMember());
-            }
-            writes.add(
-                DeliveryWrite.newBuilder()
-                    .setDeliveryId(deliveryId)
-                    .setConversation(probe.getConversation())
-                    .setRepairMembership(repair)
-                    .build());
-          }
-        });
+    records.forEach(
+        (probe, record) ->
+            repairOf(record, Objects.requireNonNull(facts.get(probe)), conversations)
+                .ifPresent(
+                    repair ->
+                        writes.add(
+                            DeliveryWrite.newBuilder()
+                                .setDeliveryId(conversations.options().getDeliveryId())
+                                .setConversation(probe.getConversation())
+                                .setRepairMembership(repair.setUser(probe.getUser()))
+                                .build())));
     Walk.write(partition, writes, context);
+    long members =
+        writes.stream()
+            .filter(write -> write.getRepairMembership().getState().getVersion() != 0)
+            .count();
+    memberCount += members;
+    strangerCount += writes.size() - members;
     if (next == null) {
       return Progress.DONE;
     }
@@ -75,9 +78,42 @@ final class MembershipWalk implements Walk {
     return Progress.MOVED;
   }
 
-  /** Notes the versions of a page, and returns where the next begins; null after the last. */
-  private byte @Nullable [] read(
-      ReadView view, long deliveryId, Map<ConversationProbe, Long> versions) throws IOException {
+  @Override
+  public String report() {
+    return memberCount + strangerCount == 0
+        ? ""
+        : "corrected the ranges in %d membership records of members, and in %d of users who are none"
+            .formatted(memberCount, strangerCount);
+  }
+
+  private static Optional<MembershipRepair.Builder> repairOf(
+      Message record, ConversationFacts truth, StoreDescriptor conversations) {
+    long deliveryId = conversations.options().getDeliveryId();
+    long version = MembershipRecords.version(record, deliveryId);
+    MembershipRepair.Builder repair = MembershipRepair.newBuilder().setLostVersion(version);
+    if (truth.hasMember()) {
+      // A record that is only behind is written by its conversation's partition.
+      boolean isBehind = version >= 0 && version < truth.getMember().getVersion();
+      return isBehind
+              || MembershipRecords.merge(record, truth.getMember(), deliveryId).equals(record)
+          ? Optional.empty()
+          : Optional.of(repair.setState(truth.getMember()));
+    }
+    if (version > 0) {
+      return Optional.of(repair);
+    }
+    // A record with ranges may await its adoption, and opens no conversation with a roster.
+    boolean allowsAll = !MembershipRecords.namesRanges(record.getFieldsMap().keySet());
+    return allowsAll
+            && MemberStatus.of(truth).hasRoster()
+            && MemberStatus.decidesIn(conversations.options())
+        ? Optional.of(repair.setState(MembershipRecords.STRANGER))
+        : Optional.empty();
+  }
+
+  /** Fills a page, and returns where the next begins; null after the last. */
+  private byte @Nullable [] read(ReadView view, Map<ConversationProbe, Message> page)
+      throws IOException {
     int count = 0;
     long bytes = 0;
     try (RecordCursor records = view.records(RecordTables.META, from, null)) {
@@ -88,16 +124,9 @@ final class MembershipWalk implements Walk {
         }
         byte[] fields = MetaRecord.decode(records.value()).value();
         bytes += key.length + fields.length;
-        long version = MembershipRecords.version(Message.parseFrom(fields), deliveryId);
-        int userBytes = IdentifierCodec.prefixes(key).getFirst().length;
-        if (version != MembershipRecords.FOREIGN && userBytes < key.length) {
-          ByteString both = ByteString.copyFrom(key);
-          versions.put(
-              ConversationProbe.newBuilder()
-                  .setUser(both.substring(0, userBytes))
-                  .setConversation(both.substring(userBytes))
-                  .build(),
-              version);
+        ConversationProbe probe = Inspections.probeOf(key);
+        if (!probe.getConversation().isEmpty()) {
+          page.put(probe, Message.parseFrom(fields));
         }
       }
     }

@@ -12,15 +12,17 @@ import java.util.Optional;
 /**
  * The repair that a conversation store and its two targets need. It follows from the catalog alone.
  *
- * @param stamp changes with each restore, recovery and replaced store
+ * @param stamp changes with each restore, recovery, replaced store and repair of memberships
  * @param affected the stores whose partitions need it
+ * @param hasLostWrites false if only applications may have damaged membership records
  */
 record RepairOrder(
     StoreDescriptor conversations,
     StoreDescriptor inboxes,
     StoreDescriptor memberships,
     long stamp,
-    List<StoreDescriptor> affected) {
+    List<StoreDescriptor> affected,
+    boolean hasLostWrites) {
 
   /** Empty without delivery, and while a target is missing. */
   static Optional<RepairOrder> of(StoreDescriptor conversations, Catalog catalog) {
@@ -42,8 +44,14 @@ record RepairOrder(
       // A target that was created later may have replaced one, and has to be filled.
       affected = List.of(conversations);
     }
+    boolean hasLostWrites = !affected.isEmpty();
+    int repairs = conversations.facts().getMembershipRepairs();
+    if (repairs > 0 && affected.size() < all.size()) {
+      affected = List.of(conversations, memberships);
+    }
+    long stamp = stamp(all, recovery + ((long) repairs << Integer.SIZE));
     return Optional.of(
-        new RepairOrder(conversations, inboxes, memberships, stamp(all, recovery), affected));
+        new RepairOrder(conversations, inboxes, memberships, stamp, affected, hasLostWrites));
   }
 
   List<StoreDescriptor> stores() {

@@ -3,13 +3,16 @@ package io.tideline.server.service.repair;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.DeliveryWrite;
+import io.tideline.proto.v1.ClusterEventKind;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.Router;
 import io.tideline.server.clock.Periodic;
 import io.tideline.server.clock.Scheduler;
+import io.tideline.server.event.EventLog;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.CallMemory;
+import io.tideline.server.service.routing.Stores;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -52,6 +55,8 @@ public final class Repairer implements AutoCloseable {
 
   private final Catalog catalog;
   private final Router router;
+  private final Stores stores;
+  private final EventLog events;
   private final Inspections inspections;
   private final RepairStatus status;
   private final CallMemory memory;
@@ -63,12 +68,16 @@ public final class Repairer implements AutoCloseable {
   public Repairer(
       Catalog catalog,
       Router router,
+      Stores stores,
+      EventLog events,
       Inspections inspections,
       RepairStatus status,
       CallMemory memory,
       Scheduler scheduler) {
     this.catalog = catalog;
     this.router = router;
+    this.stores = stores;
+    this.events = events;
     this.inspections = inspections;
     this.status = status;
     this.memory = memory;
@@ -133,11 +142,24 @@ public final class Repairer implements AutoCloseable {
 
   private Walk walkOf(StoreDescriptor store, RepairOrder order) {
     if (store.storeId() == order.conversations().storeId()) {
-      return new ConversationWalk();
+      return store.facts().getMembershipRepairs() > 0
+          ? new RosterWalk(stores, order.hasLostWrites())
+          : new ConversationWalk();
     }
     return store.storeId() == order.inboxes().storeId()
         ? new InboxWalk(inspections)
         : new MembershipWalk(inspections);
+  }
+
+  private void report(Walk walk, StoreDescriptor store, PartitionDescriptor partition) {
+    if (!walk.report().isEmpty()) {
+      String text =
+          "the repair of partition %d of %s %s"
+              .formatted(partition.partitionId(), store.name(), walk.report());
+      LOG.warn(text);
+      events.add(
+          events.now(ClusterEventKind.CLUSTER_EVENT_KIND_STORE, text).setStore(store.name()));
+    }
   }
 
   /** Whether another step is due at once. */
@@ -156,6 +178,7 @@ public final class Repairer implements AutoCloseable {
       }
       Walk.Progress progress = walk.step(partition, order.conversations(), context);
       if (progress == Walk.Progress.DONE) {
+        report(walk, store, descriptor);
         DeliveryWrite stamp =
             DeliveryWrite.newBuilder().setRepairedStamp(missing.getAsLong()).build();
         Walk.write(partition, List.of(stamp), context);

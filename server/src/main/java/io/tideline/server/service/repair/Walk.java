@@ -26,6 +26,11 @@ interface Walk {
   Progress step(Partition partition, StoreDescriptor conversations, CallContext context)
       throws Exception;
 
+  /** What it has repaired, for the operator; empty if nothing is worth telling. */
+  default String report() {
+    return "";
+  }
+
   /** Applies writes as one log entry. */
   static void write(Partition partition, List<DeliveryWrite> writes, CallContext context)
       throws Exception {

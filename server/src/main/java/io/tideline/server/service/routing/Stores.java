@@ -8,8 +8,11 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STALE_EPOCH;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 
 import io.tideline.lsm.MemoryOnly;
+import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.RouteHint;
@@ -17,6 +20,7 @@ import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.Router;
 import io.tideline.server.cluster.Members;
+import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
@@ -26,10 +30,13 @@ import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.validate.StoreValidator;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.slowlog.Phase;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** Finds stores by name and partitions by identifier, or says why not. */
 public final class Stores {
@@ -47,6 +54,11 @@ public final class Stores {
   private final LocalReplicas localReplicas;
   private final Members members;
   private final StoreProtos protos;
+
+  /** The conversation stores of one image, by the names of their membership stores. */
+  private record Guards(CatalogImage image, Map<String, StoreDescriptor> byName) {}
+
+  private volatile @Nullable Guards guards;
 
   public Stores(
       Catalog catalog,
@@ -153,6 +165,27 @@ public final class Stores {
 
   public StoreDescriptor requireMembershipStore(StoreDescriptor conversations) {
     return requireTarget(conversations, conversations.options().getDelivery().getMembershipStore());
+  }
+
+  /** The conversation store whose members alone decide the ranges in this store's meta. */
+  @SuppressWarnings("ReferenceEquality") // Each change makes a new image.
+  public Optional<StoreDescriptor> guardOf(StoreDescriptor store) {
+    CatalogImage image = catalog.image();
+    Guards known = guards;
+    if (known == null || known.image() != image) {
+      known = new Guards(image, new HashMap<>());
+      for (StoreDescriptor one : image.stores()) {
+        if (one.state() == StoreState.LIVE && MemberStatus.decidesIn(one.options())) {
+          known.byName().put(one.options().getDelivery().getMembershipStore(), one);
+        }
+      }
+      guards = known;
+    }
+    return Optional.ofNullable(known.byName().get(store.name()))
+        .filter(
+            one ->
+                store.schema().size() == one.schema().size() + 1
+                    && versions().isActive(ClusterVersion.V0_6));
   }
 
   private StoreDescriptor requireTarget(StoreDescriptor conversations, String name) {

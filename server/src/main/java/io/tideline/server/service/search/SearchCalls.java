@@ -34,6 +34,7 @@ import io.tideline.proto.v1.SearchPage;
 import io.tideline.proto.v1.SearchScope;
 import io.tideline.proto.v1.SortKey;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.search.query.CompiledSearch;
 import io.tideline.server.search.query.Groups;
 import io.tideline.server.search.query.HitPage;
@@ -131,6 +132,10 @@ public final class SearchCalls {
             return page(round, request.getPage(), hits, context);
           }
           round.narrowTo(request.getUser(), context);
+          if (!round.member.isEmpty() && gate.isActiveHere(ClusterVersion.V0_6)) {
+            return page(round, request.getPage(), hits, context);
+          }
+          // Partitions may go by the membership records.
           Reply reply;
           List<TimelineSight> searched;
           do {
@@ -350,6 +355,7 @@ public final class SearchCalls {
     private final IndexSchema schema;
     private Scope scope;
     private boolean isForUser;
+    private ByteString member = ByteString.EMPTY;
     private ByteString walked = ByteString.EMPTY;
     private SearchCoverage coverage = SearchCoverage.getDefaultInstance();
 
@@ -374,6 +380,9 @@ public final class SearchCalls {
       scope = ofUser.narrow(all, user, memberships);
       walked = ofUser.walked();
       isForUser = true;
+      if (MemberStatus.decidesIn(all.conversations().options())) {
+        member = ByteString.copyFrom(all.user(FieldPath.of("user"), user));
+      }
     }
 
     SearchPlan.Builder plan() {
@@ -382,6 +391,7 @@ public final class SearchCalls {
           .setSchema(schema)
           .setPrefix(ByteString.copyFrom(scope.prefix()))
           .addAllSights(scope.sights())
+          .setMember(member)
           .setQuery(asked.query());
     }
 

@@ -7,9 +7,9 @@ import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.Unread;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.Saturated;
-import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.records.UnreadTally;
 
 /**

@@ -2,9 +2,9 @@ package io.tideline.server.service.user;
 
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.read.PageReader;
 import io.tideline.server.service.read.Saturated;
-import io.tideline.server.service.read.Sight;
 import org.jspecify.annotations.Nullable;
 
 /**

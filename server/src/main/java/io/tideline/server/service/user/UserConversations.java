@@ -34,7 +34,8 @@ public final class UserConversations {
               request.getNamed().getTimelinesList(),
               TIMELINES::index,
               context,
-              sights -> conversations.list(request, sights::get, context));
+              sights ->
+                  conversations.list(request, sights::get, gate.member(store, context), context));
       case PREFIX ->
           gate.list(
               store,
@@ -46,6 +47,7 @@ public final class UserConversations {
                           .setPrefix(TimelinePrefix.newBuilder().addAllFields(prefix))
                           .build(),
                       _ -> sight,
+                      gate.member(store, context),
                       context));
       case MEMBERSHIPS -> ofMemberships(request, context);
       case SELECTION_NOT_SET ->

@@ -17,6 +17,7 @@ import io.tideline.proto.v1.ListCursorsResponse;
 import io.tideline.proto.v1.SetCursorsRequest;
 import io.tideline.proto.v1.UnreadResult;
 import io.tideline.server.access.UserPermit;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Handler;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -24,7 +25,6 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.UserErrors;
-import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.records.CursorCalls;
 import io.tideline.server.service.records.CursorWrites;
@@ -202,7 +202,8 @@ public final class UserCursors {
           told.setError(UserErrors.cut(result.getError()));
         } else {
           told.setUnread(
-              counts.cut(result.getUnread(), request.getTimelines(place), sights.get(place)));
+              counts.cut(
+                  result.getUnread(), request.getTimelines(place), sights.get(place).unread()));
         }
       } catch (FailureException | IOException e) {
         told.setError(UserErrors.toItemError(e));

@@ -17,13 +17,15 @@ import io.tideline.proto.v1.UserTimelines;
 import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.access.UserPermit;
 import io.tideline.server.catalog.Catalog;
+import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.identifier.IdentifierTooLargeException;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.read.Sight;
+import io.tideline.server.service.read.MemberStatuses;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.rpc.ServiceTable;
 import io.tideline.server.service.validate.Identifiers;
@@ -64,9 +66,16 @@ public final class UserGate {
   private final Catalog catalog;
   private final Stores stores;
   private final Memberships memberships;
+  private final MemberStatuses statuses;
   private final InstantSource clock;
 
-  public UserGate(Catalog catalog, Stores stores, Memberships memberships, InstantSource clock) {
+  public UserGate(
+      Catalog catalog,
+      Stores stores,
+      Memberships memberships,
+      MemberStatuses statuses,
+      InstantSource clock) {
+    this.statuses = statuses;
     this.catalog = catalog;
     this.stores = stores;
     this.memberships = memberships;
@@ -232,6 +241,13 @@ public final class UserGate {
       }
       keys.add(key);
     }
+    if (goesByRosters(rule, store) && !keys.isEmpty()) {
+      return byRosters(
+          store,
+          new RosterSights(statuses, memberships, records, user, keys, context),
+          where,
+          read);
+    }
     Memberships.@Nullable Known[] found =
         memberships.find(records, user, keys, store.options().getSequenceMode(), context);
     List<Sight> sights = new ArrayList<>(found.length);
@@ -246,6 +262,47 @@ public final class UserGate {
     Reply reply = read.with(sights);
     requireBelieved(oldestMillis);
     return reply;
+  }
+
+  private static boolean goesByRosters(PolicyRule rule, StoreDescriptor store) {
+    return MemberStatus.decidesIn(store.options())
+        && rule.getMembershipStore().equals(store.options().getDelivery().getMembershipStore());
+  }
+
+  /** The end user, encoded, if rosters decide what they see of a store; else empty. */
+  byte[] member(String name, CallContext context) {
+    StoreDescriptor store = store(name, context);
+    return goesByRosters(context.userPermit().ruleOn(name), store)
+        ? IdentifierCodec.encode(
+            List.of(self(store, IdentifierValue.getDefaultInstance(), context)))
+        : new byte[0];
+  }
+
+  /** Reads until the sights after the read are those that it has used. */
+  private Reply byRosters(StoreDescriptor first, RosterSights rosters, Where where, Read read)
+      throws Exception {
+    CallContext context = rosters.context();
+    StoreDescriptor store = first;
+    List<Optional<Sight>> sights = rosters.read(store, false);
+    if (!sights.stream().allMatch(sight -> sight.filter(Sight::isMember).isPresent())) {
+      sights = rosters.read(store, true); // The replica may lack a join.
+    }
+    while (true) {
+      int stranger = sights.indexOf(Optional.<Sight>empty());
+      if (stranger >= 0) {
+        throw notHis(context.userPermit(), store.name(), where.of(stranger));
+      }
+      Reply reply = read.with(sights.stream().map(Optional::orElseThrow).toList());
+      // After a move, another replica may have answered the read.
+      StoreDescriptor now = store(store.name(), context);
+      List<Optional<Sight>> after = rosters.read(now, !now.equals(store));
+      if (after.equals(sights)) {
+        return reply;
+      }
+      context.refuseIfOver();
+      store = now;
+      sights = after;
+    }
   }
 
   /** Refuses an answer by records that were read too long ago. */

@@ -1,11 +1,15 @@
 package io.tideline.server.service.validate;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 
 import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListMembersRequest;
+import io.tideline.proto.v1.QueryMembersRequest;
 import io.tideline.proto.v1.SetConversationTtlRequest;
+import io.tideline.proto.v1.UpdateMemberRequest;
+import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
@@ -57,11 +61,41 @@ public final class MemberValidator {
     }
   }
 
+  public static void validate(UpdateMemberRequest request) {
+    FieldPath operations = FieldPath.of("operations");
+    Check.required(request.getOperationsCount() > 0, operations, "name the fields to change");
+    for (String name : MembershipRecords.CLUSTER_FIELDS) {
+      if (request.containsOperations(name)) {
+        throw Check.refuse(
+            ERROR_REASON_INVALID_NAME,
+            operations,
+            name,
+            "none of " + String.join(", ", MembershipRecords.CLUSTER_FIELDS),
+            "names " + name + ", which only joining and leaving change; choose another field");
+      }
+    }
+  }
+
+  public static void validate(QueryMembersRequest request) {
+    Check.range(
+        FieldPath.of("at_sequence_id"),
+        request.getAtSequenceId(),
+        0,
+        Long.MAX_VALUE,
+        "give 0 for the present members");
+    FilterValidator.validate(FieldPath.of("filter"), request.hasFilter(), request.getFilter());
+    validateLimit(request.hasLimit(), request.getLimit());
+  }
+
   public static void validate(ListMembersRequest request) {
-    if (request.hasLimit()) {
+    validateLimit(request.hasLimit(), request.getLimit());
+  }
+
+  private static void validateLimit(boolean isGiven, int limit) {
+    if (isGiven) {
       Check.range(
           FieldPath.of("limit"),
-          request.getLimit(),
+          limit,
           1,
           Limits.PAGE_ENTRIES_MAX,
           "read the rest in further pages");

@@ -389,7 +389,9 @@ public final class TimelineEdits {
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
     WriteOutcome.Applied<DeleteTimelineResult> applied =
-        context.awaitApplied(partition.deleteTimeline(new Command.DeleteTimeline(key)));
+        context.awaitApplied(
+            partition.deleteTimeline(
+                new Command.DeleteTimeline(key, stores.guardOf(store).isPresent())));
     return switch (applied.result()) {
       case DeleteTimelineResult.Done done -> {
         DeleteTimelineResponse.Builder reply =

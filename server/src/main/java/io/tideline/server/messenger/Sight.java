@@ -1,14 +1,14 @@
-package io.tideline.server.service.read;
+package io.tideline.server.messenger;
 
 import com.google.common.math.LongMath;
 import com.google.common.primitives.Longs;
+import io.tideline.proto.internal.v1.MemberPeriod;
+import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Value;
-import io.tideline.server.projection.Projector;
-import io.tideline.server.service.error.Limits;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -28,18 +28,21 @@ import org.jspecify.annotations.Nullable;
  * @param ranges at least one; ascending, with ids between each two
  * @param isMember whether he still belongs to the timeline, so that its meta is his
  * @param isWhole whether nothing is hidden from him
+ * @param counted the ids that can be unread; at least one range, which may be empty
  */
-public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
+public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<Range> counted) {
 
   /** The largest id that an entry can have. */
-  public static final long OPEN = Limits.SEQUENCE_ID_ABOVE_ALL - 1;
+  public static final long OPEN = Long.MAX_VALUE - 1;
 
   /** The fields of a membership record that count. */
   public static final List<String> FIELDS = List.of("after", "through", "earlier");
 
   /** Of his own timelines. */
-  public static final Sight WHOLE =
-      new Sight(List.of(new Range(Limits.SEQUENCE_ID_BELOW_ALL, OPEN)), true, true);
+  public static final Sight WHOLE = new Sight(List.of(new Range(Long.MIN_VALUE, OPEN)), true, true);
+
+  /** Of a stranger. */
+  public static final Sight NONE = new Sight(List.of(new Range(0, 0)), false, false);
 
   /**
    * Of a membership's former ranges the last so many count: each is memory, and may cost a read.
@@ -60,13 +63,39 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
     }
   }
 
+  /** One in which every visible id can be unread. */
+  public Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
+    this(ranges, isMember, isWhole, ranges);
+  }
+
+  /**
+   * What a present or former member sees: their periods and their history. History is never unread,
+   * and nothing is once they have left.
+   */
+  public static Sight of(MemberState member) {
+    List<Range> periods = new ArrayList<>(member.getPeriodsCount());
+    for (MemberPeriod period : member.getPeriodsList()) {
+      periods.add(new Range(period.getAfter(), period.hasThrough() ? period.getThrough() : OPEN));
+    }
+    List<Range> ranges = periods;
+    if (member.getHistoryThrough() > 0) {
+      ranges = new ArrayList<>(periods);
+      ranges.add(new Range(0, member.getHistoryThrough()));
+      ranges = merged(ranges);
+    }
+    long top = periods.getLast().through();
+    return top == OPEN
+        ? new Sight(ranges, true, ranges.getLast().after() == 0, periods)
+        : new Sight(ranges, false, false, List.of(new Range(top, top)));
+  }
+
   /**
    * What a membership record allows; empty if it cannot be read.
    *
    * @param mode of the store that it is about
    */
   public static Optional<Sight> of(Map<String, Value> fields, SequenceMode mode) {
-    long lowest = TimelineReads.firstIdOf(mode) - 1;
+    long lowest = belowFirstId(mode);
     Value after = fields.get("after");
     Value through = fields.get("through");
     Value earlier = fields.get("earlier");
@@ -101,7 +130,7 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
 
   /** Of a record that has only "after". */
   public static Sight after(long after, SequenceMode mode) {
-    long lowest = TimelineReads.firstIdOf(mode) - 1;
+    long lowest = belowFirstId(mode);
     return of(List.of(range(after, OPEN, lowest)), true, lowest);
   }
 
@@ -109,6 +138,10 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
     Range first = merged.getFirst();
     return new Sight(
         merged, isMember, isMember && first.after() == lowest && first.through() == OPEN);
+  }
+
+  private static long belowFirstId(SequenceMode mode) {
+    return mode == SequenceMode.SEQUENCE_MODE_MANUAL ? Long.MIN_VALUE : 0;
   }
 
   private static Range range(long after, long through, long lowest) {
@@ -138,6 +171,11 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
     return true;
   }
 
+  /** The part of it that can be unread. */
+  public Sight unread() {
+    return counted.equals(ranges) ? this : new Sight(counted, isMember, false);
+  }
+
   /** No id above it is his. */
   public long top() {
     return ranges.getLast().through();
@@ -161,8 +199,19 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
 
   /** An entry that it {@link #shows}; without content if that was edited after the last range. */
   public Entry told(Entry entry) {
-    long edit = entry.getEditSequenceId();
-    return edit != 0 && edit > top() ? Projector.withhold(entry) : entry;
+    return withholds(entry.getEditSequenceId())
+        ? entry.toBuilder().clearMessage().clearEditSequenceId().setWithheld(true).build()
+        : entry;
+  }
+
+  /** Whether the edit with this id came after the last range; 0 stands for no edit. */
+  public boolean withholds(long editId) {
+    return editId != 0 && editId > top();
+  }
+
+  /** Whether the content of a message is visible, given its last edit. */
+  public boolean showsContent(long id, long editId) {
+    return has(id) && !withholds(editId);
   }
 
   /** The first range that does not end before an id. */
@@ -208,7 +257,8 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
     long count = 0;
     for (Range range : ranges) {
       long more =
-          Saturated.minus(Math.min(through, range.through()), Math.max(after, range.after()));
+          LongMath.saturatedSubtract(
+              Math.min(through, range.through()), Math.max(after, range.after()));
       count = LongMath.saturatedAdd(count, Math.max(0, more));
     }
     return count;
@@ -233,6 +283,6 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
 
   /** The same with all of his ranges. */
   public Coverage.Builder cut(Coverage whole) {
-    return cut(whole, Limits.SEQUENCE_ID_BELOW_ALL);
+    return cut(whole, Long.MIN_VALUE);
   }
 }

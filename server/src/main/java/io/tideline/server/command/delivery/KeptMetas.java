@@ -1,0 +1,96 @@
+package io.tideline.server.command.delivery;
+
+import com.google.common.base.Utf8;
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RecordCursor;
+import io.tideline.lsm.WriteBatch;
+import io.tideline.proto.internal.v1.KeptMeta;
+import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.Value;
+import io.tideline.server.command.format.ProtoFormat;
+import io.tideline.server.command.format.RecordTables;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The meta that former members keep, so that their list has a title and tells of no later one. All
+ * who left at one version of the meta share a record.
+ */
+public final class KeptMetas {
+
+  /** Room for a title and the address of a picture. */
+  private static final int BYTES_MAX = 4 << 10;
+
+  /** The tags and lengths around a field. */
+  private static final int FIELD_BYTES = 9;
+
+  /** Bounds one command. The timeline's new epoch hides the others. */
+  private static final int DELETED_MAX = 1_000;
+
+  private KeptMetas() {}
+
+  public static void put(WriteBatch out, byte[] conversation, long epoch, long version, byte[] meta)
+      throws IOException {
+    byte[] fields =
+        meta.length <= BYTES_MAX
+            ? meta
+            : ProtoFormat.encode(smallestFields(Message.parseFrom(meta)));
+    KeptMeta kept =
+        KeptMeta.newBuilder().setEpoch(epoch).setFields(ByteString.copyFrom(fields)).build();
+    out.putRecord(
+        RecordTables.TAGGED,
+        TaggedKeys.keptMeta(conversation, version),
+        kept.toByteArray(),
+        WriteBatch.NEVER);
+  }
+
+  private static Message smallestFields(Message meta) {
+    List<Map.Entry<String, Value>> fields = new ArrayList<>(meta.getFieldsMap().entrySet());
+    fields.sort(Comparator.comparingInt(KeptMetas::sizeOf).thenComparing(Map.Entry::getKey));
+    Message.Builder kept = Message.newBuilder();
+    int bytes = 0;
+    for (Map.Entry<String, Value> field : fields) {
+      bytes += sizeOf(field);
+      if (bytes <= BYTES_MAX) {
+        kept.putFields(field.getKey(), field.getValue());
+      }
+    }
+    return kept.build();
+  }
+
+  private static int sizeOf(Map.Entry<String, Value> field) {
+    return FIELD_BYTES + Utf8.encodedLength(field.getKey()) + field.getValue().getSerializedSize();
+  }
+
+  /** The encoded fields that a former member keeps. */
+  public static Optional<byte[]> read(
+      ReadView view, byte[] conversation, long epoch, MemberState member) throws IOException {
+    Optional<byte[]> stored =
+        view.record(
+            RecordTables.TAGGED, TaggedKeys.keptMeta(conversation, member.getKeptMetaVersion()));
+    return stored.isEmpty()
+        ? stored
+        : Optional.of(KeptMeta.parseFrom(stored.get()))
+            .filter(kept -> kept.getEpoch() == epoch)
+            .map(kept -> kept.getFields().toByteArray());
+  }
+
+  /** With the timeline. */
+  public static void delete(ReadView view, WriteBatch out, byte[] conversation) throws IOException {
+    try (RecordCursor records =
+        view.records(
+            RecordTables.TAGGED,
+            TaggedKeys.keptMeta(conversation, 0),
+            TaggedKeys.keptMeta(conversation, Long.MAX_VALUE))) {
+      for (int count = 0; count < DELETED_MAX && records.next(); count++) {
+        out.deleteRecord(RecordTables.TAGGED, records.key());
+      }
+    }
+  }
+}

@@ -1,0 +1,131 @@
+package io.tideline.server.service.member;
+
+import com.google.protobuf.ByteString;
+import io.tideline.manager.ClusterVersion;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.internal.v1.ReadRosterRequest;
+import io.tideline.proto.internal.v1.ReadRosterResponse;
+import io.tideline.proto.v1.BatchGetMetaRequest;
+import io.tideline.proto.v1.BatchGetMetaResult;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.QueryMembersRequest;
+import io.tideline.proto.v1.QueryMembersResponse;
+import io.tideline.proto.v1.RosterMember;
+import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.FilterEvaluator;
+import io.tideline.server.service.records.MetaBatches;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.validate.Identifiers;
+import io.tideline.server.service.validate.MemberValidator;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * MemberService.QueryMembers. Members and cursors come from one view of the conversation. Then the
+ * fields of those who qualify are read from their membership records.
+ */
+public record MemberQueries(
+    Stores stores, VersionGate versions, Rosters rosters, MetaBatches metas) {
+
+  private record Candidate(ByteString user, RosterMember.Builder row) {}
+
+  public Reply query(QueryMembersRequest request, CallContext context) throws Exception {
+    MemberValidator.validate(request);
+    Conversation conversation =
+        Conversation.of(
+            stores.requireConversations(request.getStore(), context), request.getTimeline());
+    versions.require(ClusterVersion.V0_6, "QueryMembers");
+    ByteString key = ByteString.copyFrom(conversation.key());
+    PageTokens tokens =
+        new PageTokens(conversation.store().storeId(), key, "this conversation's members");
+    ReadRosterResponse roster =
+        rosters.read(
+            ReadRosterRequest.newBuilder()
+                .setStore(request.getStore())
+                .setConversation(key)
+                .setFromUser(tokens.start(request.getPageToken()))
+                .setLimit(request.getLimit())
+                .setWithCursors(true)
+                .build(),
+            context);
+    List<Candidate> candidates = candidates(request, roster);
+    List<Message> fields = fields(conversation, candidates, context);
+    QueryMembersResponse.Builder reply = QueryMembersResponse.newBuilder();
+    try (Pace pace = new Pace(context)) {
+      for (int i = 0; i < fields.size(); i++) {
+        if (!request.hasFilter()
+            || FilterEvaluator.matches(request.getFilter(), fields.get(i), pace)) {
+          reply.addMembers(candidates.get(i).row().setFields(fields.get(i)));
+        }
+      }
+    }
+    ByteString next =
+        fields.size() < candidates.size()
+            ? candidates.get(fields.size()).user()
+            : roster.getNextUser();
+    return Reply.of(reply.setNextPageToken(tokens.of(next)).build(), context);
+  }
+
+  private static List<Candidate> candidates(
+      QueryMembersRequest request, ReadRosterResponse roster) {
+    long at = request.getAtSequenceId();
+    long message = at == 0 ? roster.getLastMessageId() : at;
+    List<Candidate> candidates = new ArrayList<>();
+    for (int i = 0; i < roster.getMembersCount(); i++) {
+      NamedMember member = roster.getMembers(i);
+      boolean isPresent = MemberIds.isPresent(member.getState());
+      boolean hasReceived = MemberIds.receives(member.getState(), message);
+      long cursor = roster.getCursors(i);
+      if ((at == 0 ? isPresent : hasReceived)
+          && (!request.getUnreadOnly() || (hasReceived && cursor < message))) {
+        candidates.add(
+            new Candidate(
+                member.getUser(),
+                RosterMember.newBuilder()
+                    .setUser(IdentifierCodec.decode(member.getUser().toByteArray()).getFirst())
+                    .setCursorSequenceId(cursor)
+                    .setPresent(isPresent)));
+      }
+    }
+    return candidates;
+  }
+
+  /** Of as many leading candidates as fit a reply, and of at least one. */
+  private List<Message> fields(
+      Conversation conversation, List<Candidate> candidates, CallContext context) throws Exception {
+    if (candidates.isEmpty()) {
+      return List.of();
+    }
+    StoreDescriptor records = stores.requireMembershipStore(conversation.store());
+    BatchGetMetaRequest.Builder request = BatchGetMetaRequest.newBuilder().setStore(records.name());
+    long bytes = 0;
+    for (Candidate candidate : candidates) {
+      byte[] key = conversation.recordOf(candidate.user());
+      bytes += key.length;
+      if (bytes <= Limits.TIMELINES_BYTES_MAX) {
+        request.addTimelines(Identifiers.decode(key));
+      }
+    }
+    List<Message> fields = new ArrayList<>();
+    for (BatchGetMetaResult result :
+        metas.get(request.build(), records, context).getResultsList()) {
+      if (result.hasError()) {
+        throw ErrorMapper.fromItemError(result.getError()).toException();
+      }
+      if (result.getLeftOut()) {
+        return fields.isEmpty() ? fields(conversation, candidates.subList(0, 1), context) : fields;
+      }
+      fields.add(MembershipRecords.applicationFields(result.getMeta().getFields()));
+    }
+    return fields;
+  }
+}

@@ -1,0 +1,136 @@
+package io.tideline.server.service.repair;
+
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RecordCursor;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.ConversationState;
+import io.tideline.proto.internal.v1.DeliveryWrite;
+import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.server.command.Command;
+import io.tideline.server.command.IdFloor;
+import io.tideline.server.command.delivery.ConversationRecords;
+import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.erasure.Progress;
+import io.tideline.server.replica.Partition;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.routing.Stores;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the membership records that applications have deleted. Unlike a {@link ConversationWalk}
+ * it touches no inbox, so it holds up no delivery. That walk follows if writes were lost too.
+ */
+final class RosterWalk implements Walk {
+
+  private final Stores stores;
+  private boolean hasLostWrites;
+  private byte[] from = TaggedKeys.consumersEnd();
+  private @Nullable Walk following;
+  private long createdCount;
+
+  RosterWalk(Stores stores, boolean hasLostWrites) {
+    this.stores = stores;
+    this.hasLostWrites = hasLostWrites;
+  }
+
+  @Override
+  public Progress step(Partition partition, StoreDescriptor conversations, CallContext context)
+      throws Exception {
+    if (following != null) {
+      return following.step(partition, conversations, context);
+    }
+    List<DeliveryWrite.Builder> page = new ArrayList<>();
+    byte[] next;
+    try (ReadView view = Inspections.view(partition, context)) {
+      hasLostWrites |= IdFloor.read(view).timeMillis() != 0;
+      next = read(view, page);
+    }
+    publish(page, conversations, context);
+    if (next != null) {
+      from = next;
+    } else if (hasLostWrites) {
+      following = new ConversationWalk();
+    } else {
+      return Progress.DONE;
+    }
+    return Progress.MOVED;
+  }
+
+  @Override
+  public String report() {
+    return createdCount == 0
+        ? ""
+        : "wrote %d membership records that were deleted or overwritten".formatted(createdCount);
+  }
+
+  /** Fills a page, and returns where the next begins; null after the last. */
+  private byte @Nullable [] read(ReadView view, List<DeliveryWrite.Builder> page)
+      throws IOException {
+    int count = 0;
+    long bytes = 0;
+    try (RecordCursor records = view.records(RecordTables.TAGGED, from, null)) {
+      while (records.next()) {
+        byte[] key = records.key();
+        if (++count > Inspections.PROBES_MAX || bytes > PAGE_BYTES_MAX) {
+          return key;
+        }
+        byte[] conversation = TaggedKeys.timeline(key);
+        if (TaggedKeys.isMember(conversation, key) && hasRecords(view, conversation)) {
+          MemberState member = MemberState.parseFrom(records.value());
+          bytes += key.length + member.getSerializedSize();
+          // The record of an unsettled change may be missing without any damage.
+          boolean isSettled = view.record(RecordTables.DUE, key).isEmpty();
+          page.add(
+              DeliveryWrite.newBuilder()
+                  .setCountsCreated(isSettled)
+                  .setConversation(ByteString.copyFrom(conversation)));
+          page.getLast()
+              .getPublishBuilder()
+              .addMembersBuilder()
+              .setUser(ByteString.copyFrom(TaggedKeys.user(conversation, key)))
+              .setState(member);
+        }
+      }
+    }
+    return null;
+  }
+
+  /** Those of a closed conversation are being erased. */
+  private static boolean hasRecords(ReadView view, byte[] conversation) throws IOException {
+    return ConversationRecords.state(view, conversation)
+        .filter(ConversationState::getClosed)
+        .isEmpty();
+  }
+
+  private void publish(
+      List<DeliveryWrite.Builder> page, StoreDescriptor conversations, CallContext context)
+      throws Exception {
+    StoreDescriptor records = stores.requireMembershipStore(conversations);
+    Map<Long, List<Command.Deliver>> byPartition = new TreeMap<>();
+    for (DeliveryWrite.Builder write : page) {
+      byte[] key =
+          MembershipRecords.key(
+              write.getPublish().getMembers(0).getUser(), write.getConversation());
+      write.setDeliveryId(conversations.options().getDeliveryId());
+      byPartition
+          .computeIfAbsent(records.partitionOf(key).partitionId(), _ -> new ArrayList<>())
+          .add(new Command.Deliver(write.build()));
+    }
+    for (Map.Entry<Long, List<Command.Deliver>> batch : byPartition.entrySet()) {
+      Partition target = stores.partition(records, records.partition(batch.getKey()).orElseThrow());
+      for (CommandResult.Delivered result :
+          context.awaitApplied(target.deliver(batch.getValue())).result()) {
+        createdCount += result.outcome().getCreatedCount();
+      }
+    }
+  }
+}

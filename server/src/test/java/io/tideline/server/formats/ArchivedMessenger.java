@@ -15,6 +15,8 @@ final class ArchivedMessenger {
   private static final String AT = "store: 'chat' timeline { fields { string_value: '?' } } ";
   private static final String TEXT =
       "message { fields { key: 'text' value { string_value: 'hi' } } } ";
+  private static final String RECORD =
+      "store: 'chat_of' timeline { fields { string_value: '?' } fields { string_value: '?' } } ";
   private static final String SYNC = "store: 'chat' user { string_value: '?' } position: '?'";
 
   /** Makes a call, with the values in the place of its question marks. */
@@ -48,6 +50,22 @@ final class ArchivedMessenger {
     node.call("SetConversationTtl", AT + "ttl_ms: 86400000", conversation);
     send(conversation, "first");
     devicePosition = ((SyncInboxResponse) node.call("SyncInbox", SYNC, "ana", "")).getPosition();
+    node.call(
+        "PutMeta",
+        AT + "fields { fields { key: 'title' value { string_value: 'kept' } } }",
+        conversation);
+    node.call(
+        "PutMeta",
+        RECORD + "fields { fields { key: 'muted' value { bool_value: true } } }",
+        "eve",
+        conversation);
+    node.call("DeleteMeta", RECORD, "ana", conversation);
+    node.call("DeleteTimeline", RECORD, "bob", conversation);
+    node.call(
+        "UpdateMember",
+        AT
+            + "user { string_value: 'bob' } operations { key: 'muted' value { set { bool_value: true } } }",
+        conversation);
     node.call("ChangeMembers", AT + "remove { string_value: 'bob' }", conversation);
     node.call(
         "Update",
@@ -63,6 +81,7 @@ final class ArchivedMessenger {
   void askAndWriteOn(List<String> conversations) throws IOException {
     node.call("ReadChanges", "store: 'chat' position: '?'", TextFormat.escapeBytes(streamPosition));
     node.call("ListMeta", "store: 'chat_of'");
+    node.call("ListUserConversations", "store: 'chat' user { string_value: 'bob' }");
     for (String conversation : conversations) {
       join(conversation);
       node.call("ListMembers", AT, conversation);

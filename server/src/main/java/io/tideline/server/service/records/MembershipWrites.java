@@ -96,6 +96,9 @@ public final class MembershipWrites {
       return true; // It writes back what was read before a join or a leave.
     }
     Map<String, Value> ranges = MemberIds.fields(member, 0);
+    if (!MemberIds.isPresent(member) && set.containsKey("after") && !set.containsKey("through")) {
+      throw refusal(conversations, key, "through"); // It asks for an open range.
+    }
     for (String name : Sight.FIELDS) {
       if ((set.containsKey(name) || removed.contains(name))
           && !Objects.equals(set.get(name), ranges.get(name))) {

@@ -3,6 +3,7 @@ package io.tideline.tools.query;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.TidelineException;
 import io.tideline.client.search.Query;
+import io.tideline.server.search.text.NegativeNumbers;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -15,7 +16,8 @@ import java.util.regex.Pattern;
 public final class SearchBoxFallback {
   /** A phrase, or a phrase or word that is excluded. */
   private static final Pattern OPERATOR =
-      Pattern.compile("(?<!\\S)(?:-?\"(?<phrase>[^\"]+)\"|-(?!-|\\.?\\p{Nd})(?<word>\\S+))");
+      Pattern.compile(
+          "(?<!\\S)(?:-?\"(?<phrase>[^\"]+)\"|(?!--|" + NegativeNumbers.REGEX + ")-(?<word>\\S+))");
 
   private SearchBoxFallback() {}
 

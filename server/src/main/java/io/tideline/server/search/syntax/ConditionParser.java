@@ -14,6 +14,7 @@ import io.tideline.proto.v1.RangeQuery;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.search.index.Fields;
 import io.tideline.server.search.query.SearchLimits;
+import io.tideline.server.search.text.NegativeNumbers;
 import java.nio.charset.StandardCharsets;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
@@ -196,7 +197,7 @@ final class ConditionParser {
   /** As in "!spam" and "text:-spam", where the sign would be dropped as punctuation. */
   private boolean seemsNegated(Word word) {
     return (word.raw().startsWith("!") || word.raw().startsWith("-"))
-        && !QueryScanner.isNegativeNumber(word.raw(), 0)
+        && !NegativeNumbers.isAt(word.raw(), 0)
         && (!TextWords.hasNone(word.text()) || in.sees("(") || in.sees("\""));
   }
 

@@ -4,10 +4,12 @@ import static io.tideline.proto.v1.IndexFieldType.INDEX_FIELD_TYPE_TEXT;
 import static io.tideline.proto.v1.TextAnalyzer.TEXT_ANALYZER_WHITESPACE;
 
 import io.tideline.proto.v1.IndexField;
+import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.MatchQuery;
 import io.tideline.proto.v1.Query;
 import io.tideline.proto.v1.SearchBoxQuery;
 import io.tideline.server.search.index.Fields;
+import io.tideline.server.search.text.NegativeNumbers;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -157,7 +159,7 @@ public final class QueryParser {
     }
     add(
         parts,
-        piece.startsWith("-") && !piece.startsWith("--") && !QueryScanner.isNegativeNumber(piece, 0)
+        piece.startsWith("-") && !piece.startsWith("--") && !NegativeNumbers.isAt(piece, 0)
             ? conditions.not(() -> conditions.asTyped(piece.substring(1)))
             : conditions.asTyped(piece));
   }
@@ -245,7 +247,11 @@ public final class QueryParser {
   }
 
   private boolean takeNot(@Nullable IndexField field) {
-    boolean isSign = in.seesNegativeNumber() && (field != null || !seesCondition());
+    boolean isValue = field != null && field.getType() != IndexFieldType.INDEX_FIELD_TYPE_TEXT;
+    boolean isSign =
+        isValue
+            ? in.seesNegativeValue()
+            : (in.seesNegativeNumber() && (field != null || !seesCondition()));
     return in.takeKeyword("NOT") || (!isSign && !in.seesLoneDash() && in.take("-"));
   }
 

@@ -1,5 +1,6 @@
 package io.tideline.server.search.syntax;
 
+import io.tideline.server.search.text.NegativeNumbers;
 import java.util.Optional;
 
 /** Goes through the characters of a query; the parser says what to expect. Not thread-safe. */
@@ -58,14 +59,13 @@ final class QueryScanner {
   }
 
   boolean seesNegativeNumber() {
-    return isNegativeNumber(query, index);
+    return NegativeNumbers.isAt(query, index);
   }
 
-  static boolean isNegativeNumber(String text, int start) {
-    int digit = start + (text.startsWith("-.", start) ? 2 : 1);
-    return text.startsWith("-", start)
-        && digit < text.length()
-        && Character.isDigit(text.charAt(digit));
+  /** Outside text, anything may follow the digits, as in "-2h". */
+  boolean seesNegativeValue() {
+    int digit = index + (sees("-.") ? 2 : 1);
+    return sees("-") && digit < query.length() && Character.isDigit(query.charAt(digit));
   }
 
   /** As in "lunch - today", where it negates nothing. */

@@ -48,7 +48,10 @@ public final class SearchBoxText {
     }
     // Not in "--force" or "-5", and not right after a phrase.
     boolean isExcluded =
-        is(at, '-') && !is(at + 1, '-') && !beginsNumber(at + 1) && (at == 0 || isBlank(at - 1));
+        is(at, '-')
+            && !is(at + 1, '-')
+            && !NegativeNumbers.isAt(text, at)
+            && (at == 0 || isBlank(at - 1));
     at += isExcluded ? 1 : 0;
     if (opensPhrase(at)) {
       phrase(isExcluded);
@@ -89,11 +92,6 @@ public final class SearchBoxText {
   private boolean opensPhrase(int index) {
     return isQuote(index)
         && (index == 0 || !CharacterKind.of(text.codePointBefore(index)).isOfWord());
-  }
-
-  private boolean beginsNumber(int index) {
-    int digit = is(index, '.') ? index + 1 : index;
-    return digit < text.length() && Character.isDigit(text.charAt(digit));
   }
 
   private boolean isQuote(int index) {

@@ -61,6 +61,9 @@ final class SearchBoxTest {
           door -gre*        | a red door           | door            | a grey door
           push --force      | push with force      | push+force      | push it
           error -110        | error: -110          | error+110       | error: -2
+          login -2fa        | login failed         | login           | login with 2fa
+          login -2-factor   | login failed         | login           | 2-factor login
+          error -110,       | error: -110          | error+110       | error: -2
           -.5               | by -.5               | 5               | by one
           error -"110"      | error: -2            | error           | error: -110
           salt - pepper     | pepper and salt      | pepper+salt     | salt

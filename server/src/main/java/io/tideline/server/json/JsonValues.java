@@ -3,10 +3,14 @@ package io.tideline.server.json;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import io.tideline.proto.v1.GeoPoint;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.json.JsonPath.Reach;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The two forms of a JSON value. Callers send {@code json_value}, which an older node refuses. It
@@ -59,6 +63,29 @@ public final class JsonValues {
       }
     }
     return changed == null ? message : changed.build();
+  }
+
+  /** A geo point, or a JSON object with one latitude and one longitude on the earth. */
+  public static Optional<GeoPoint> point(Value value) {
+    if (!isJson(value)) {
+      return value.hasGeoPointValue() ? Optional.of(value.getGeoPointValue()) : Optional.empty();
+    }
+    double latitude = member(value, "latitude");
+    double longitude = member(value, "longitude");
+    return Math.abs(latitude) <= 90 && Math.abs(longitude) <= 180
+        ? Optional.of(GeoPoint.newBuilder().setLatitude(latitude).setLongitude(longitude).build())
+        : Optional.empty();
+  }
+
+  /** NaN unless it is one number. */
+  private static double member(Value object, String name) {
+    List<Value> found =
+        new JsonPath("point." + name).values(Map.of("point", object), Reach.ELEMENTS, 2);
+    Value number = found.size() == 1 ? found.getFirst() : Value.getDefaultInstance();
+    if (number.hasInt64Value()) {
+      return (double) number.getInt64Value();
+    }
+    return number.hasDoubleValue() ? number.getDoubleValue() : Double.NaN;
   }
 
   /** A parser of RFC 8259, whose offsets are indexes of the text. */

@@ -1,5 +1,7 @@
 package io.tideline.server.search.index;
 
+import io.tideline.proto.v1.IndexField;
+import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.IndexSchema;
 import java.io.IOException;
 import java.util.Base64;
@@ -27,6 +29,9 @@ record Commit(
    */
   private static final String TEXTS_VERSION = "2";
 
+  /** Likewise, when LONG and DATE fields take other values. */
+  private static final String INTEGERS_VERSION = "2";
+
   /** No store asks for it, so an index with this generation is built again. */
   private static final long OUTDATED_GENERATION = -1;
 
@@ -48,8 +53,10 @@ record Commit(
     IndexSchema schema =
         IndexSchema.parseFrom(Base64.getDecoder().decode(data.getOrDefault("schema", "")));
     boolean isOutdated =
-        !TEXTS_VERSION.equals(data.get("texts"))
-            && schema.getFieldsList().stream().anyMatch(Documents::isText);
+        (!TEXTS_VERSION.equals(data.get("texts"))
+                && schema.getFieldsList().stream().anyMatch(Documents::isText))
+            || (!INTEGERS_VERSION.equals(data.get("integers"))
+                && schema.getFieldsList().stream().anyMatch(Commit::isInteger));
     return new Commit(
         Long.parseLong(data.getOrDefault("partition", "")),
         Long.parseLong(data.getOrDefault("position", "")),
@@ -58,10 +65,16 @@ record Commit(
         Long.parseLong(data.getOrDefault("newest", "")));
   }
 
+  private static boolean isInteger(IndexField field) {
+    return field.getType() == IndexFieldType.INDEX_FIELD_TYPE_LONG
+        || field.getType() == IndexFieldType.INDEX_FIELD_TYPE_DATE;
+  }
+
   Map<String, String> encode() {
     return Map.of(
         "format", FORMAT,
         "texts", TEXTS_VERSION,
+        "integers", INTEGERS_VERSION,
         "partition", Long.toString(partitionId),
         "position", Long.toString(position),
         "schema", Base64.getEncoder().encodeToString(schema.toByteArray()),

@@ -320,7 +320,8 @@ public final class Documents {
   }
 
   private static boolean addPoints(String name, List<Value> values, List<IndexableField> document) {
-    List<GeoPoint> points = values.stream().flatMap(value -> Fields.point(value).stream()).toList();
+    List<GeoPoint> points =
+        values.stream().flatMap(value -> JsonValues.point(value).stream()).toList();
     if (points.size() < values.size()) {
       return false;
     }

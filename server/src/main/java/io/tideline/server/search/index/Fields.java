@@ -1,6 +1,5 @@
 package io.tideline.server.search.index;
 
-import io.tideline.proto.v1.GeoPoint;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.IndexKind;
@@ -9,7 +8,6 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.json.JsonPath;
 import io.tideline.server.json.JsonPath.Reach;
-import io.tideline.server.json.JsonValues;
 import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
@@ -152,34 +150,11 @@ public final class Fields {
     return strings;
   }
 
-  /** A geo point, or a JSON object with one latitude and one longitude on the earth. */
-  static Optional<GeoPoint> point(Value value) {
-    if (!JsonValues.isJson(value)) {
-      return value.hasGeoPointValue() ? Optional.of(value.getGeoPointValue()) : Optional.empty();
-    }
-    double latitude = member(value, "latitude");
-    double longitude = member(value, "longitude");
-    return Math.abs(latitude) <= 90 && Math.abs(longitude) <= 180
-        ? Optional.of(GeoPoint.newBuilder().setLatitude(latitude).setLongitude(longitude).build())
-        : Optional.empty();
-  }
-
-  /** NaN unless it is one number. */
-  private static double member(Value object, String name) {
-    List<Value> found =
-        new JsonPath("point." + name).values(Map.of("point", object), Reach.ELEMENTS, 2);
-    Value number = found.size() == 1 ? found.getFirst() : Value.getDefaultInstance();
-    if (number.hasInt64Value()) {
-      return (double) number.getInt64Value();
-    }
-    return number.hasDoubleValue() ? number.getDoubleValue() : Double.NaN;
-  }
-
   /** A value as a field of this type keeps it; empty if it does not fit, or that is no number. */
   public static OptionalLong number(IndexFieldType type, Value value) {
     boolean isInteger = value.hasInt64Value();
     return switch (type) {
-      case INDEX_FIELD_TYPE_LONG -> when(isInteger, value.getInt64Value());
+      case INDEX_FIELD_TYPE_LONG -> whole(value);
       case INDEX_FIELD_TYPE_BOOL -> when(value.hasBoolValue(), value.getBoolValue() ? 1 : 0);
       case INDEX_FIELD_TYPE_DOUBLE -> {
         // The sum makes -0.0 equal to 0.0.
@@ -187,9 +162,7 @@ public final class Fields {
         yield when(isInteger || value.hasDoubleValue(), NumericUtils.doubleToSortableLong(number));
       }
       case INDEX_FIELD_TYPE_DATE ->
-          value.hasStringValue()
-              ? millis(value.getStringValue())
-              : when(isInteger, value.getInt64Value());
+          value.hasStringValue() ? millis(value.getStringValue()) : whole(value);
       default -> OptionalLong.empty();
     };
   }
@@ -204,6 +177,16 @@ public final class Fields {
           default -> value.setInt64Value(number);
         })
         .build();
+  }
+
+  /** A counter becomes a double when 1.0 is added, and JSON may write 100 as 1e2. */
+  private static OptionalLong whole(Value value) {
+    if (!value.hasDoubleValue()) {
+      return when(value.hasInt64Value(), value.getInt64Value());
+    }
+    double number = value.getDoubleValue();
+    // -2^63 is left out, because JSON integers below the range of int64 are rounded to it.
+    return when(number == Math.rint(number) && Math.abs(number) < 0x1p63, (long) number);
   }
 
   private static OptionalLong when(boolean fits, long number) {

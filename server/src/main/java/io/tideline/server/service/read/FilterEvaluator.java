@@ -10,8 +10,11 @@ import io.tideline.proto.v1.Value;
 import io.tideline.server.json.JsonEquality;
 import io.tideline.server.json.JsonPath;
 import io.tideline.server.json.JsonPath.Reach;
+import io.tideline.server.json.JsonTexts;
 import io.tideline.server.json.JsonValues;
 import io.tideline.server.service.call.Pace;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -84,6 +87,10 @@ public final class FilterEvaluator {
         return false;
       }
     }
+    if (operand.hasStringListValue()) {
+      return anyInJson(
+          name, fields, Reach.WHOLE, json -> holds(plain(json), operator, operand), pace);
+    }
     return anyInJson(
         name, fields, Reach.ELEMENTS, element -> matchesElement(element, operator, operand), pace);
   }
@@ -133,12 +140,24 @@ public final class FilterEvaluator {
 
   private static boolean matchesElement(Value element, ComparisonOperator operator, Value operand) {
     if (JsonValues.isJson(element)) {
-      return false;
+      return operand.hasGeoPointValue()
+          && JsonValues.point(element)
+              .map(point -> Value.newBuilder().setGeoPointValue(point).build())
+              .filter(point -> holds(point, operator, operand))
+              .isPresent();
     }
     if (operator == ComparisonOperator.COMPARISON_OPERATOR_CONTAINS) {
       return element.equals(operand);
     }
     return holds(element, operator, operand);
+  }
+
+  private static Value plain(Value json) {
+    try {
+      return JsonTexts.plain(JsonValues.text(json));
+    } catch (IOException e) {
+      throw new UncheckedIOException("malformed JSON was not refused", e);
+    }
   }
 
   private static boolean isNumber(Value value) {

@@ -50,6 +50,7 @@ final class IndexFormatTest {
             Map.of(
                 "format", "3",
                 "texts", "2",
+                "integers", "2",
                 "partition", "1",
                 "position", "2",
                 "schema", "",
@@ -68,6 +69,14 @@ final class IndexFormatTest {
     assertThat(older).isNotEqualTo(schema.build());
     assertThat(older.getFieldsList()).isEqualTo(schema.getFieldsList());
     assertThat(Commit.decode(Commit.empty(1, 2, older).encode()).schema()).isEqualTo(older);
+  }
+
+  @Test
+  void anOlderIndexOfIntegersIsNotTheWantedOne() throws IOException {
+    IndexSchema.Builder schema = IndexSchema.newBuilder();
+    schema.addFieldsBuilder().setName("likes").setType(IndexFieldType.INDEX_FIELD_TYPE_LONG);
+
+    assertThat(readAsOlder(schema.build())).isNotEqualTo(schema.build());
   }
 
   @Test
@@ -92,6 +101,7 @@ final class IndexFormatTest {
   private static IndexSchema readAsOlder(IndexSchema schema) throws IOException {
     Map<String, String> data = new HashMap<>(Commit.empty(1, 2, schema).encode());
     data.remove("texts");
+    data.remove("integers");
     return Commit.decode(data).schema();
   }
 }

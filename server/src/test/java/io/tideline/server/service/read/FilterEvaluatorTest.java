@@ -23,6 +23,7 @@ import io.tideline.server.service.call.Pace;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -196,6 +197,37 @@ final class FilterEvaluatorTest {
   void pathsCompareTheValuesInJson(String name, String operator, String operand, boolean matches)
       throws Exception {
     assertThat(matches(name, operator, TextFormat.parse(operand, Value.class))).isEqualTo(matches);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          ["a", "b"]                       | string_list_value { values: ["a", "b"] }     | true  | false
+          ["b", "a"]                       | string_list_value { values: ["a", "b"] }     | false | true
+          []                               | string_list_value {}                         | true  | false
+          ["a", 1]                         | string_list_value { values: "a" }            | false | false
+          "a"                              | string_list_value { values: "a" }            | false | false
+          {"longitude": 2, "latitude": 1}  | geo_point_value { latitude: 1 longitude: 2 } | true  | false
+          [{"latitude": 1, "longitude": 3}] | geo_point_value { latitude: 1 longitude: 2 } | false | true
+          {"latitude": 1}                  | geo_point_value { latitude: 1 longitude: 2 } | false | false
+          """)
+  void listsAndPointsInJsonCompareAsPlainOnes(
+      String json, String operand, boolean isEqual, boolean differs) throws Exception {
+    Message fields =
+        Message.newBuilder()
+            .putFields("top", JsonValues.of(json))
+            .putFields("j", JsonValues.of("{\"v\":" + json + "}"))
+            .build();
+    for (String name : List.of("top", "j.v")) {
+      String filter =
+          "comparison { field_name: '%s' operator: COMPARISON_OPERATOR_%s value { %s } }";
+      Filter equal = TextFormat.parse(filter.formatted(name, "EQUAL", operand), Filter.class);
+      Filter other = TextFormat.parse(filter.formatted(name, "NOT_EQUAL", operand), Filter.class);
+      assertThat(matches(equal, fields)).as(name).isEqualTo(isEqual);
+      assertThat(matches(other, fields)).as(name).isEqualTo(differs);
+    }
   }
 
   @ParameterizedTest

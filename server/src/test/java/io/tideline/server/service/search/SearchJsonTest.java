@@ -13,12 +13,14 @@ import static io.tideline.server.service.search.Searches.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.proto.v1.AggregateRequest;
+import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Group;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.MetricFunction;
 import io.tideline.proto.v1.Query;
 import io.tideline.proto.v1.SearchMessagesRequest;
 import io.tideline.proto.v1.SearchPage;
+import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
@@ -117,6 +119,33 @@ final class SearchJsonTest {
     }
     assertThat(store.names(term("_dirty", "calls.cost", "content"))).isEmpty();
     assertThat(store.names(term("calls.tokens", 1))).isEmpty();
+  }
+
+  @Test
+  void aLongFieldTakesDoublesWithoutAFraction() throws Exception {
+    Searches counters = Searches.create(node, "counters", PATHS, "m");
+    counters.append("a", "calls.tokens", 1);
+    counters.append("a", "calls", json("{'tokens': 1, 'day': 1e3}"));
+    counters.append("a", "calls.tokens", 1.5);
+    counters.append("a", "calls.tokens", 1e19);
+    FieldOperation addOne =
+        FieldOperation.newBuilder().setIncrement(Value.newBuilder().setDoubleValue(1)).build();
+    for (int id = 1; id <= 4; id++) {
+      node.timelines()
+          .update(
+              UpdateRequest.newBuilder()
+                  .setStore("counters")
+                  .setTimeline(TestNode.timeline("a"))
+                  .setSequenceId(id)
+                  .putOperations("calls.tokens", addOne)
+                  .build());
+    }
+
+    assertThat(counters.names(term("calls.tokens", 2))).containsExactlyInAnyOrder("a1", "a2");
+    assertThat(counters.names(term("calls.tokens", 2.0))).containsExactlyInAnyOrder("a1", "a2");
+    assertThat(counters.names(term("calls.day", 1000))).containsExactly("a2");
+    assertThat(counters.names(term("_dirty", "calls.tokens")))
+        .containsExactlyInAnyOrder("a3", "a4");
   }
 
   @Test

@@ -44,8 +44,9 @@ record ModelEntry(ModelStore store, ModelTimeline timeline, long id, long now) {
     List<?> content = List.of("update", request.getOperationsCount(), operations, announce);
 
     Function<UpdateResponse, List<?>> outcome = reply -> outcome(reply, operations);
-    if (isSettled(request.getRequestId(), content, announce, answer, outcome)
-        || isMissing(answer)) {
+    boolean isApart = request.getOperationsCount() > 0 && !request.getRequestId().isEmpty();
+    String requestId = (isApart ? "operations " : "") + request.getRequestId();
+    if (isSettled(requestId, content, announce, answer, outcome) || isMissing(answer)) {
       if (answer.reply() != null && request.getOperationsCount() > 0) {
         assertThat(answer.due().getDuplicate()).as("duplicate").isTrue();
       }

@@ -67,6 +67,9 @@ record DedupRecord(
   /** A delete with a request id, from cluster version 0.5 on: a {@code RememberedUpdate}. */
   static final int DELETE_REQUEST = 9;
 
+  /** As {@link #EDIT_ENTRY_FIELDS}, where the other kind of edit has that key. */
+  static final int SECOND_EDIT = 10;
+
   /** A request has changed members. Its counts stand for the previous id. */
   static final int MEMBERS_CHANGED = 40;
 

@@ -39,7 +39,7 @@ final class Edits {
       long id = replace.sequenceId();
       int revision = Revision.of(replace.value());
       if (replace.requestFingerprint().isPresent()) {
-        byte[] key = RememberedEdit.key(timeline, id, requestId);
+        byte[] key = RememberedEdit.freeKey(context, timeline, id, requestId);
         RememberedEdit.put(context, key, replace.requestFingerprint().getAsLong(), done, revision);
       } else {
         byte[] key = DedupRecord.editKey(timeline, DedupRecord.EDIT_REPLACED, id, requestId);

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.FieldUpdate;
+import io.tideline.proto.internal.v1.FieldUpdateOrBuilder;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.proto.v1.ChangeType;
@@ -57,12 +58,18 @@ public final class FieldUpdates {
     this.meta = id.isPresent() ? null : context.meta(command.timeline());
   }
 
-  /** Whether an update with this request id was applied within the dedup window. */
+  /** Whether an update with the request id of this one was applied within the dedup window. */
   public static boolean isRemembered(
-      ReadView view, byte[] timeline, OptionalLong sequenceId, String requestId)
+      ReadView view, byte[] timeline, OptionalLong sequenceId, FieldUpdateOrBuilder update)
       throws IOException {
-    return !requestId.isEmpty()
-        && view.record(RecordTables.DEDUP, key(timeline, sequenceId, requestId)).isPresent();
+    byte[] requestId = update.getRequestIdBytes().toByteArray();
+    if (requestId.length == 0) {
+      return false;
+    }
+    return sequenceId.isPresent()
+        ? RememberedEdit.first(view, timeline, sequenceId.getAsLong(), requestId, kind(update))
+            != null
+        : view.record(RecordTables.DEDUP, metaKey(timeline, requestId)).isPresent();
   }
 
   /** Whether it would create its entry if that were absent. */
@@ -88,12 +95,12 @@ public final class FieldUpdates {
     }
     Entry present = present();
     RememberedUpdate first =
-        update.getRequestId().isEmpty() ? null : context.rememberedUpdate(key());
+        update.getRequestId().isEmpty() ? null : remembered(update.getRequestId());
     if (first != null) {
       return repeated(first, present == null ? NO_FIELDS : present.getMessage());
     }
     for (String later : update.getLaterRequestIdsList()) {
-      if (context.rememberedUpdate(key(command.timeline(), command.sequenceId(), later)) != null) {
+      if (remembered(later) != null) {
         return refusedId(ErrorReason.ERROR_REASON_CONDITION_FAILED, later);
       }
     }
@@ -298,11 +305,11 @@ public final class FieldUpdates {
         .putAllSums(FieldOperations.named(fields, update, FieldOperation::hasIncrement));
   }
 
-  private FieldUpdateOutcome finish(
-      RememberedUpdate.Builder result, Message fields, boolean isPut) {
+  private FieldUpdateOutcome finish(RememberedUpdate.Builder result, Message fields, boolean isPut)
+      throws IOException {
     if (!update.getRequestId().isEmpty()) {
       result.setFingerprint(fingerprint()).setExpiresAtMs(Edits.forgottenAtMillis(context));
-      context.putRememberedUpdate(key(), result.build());
+      context.putRememberedUpdate(freeKey(), result.build());
     }
     return FieldUpdateOutcome.newBuilder()
         .setDone(done(result.build(), fields).setIsPut(isPut))
@@ -378,15 +385,29 @@ public final class FieldUpdates {
     return DedupRecord.fingerprint(0, ProtoFormat.encode(change.build()));
   }
 
-  private byte[] key() {
-    return key(command.timeline(), command.sequenceId(), update.getRequestId());
+  private @Nullable RememberedUpdate remembered(String request) throws IOException {
+    byte[] requestId = request.getBytes(StandardCharsets.UTF_8);
+    OptionalLong id = command.sequenceId();
+    return id.isPresent()
+        ? RememberedEdit.first(context, command.timeline(), id.getAsLong(), requestId, kind(update))
+        : context.rememberedUpdate(metaKey(command.timeline(), requestId));
   }
 
-  private static byte[] key(byte[] timeline, OptionalLong sequenceId, String requestId) {
-    return DedupRecord.editKey(
-        timeline,
-        sequenceId.isPresent() ? DedupRecord.EDIT_ENTRY_FIELDS : DedupRecord.EDIT_META_FIELDS,
-        sequenceId.orElse(0),
-        requestId.getBytes(StandardCharsets.UTF_8));
+  private byte[] freeKey() throws IOException {
+    byte[] requestId = update.getRequestIdBytes().toByteArray();
+    OptionalLong id = command.sequenceId();
+    return id.isPresent()
+        ? RememberedEdit.freeKey(context, command.timeline(), id.getAsLong(), requestId)
+        : metaKey(command.timeline(), requestId);
+  }
+
+  private static RememberedEdit.Kind kind(FieldUpdateOrBuilder update) {
+    return update.getRecallExceptCount() > 0
+        ? RememberedEdit.Kind.REPLACEMENT
+        : RememberedEdit.Kind.OPERATIONS;
+  }
+
+  private static byte[] metaKey(byte[] timeline, byte[] requestId) {
+    return DedupRecord.editKey(timeline, DedupRecord.EDIT_META_FIELDS, 0, requestId);
   }
 }

@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import io.tideline.lsm.ReadView;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.server.command.format.ProtoFormat;
@@ -10,13 +11,17 @@ import io.tideline.server.command.result.Effect;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What an edit has done that named its request: the answer to a repetition.
  *
- * <p>From cluster version 0.5 on, all updates and recalls of an entry are remembered under one
- * {@link #key}, with a fingerprint. Earlier replacements have keys of their own, which are still
- * looked up, so that a retry is recognised across finalize.
+ * <p>From cluster version 0.5 on, all updates and recalls of an entry are remembered under one key,
+ * with a fingerprint. Earlier replacements have keys of their own, which are still looked up, so
+ * that a retry is recognised across finalize.
+ *
+ * <p>From 0.6 on, as before 0.5, a request id serves one edit of each {@link Kind}. The later of
+ * the two gets a second key, so the records of 0.5 keep their meaning.
  *
  * @param changeSequenceId id of the announcement, 0 if there is none
  * @param revision of the entry after it
@@ -24,6 +29,22 @@ import java.util.OptionalLong;
  */
 public record RememberedEdit(
     long changeSequenceId, int revision, Effect effect, OptionalLong requestFingerprint) {
+
+  enum Kind {
+    /** An update with operations or a mode. */
+    OPERATIONS,
+
+    /** Any other update, or a recall. */
+    REPLACEMENT;
+
+    static Kind of(RememberedUpdate edit) {
+      return edit.hasChanged() ? REPLACEMENT : OPERATIONS;
+    }
+  }
+
+  private interface Records {
+    @Nullable RememberedUpdate under(int mark) throws IOException;
+  }
 
   /**
    * The edit that makes a {@link Command.ReplaceEntry} with this request id a conflict, if any.
@@ -44,13 +65,8 @@ public record RememberedEdit(
           new RememberedEdit(
               edit.sequenceId(), (int) edit.fingerprint(), Effect.UNKNOWN, OptionalLong.empty()));
     }
-    Optional<byte[]> stored = view.record(RecordTables.DEDUP, key(timeline, sequenceId, requestId));
-    if (stored.isEmpty()) {
-      return Optional.empty();
-    }
-    RememberedUpdate edit =
-        ProtoFormat.parse(RememberedUpdate.parser(), stored.get(), "a remembered update");
-    return conflicts(edit, hasFingerprint)
+    RememberedUpdate edit = first(view, timeline, sequenceId, requestId, Kind.REPLACEMENT);
+    return edit != null && conflicts(edit, hasFingerprint)
         ? Optional.of(
             new RememberedEdit(
                 edit.getChangeSequenceId(),
@@ -65,7 +81,7 @@ public record RememberedEdit(
     byte[] timeline = replace.timeline();
     long id = replace.sequenceId();
     byte[] requestId = replace.requestId();
-    RememberedUpdate edit = context.rememberedUpdate(key(timeline, id, requestId));
+    RememberedUpdate edit = first(context, timeline, id, requestId, Kind.REPLACEMENT);
     return (edit != null && conflicts(edit, replace.requestFingerprint().isPresent()))
         || context.dedup(DedupRecord.editKey(timeline, DedupRecord.EDIT_REPLACED, id, requestId))
             != null;
@@ -76,7 +92,7 @@ public record RememberedEdit(
    * with a fingerprint, through a node that has not heard of finalize yet.
    */
   private static boolean conflicts(RememberedUpdate edit, boolean hasFingerprint) {
-    return hasFingerprint || edit.hasChanged();
+    return hasFingerprint || Kind.of(edit) == Kind.REPLACEMENT;
   }
 
   /** Names what a request without operations asks for. On disk. */
@@ -84,8 +100,58 @@ public record RememberedEdit(
     return DedupRecord.fingerprint(2 * type.getNumber() + (announces ? 1 : 0), content);
   }
 
-  static byte[] key(byte[] timeline, long sequenceId, byte[] requestId) {
-    return DedupRecord.editKey(timeline, DedupRecord.EDIT_ENTRY_FIELDS, sequenceId, requestId);
+  /** The edit that one of this kind repeats, or is refused for; null if there is none. */
+  static @Nullable RememberedUpdate first(
+      ApplyContext context, byte[] timeline, long id, byte[] requestId, Kind kind)
+      throws IOException {
+    return first(
+        mark -> context.rememberedUpdate(DedupRecord.editKey(timeline, mark, id, requestId)),
+        context.isActive(ClusterVersion.V0_6),
+        kind);
+  }
+
+  /** As above. It asks the partition for its version, because the catalog's may be ahead. */
+  static @Nullable RememberedUpdate first(
+      ReadView view, byte[] timeline, long id, byte[] requestId, Kind kind) throws IOException {
+    Records records = mark -> read(view, DedupRecord.editKey(timeline, mark, id, requestId));
+    RememberedUpdate ofKind = first(records, true, kind);
+    if (ofKind != null) {
+      return ofKind;
+    }
+    RememberedUpdate other = first(records, false, kind);
+    return other == null || versionOf(view).isAtLeast(ClusterVersion.V0_6) ? null : other;
+  }
+
+  private static @Nullable RememberedUpdate first(Records records, boolean areKindsApart, Kind kind)
+      throws IOException {
+    RememberedUpdate edit = records.under(DedupRecord.EDIT_ENTRY_FIELDS);
+    if (!areKindsApart || (edit != null && Kind.of(edit) == kind)) {
+      return edit;
+    }
+    // It outlives the record under the first key.
+    RememberedUpdate second = records.under(DedupRecord.SECOND_EDIT);
+    return second != null && Kind.of(second) == kind ? second : null;
+  }
+
+  private static @Nullable RememberedUpdate read(ReadView view, byte[] key) throws IOException {
+    byte[] stored = view.record(RecordTables.DEDUP, key).orElse(null);
+    return stored == null
+        ? null
+        : ProtoFormat.parse(RememberedUpdate.parser(), stored, "a remembered update");
+  }
+
+  private static ClusterVersion versionOf(ReadView view) throws IOException {
+    byte[] state = view.record(RecordTables.PARTITION, PartitionState.RECORD_KEY).orElseThrow();
+    return PartitionState.decode(state).options().version();
+  }
+
+  /** Where to remember an edit for which {@code first} has found nothing. */
+  static byte[] freeKey(ApplyContext context, byte[] timeline, long id, byte[] requestId)
+      throws IOException {
+    byte[] key = DedupRecord.editKey(timeline, DedupRecord.EDIT_ENTRY_FIELDS, id, requestId);
+    return context.rememberedUpdate(key) == null
+        ? key
+        : DedupRecord.editKey(timeline, DedupRecord.SECOND_EDIT, id, requestId);
   }
 
   static void put(

@@ -4,8 +4,14 @@ import static io.tideline.server.command.MachineFixture.append;
 import static io.tideline.server.command.MachineFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.TextFormat;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.FieldUpdate;
+import io.tideline.proto.internal.v1.FieldUpdateOutcome;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.EntryKind;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.format.RecordTables;
@@ -61,6 +67,44 @@ final class RememberedEditTest {
             .isEqualTo("08eb07" + "1197c977c22add4bc1" + "3801");
       }
     }
+  }
+
+  @Test
+  void fromVersion06OperationsGetASecondKeyWhichOutlivesTheFirst() throws IOException {
+    byte[] entry = Entry.newBuilder().setKind(EntryKind.ENTRY_KIND_MESSAGE).build().toByteArray();
+    long expected = Command.ReplaceEntry.fingerprint(1, bytes("xv"));
+    Command replace =
+        new Command.ReplaceEntry(
+            TIMELINE, 1, expected, 1, entry, null, false, bytes("x"), OptionalLong.of(7));
+    try (MachineFixture fixture = withTwoEntries(ClusterVersion.V0_5)) {
+      fixture.apply(2, replace);
+      assertThat(increment(fixture, 3).getRefusal().getReason())
+          .isEqualTo(ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED);
+
+      fixture.apply(4, options(ClusterVersion.V0_6));
+
+      assertThat(increment(fixture, 500).getDone().getRevision()).isOne();
+      try (ReadView view = fixture.engine.view()) {
+        byte[] key = HexFormat.of().parseHex("61fe0a" + "0000000000000001" + "78000b");
+        assertThat(view.record(RecordTables.DEDUP, key)).isPresent();
+        assertThat(RememberedEdit.find(view, TIMELINE, 1, bytes("x"), true))
+            .hasValue(new RememberedEdit(0, 0, Effect.CHANGED, OptionalLong.of(7)));
+      }
+      assertThat(increment(fixture, 1_200).getDone().getDuplicate()).isTrue();
+    }
+  }
+
+  private static FieldUpdateOutcome increment(MachineFixture fixture, long millis)
+      throws IOException {
+    String update =
+        "request_id: 'x' operations { key: 'n' value { increment { int64_value: 1 } } } bytes_max: 1000";
+    Command command =
+        new Command.UpdateFields(
+            TIMELINE,
+            OptionalLong.of(1),
+            1_000,
+            TextFormat.parse(update, FieldUpdate.class).toByteArray());
+    return ((CommandResult.FieldsUpdated) fixture.apply(millis, command).getFirst()).outcome();
   }
 
   /** It leaves the content as it is, so only its request id can make it a conflict. */

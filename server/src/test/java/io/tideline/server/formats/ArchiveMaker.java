@@ -377,6 +377,10 @@ final class ArchiveMaker {
 
   private void remove(String timeline) throws IOException {
     String manual = at("manual", timeline);
+    call(
+        "Update",
+        "? sequence_id: 20 request_id: 'keep' operations { key: 'n' value { remove: true } }",
+        manual);
     call("Recall", "? sequence_id: 20 keep_fields: 'text' request_id: 'keep'", manual);
     call("Delete", "? sequence_id: 30 request_id: 'first'", manual);
     call("Delete", "? sequence_id: 30 request_id: 'second'", manual);

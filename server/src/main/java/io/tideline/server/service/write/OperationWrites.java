@@ -275,8 +275,7 @@ public final class OperationWrites {
         new Reads(ReadOptions.getDefaultInstance(), context).view(subject.partition())) {
       // A repetition need not meet the condition. It must not write if it is forgotten meanwhile.
       boolean isRepeated =
-          FieldUpdates.isRemembered(
-              view, subject.key(), subject.sequenceId(), update.getRequestId());
+          FieldUpdates.isRemembered(view, subject.key(), subject.sequenceId(), update);
       long state = isRepeated ? NO_STATE : subject.inspection().stateIn(view);
       if (subject.isConditional()) {
         update.setExpectedState(state);

@@ -62,6 +62,7 @@ final class RepeatedEditsTest {
     node.close();
   }
 
+  /** Of its kind: with operations, or without. */
   @Test
   void everyUpdateOrRecallIsRefusedUnderTheIdOfEveryOther() throws Exception {
     for (String first : EDITS) {
@@ -73,12 +74,39 @@ final class RepeatedEditsTest {
       for (String second : EDITS) {
         if (second.equals(first)) {
           assertThat(edit(room, second)).as(first).isEqualTo(answer);
-        } else {
+        } else if (hasOperations(first) == hasOperations(second)) {
           assertReused(second + " after " + first, () -> edit(room, second));
         }
       }
       assertThat(entries(room)).as(first).isEqualTo(entries);
     }
+  }
+
+  @Test
+  void operationsShareAnIdWithOneOtherEdit() throws Exception {
+    String add = "Update" + ADD;
+    List<List<String>> pairs =
+        List.of(
+            List.of(add, "Recall announce: true"),
+            List.of(add, "Recall keep_fields: 'a'"),
+            List.of(add, "Update" + SET_B),
+            List.of("Update" + SET_B, add + " expected_revision: 1"));
+    for (List<String> pair : pairs) {
+      String room = "pair" + pairs.indexOf(pair);
+      node.append("chat", room, "hello");
+      String first = edit(room, pair.getFirst());
+      String second = edit(room, pair.getLast());
+
+      assertThat(edit(room, pair.getFirst())).isEqualTo(first);
+      assertThat(edit(room, pair.getLast())).isEqualTo(second);
+      assertReused("a third edit", () -> edit(room, "Update" + SET_A));
+      assertReused("other operations", () -> edit(room, "Update mode { effect: EFFECT_DELETE }"));
+      assertThat(entries(room).getFirst().getRevision()).as("%s", pair).isEqualTo(2);
+    }
+  }
+
+  private static boolean hasOperations(String edit) {
+    return edit.contains("operations") || edit.contains("mode");
   }
 
   @Test

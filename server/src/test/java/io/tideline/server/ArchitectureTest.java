@@ -99,7 +99,7 @@ final class ArchitectureTest {
       new PackageOrder(SERVER + ".command")
           .layer(PARENT)
           .layer("changes")
-          .layer("delivery", "result")
+          .layer("delivery", "ids", "result")
           .layer("format");
 
   private static final PackageOrder BACKUP =

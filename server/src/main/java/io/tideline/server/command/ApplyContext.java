@@ -13,9 +13,10 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.ids.TimeIds;
+import io.tideline.server.identifier.PartitionKeys;
 import io.tideline.server.receipt.Receipts;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -122,12 +123,6 @@ final class ApplyContext implements AutoCloseable {
     }
   }
 
-  /** Time ids begin within this many microseconds; the rest is room for further appends. */
-  private static final int SPREAD_MICROS = 900;
-
-  /** 2^64 divided by the golden ratio, for Fibonacci hashing. Replayed logs depend on it. */
-  private static final long SPREAD_FACTOR = 0x9E3779B97F4A7C15L;
-
   final LogPosition position;
 
   /** The partition's time: what has expired by it is gone. */
@@ -142,6 +137,7 @@ final class ApplyContext implements AutoCloseable {
   final ReadView view;
 
   final Receipts receipts;
+  final TimeIds timeIds;
 
   /** What {@link Retention} has read for this entry, in bytes. */
   long countedBytes;
@@ -199,6 +195,7 @@ final class ApplyContext implements AutoCloseable {
     this.stamp = stamp;
     this.view = view;
     this.receipts = receipts;
+    this.timeIds = new TimeIds(view);
     this.out = out;
     this.state = state;
     this.floor = floor;
@@ -376,21 +373,29 @@ final class ApplyContext implements AutoCloseable {
   /**
    * @param given the highest id that lost or erased entries may have had
    */
-  private long nextId(byte[] timeline, long last, long given) {
+  private long nextId(byte[] timeline, long last, long given) throws IOException {
     StoreOptions store = state().options().store();
     if (store.getTimeIds()) {
       long earliest = Math.max(stamp * IdFloor.IDS_PER_MILLI, given + 1);
-      return last >= earliest ? last + 1 : earliest + spreadMicros(timeline, last);
+      long previous = sharesTimeIds(timeline) ? Math.max(last, timeIds.highest()) : last;
+      long id = TimeIds.next(timeline, previous, earliest, commandNumber());
+      noteTimeId(timeline, id);
+      return id;
     }
     return store.getSequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE
         ? Math.max(last, given) + 1
         : commandNumber();
   }
 
-  /** Stands in for the microseconds that stamps lack, so that timelines rarely share an id. */
-  private long spreadMicros(byte[] timeline, long last) {
-    long hash = (Arrays.hashCode(timeline) + last) * SPREAD_FACTOR;
-    return (((hash ^ commandNumber()) * SPREAD_FACTOR) >>> Integer.SIZE) % SPREAD_MICROS;
+  /** Has the partition's later time ids lie above one that a timeline has got. */
+  void noteTimeId(byte[] timeline, long id) throws IOException {
+    if (sharesTimeIds(timeline)) {
+      timeIds.raise(id);
+    }
+  }
+
+  private boolean sharesTimeIds(byte[] timeline) {
+    return isActive(ClusterVersion.V0_6) && PartitionKeys.isShared(timeline);
   }
 
   /** Whether a time is below the {@link OldestTime} of a timeline, which it then replaces. */

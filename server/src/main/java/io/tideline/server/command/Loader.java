@@ -56,8 +56,9 @@ final class Loader {
     if (head != null) {
       loadHead(timeline, head);
     }
-    if (mode == SequenceMode.SEQUENCE_MODE_MONOTONIC
-        && !context.state().options().store().getTimeIds()) {
+    if (context.state().options().store().getTimeIds()) {
+      context.noteTimeId(timeline, context.head(timeline).lastSequenceId());
+    } else if (mode == SequenceMode.SEQUENCE_MODE_MONOTONIC) {
       context.liftNumbersAbove(context.head(timeline).lastSequenceId());
     }
     loadMeta(piece);

@@ -7,6 +7,7 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.server.command.delivery.RepairStamp;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.ids.TimeIds;
 import io.tideline.server.receipt.Summaries;
 import java.io.IOException;
 import java.util.Optional;
@@ -74,6 +75,7 @@ public final class MergedPartition {
       if (!floor.isNone()) {
         put(batch, IdFloor.RECORD_KEY, floor.encode());
       }
+      TimeIds.merge(ofLeft, ofRight, batch);
       ErasureMarks.merge(ofLeft, ofRight, boundary, batch);
       RepairStamp.merge(ofLeft, ofRight, batch);
       put(batch, SealRecord.RECORD_KEY, new SealRecord(mergeId, LogPosition.START).encode());

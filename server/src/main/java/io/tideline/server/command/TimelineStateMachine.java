@@ -332,6 +332,7 @@ public final class TimelineStateMachine implements StateMachine {
       results.add(apply(context, deliveries, command));
     }
     Appends.writeReceipts(context);
+    context.timeIds.write(context.out);
     PartitionState newState = context.stateOrNull();
     if (newState != null) {
       ChangeIndexer changes = new ChangeIndexer(context);

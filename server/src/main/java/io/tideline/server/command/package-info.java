@@ -114,6 +114,7 @@
  *            of UPDATE_FIELDS: key as of an edit, with 3 for an entry, or 4 and the id 0 for meta
  *                  value RememberedUpdate of field_update.proto; from cluster version 0.5 on,
  *                  also of every other edit with a requestId; a delete has 9 for the 3
+ *                  from 0.6 on, 10 for the 3 if the other kind of edit has that key; see RememberedEdit
  * CURSOR     key timeline | reader | length of reader u16                                         (big-endian)
  *            value format u8 | epoch i64 | sequenceId i64 | updateTime i64                        (big-endian)
  * PARTITION  key 01
@@ -127,6 +128,8 @@
  *            value format u8 | mergeId i64 | index i64 | term i64, where it is sealed, or 0         (little-endian)
  *            key 05
  *            value format u8 | time i64 | throughSequenceId i64 | indexOffset i64                 (little-endian)
+ *            key 06; from cluster version 0.6 on
+ *            value format u8 | id i64, the highest time id, if identifiers have several fields    (little-endian)
  *            key 20
  *            value format u8 | salt bytes | appliedTime i64, of the last erasure                  (little-endian)
  *            key 21 | hash of an erased identifier or prefix

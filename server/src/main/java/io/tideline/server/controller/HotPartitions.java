@@ -2,14 +2,18 @@ package io.tideline.server.controller;
 
 import com.google.protobuf.ByteString;
 import io.tideline.manager.LoadHistory;
+import io.tideline.manager.LoadSample;
 import io.tideline.manager.LoadSplit;
 import io.tideline.proto.internal.v1.BeginSplit;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.identifier.PartitionKeys;
 import io.tideline.server.replica.PartitionLoad;
 import io.tideline.server.replica.PartitionReplica;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,13 +35,17 @@ final class HotPartitions {
   private static final Logger LOG = LoggerFactory.getLogger(HotPartitions.class);
 
   private final LongSupplier splitLoad;
+  private final LongPredicate keepsPartitionKeys;
   private final MonotonicClock monotonic;
   private long lookedMillis;
 
   /**
    * @param splitLoad above which a partition is split; 0 for never
+   * @param keepsPartitionKeys whether a partition is split only between its {@link PartitionKeys}
    */
-  HotPartitions(LongSupplier splitLoad, MonotonicClock monotonic) {
+  HotPartitions(
+      LongSupplier splitLoad, LongPredicate keepsPartitionKeys, MonotonicClock monotonic) {
+    this.keepsPartitionKeys = keepsPartitionKeys;
     this.splitLoad = splitLoad;
     this.monotonic = monotonic;
     this.lookedMillis = monotonic.millis();
@@ -82,7 +90,17 @@ final class HotPartitions {
     }
     PartitionLoad load = replica.load();
     long perSecond = history.load(withReads);
-    Optional<LoadSplit> found = LoadSplit.of(perSecond, loadMax, nodes, load.samples(withReads));
+    List<LoadSample> samples = load.samples(withReads);
+    if (keepsPartitionKeys.test(replica.partitionId())) {
+      samples =
+          samples.stream()
+              .map(
+                  one ->
+                      new LoadSample(
+                          PartitionKeys.start(one.timeline()), one.weight(), one.second()))
+              .toList();
+    }
+    Optional<LoadSplit> found = LoadSplit.of(perSecond, loadMax, nodes, samples);
     if (found.isEmpty()) {
       return Optional.empty();
     }

@@ -21,6 +21,7 @@ import io.tideline.server.cluster.Peers;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.identifier.PartitionKeys;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Refusal;
@@ -110,7 +111,8 @@ final class PartitionSplits {
     this.scheduler = scheduler;
     this.pace = new SplitPace(scheduler);
     this.thresholds = thresholds;
-    this.hot = new HotPartitions(() -> thresholds.get().splitLoad(), scheduler);
+    this.hot =
+        new HotPartitions(() -> thresholds.get().splitLoad(), this::keepsPartitionKeys, scheduler);
     this.catalog = catalog;
     this.log = log;
     this.router = router;
@@ -243,7 +245,8 @@ final class PartitionSplits {
         try {
           // Else parts that inherit mostly receipts would be split again and again.
           boolean wouldShrink = bytes - replica.receiptBytes() > splitBytes / 2;
-          Optional<byte[]> point = wouldShrink ? replica.suggestSplitPoint() : Optional.empty();
+          Optional<byte[]> point =
+              wouldShrink ? replica.suggestSplitPoint(keepsPartitionKeys(id)) : Optional.empty();
           if (point.isPresent()) {
             LOG.info("partition {} has {} bytes in files and is split", id, bytes);
             return Optional.of(
@@ -259,6 +262,13 @@ final class PartitionSplits {
       }
     }
     return Optional.empty();
+  }
+
+  private boolean keepsPartitionKeys(long partitionId) {
+    return catalog
+        .storeOf(partitionId)
+        .filter(store -> PartitionKeys.stayWhole(store.options()))
+        .isPresent();
   }
 
   /**

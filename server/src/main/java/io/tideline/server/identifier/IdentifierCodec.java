@@ -140,7 +140,7 @@ public final class IdentifierCodec {
     };
   }
 
-  private static int fieldEnd(byte[] key, int start) {
+  static int fieldEnd(byte[] key, int start) {
     if (typeOf(key[start]) == IdentifierType.IDENTIFIER_TYPE_INT64) {
       return start + 1 + Math.abs(key[start] - TAG_INT64_ZERO);
     }

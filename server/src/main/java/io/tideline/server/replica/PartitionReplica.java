@@ -18,6 +18,7 @@ import io.tideline.server.command.SealRecord;
 import io.tideline.server.command.StateMachine;
 import io.tideline.server.command.changes.RecentChanges;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.ids.SplitPoints;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.prefetch.WriteFetches;
@@ -766,8 +767,8 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   }
 
   @Override
-  public Optional<byte[]> suggestSplitPoint() throws IOException {
-    return engine.get().suggestSplitKey();
+  public Optional<byte[]> suggestSplitPoint(boolean keepsPartitionKeys) throws IOException {
+    return SplitPoints.suggest(engine.get(), keepsPartitionKeys);
   }
 
   /** Takes no more writes, lets proposed ones finish, leaves the group, closes the engine. */

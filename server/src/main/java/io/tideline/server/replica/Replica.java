@@ -57,8 +57,10 @@ public interface Replica {
   /**
    * The first timeline of the right part if the partition were split into halves of about equal
    * size; empty if too little of it is in files. Looks at every table.
+   *
+   * @param keepsPartitionKeys whether timelines with the same first field must stay together
    */
-  Optional<byte[]> suggestSplitPoint() throws IOException;
+  Optional<byte[]> suggestSplitPoint(boolean keepsPartitionKeys) throws IOException;
 
   /** Id of the node that leads, as far as this one knows; empty while nobody does. */
   Optional<String> leader();

@@ -4,18 +4,26 @@ import static io.tideline.server.command.MachineFixture.DAY;
 import static io.tideline.server.command.MachineFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.lsm.ReadView;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.AppendResult;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -103,6 +111,50 @@ final class TimeIdsTest {
         .allMatch(id -> id / 1_000 == NOW + DAY);
   }
 
+  @Test
+  void timelinesOfOnePartitionKeyShareOneRisingSequence() throws IOException {
+    List<byte[]> topics = IntStream.range(0, 3_000).mapToObj(n -> key("forum", "t" + n)).toList();
+    List<Long> ids = new ArrayList<>(append(NOW, topics));
+    ids.add(append(NOW - 10, key("forum", "slow leader")));
+    store.restart(0);
+    ids.add(append(NOW, key("forum", "restarted")));
+    store.split(key("b", "b"));
+    ids.add(append(NOW, key("forum", "split")));
+    store.merge(0, NOW);
+    ids.add(append(NOW, key("forum", "merged")));
+    apply(NOW, new Command.Erase(NOW, new byte[16], List.of(key("forum", "merged"))));
+    ids.add(append(NOW, key("forum", "erased")));
+
+    assertThat(ids)
+        .isEqualTo(LongStream.range(0, 3_005).mapToObj(n -> ids.getFirst() + n).toList());
+    assertThat(append(NOW + 10, topics.getFirst()) / 1_000).isEqualTo(NOW + 10);
+  }
+
+  @Test
+  void theSharedSequenceAndItsRecordBeginWithVersion06() throws IOException {
+    Command[] appends = {appendTo(key("f", "a")), appendTo(key("f", "b"))};
+    try (MachineFixture fixture = new MachineFixture()) {
+      fixture.apply(
+          NOW, new Command.SetOptions(new PartitionOptions(OPTIONS, 0, ClusterVersion.V0_5)));
+      List<Long> before = ids(fixture.apply(NOW, appends));
+      assertThat(record(fixture)).isEmpty();
+
+      fixture.apply(
+          NOW, new Command.SetOptions(new PartitionOptions(OPTIONS, 1, ClusterVersion.V0_6)));
+      List<Long> after = ids(fixture.apply(NOW + 1, appends));
+
+      assertThat(before).containsExactly(MICROS + 614, MICROS + 644);
+      assertThat(after).containsExactly(MICROS + 1_290, MICROS + 1_291);
+      assertThat(record(fixture)).hasValue("01" + "0b85982817650600");
+    }
+  }
+
+  private static Optional<String> record(MachineFixture fixture) throws IOException {
+    try (ReadView view = fixture.engine.view()) {
+      return view.record(RecordTables.PARTITION, new byte[] {6}).map(HexFormat.of()::formatHex);
+    }
+  }
+
   private void apply(long millis, Command command) throws IOException {
     var _ = store.apply(millis, List.of(command));
   }
@@ -112,17 +164,21 @@ final class TimeIdsTest {
   }
 
   private List<Long> append(long millis, List<byte[]> timelines) throws IOException {
-    List<Command.Append> appends =
-        timelines.stream()
-            .map(key -> new Command.Append(key, bytes(""), OptionalLong.empty(), 0, 1, bytes("x")))
-            .toList();
-    return store.apply(millis, appends).stream()
-        .map(result -> ((AppendResult.Appended) result).sequenceId())
-        .toList();
+    return ids(store.apply(millis, timelines.stream().map(TimeIdsTest::appendTo).toList()));
   }
 
-  private static byte[] key(String name) {
+  private static Command.Append appendTo(byte[] timeline) {
+    return new Command.Append(timeline, bytes(""), OptionalLong.empty(), 0, 1, bytes("x"));
+  }
+
+  private static List<Long> ids(List<CommandResult> results) {
+    return results.stream().map(result -> ((AppendResult.Appended) result).sequenceId()).toList();
+  }
+
+  private static byte[] key(String... names) {
     return IdentifierCodec.encode(
-        List.of(IdentifierValue.newBuilder().setStringValue(name).build()));
+        Stream.of(names)
+            .map(name -> IdentifierValue.newBuilder().setStringValue(name).build())
+            .toList());
   }
 }

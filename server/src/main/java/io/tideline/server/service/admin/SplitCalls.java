@@ -15,6 +15,7 @@ import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.controller.Controller;
+import io.tideline.server.identifier.PartitionKeys;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -107,7 +108,7 @@ public final class SplitCalls {
       point =
           replica
               .get()
-              .suggestSplitPoint()
+              .suggestSplitPoint(PartitionKeys.stayWhole(store.options()))
               .orElseThrow(
                   () ->
                       Check.refuse(
@@ -116,7 +117,7 @@ public final class SplitCalls {
                           id,
                           "a partition with enough data to find its middle",
                           "names a partition with too little data, or with a single timeline, which is"
-                              + " never divided; name a split point"));
+                              + " never divided, or with a table's single partition key; name a split point"));
     }
     requireInside(store, id, request, point);
     byte[] start = store.partition(id).orElseThrow().start();

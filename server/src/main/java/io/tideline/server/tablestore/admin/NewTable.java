@@ -1,6 +1,5 @@
 package io.tideline.server.tablestore.admin;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.tablestore.CreateTableRequest;
@@ -15,6 +14,7 @@ import io.tideline.proto.v1.InitialPartitions;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.identifier.PartitionKeys;
 import io.tideline.server.tablestore.call.Call;
 import io.tideline.server.tablestore.table.Definitions;
 import io.tideline.server.tablestore.table.RowKey;
@@ -170,11 +170,11 @@ final class NewTable {
   }
 
   private static IdentifierValue lowest(KeyColumn.Type type) {
-    IdentifierValue.Builder value = IdentifierValue.newBuilder();
-    return switch (type) {
-      case INTEGER -> value.setInt64Value(Long.MIN_VALUE).build();
-      case STRING -> value.setStringValue("\0").build();
-      case BINARY -> value.setBytesValue(ByteString.copyFrom(new byte[1])).build();
-    };
+    return PartitionKeys.lowest(
+        switch (type) {
+          case INTEGER -> IdentifierValue.KindCase.INT64_VALUE;
+          case STRING -> IdentifierValue.KindCase.STRING_VALUE;
+          case BINARY -> IdentifierValue.KindCase.BYTES_VALUE;
+        });
   }
 }

@@ -10,13 +10,14 @@ import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Store;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.identifier.PartitionKeys;
 import io.tideline.server.tablestore.wire.OtsException;
 import java.util.List;
 
 /** How a store keeps its table's definition: as an annotation. */
 public final class Definitions {
 
-  private static final String ANNOTATION = "tablestore";
+  private static final String ANNOTATION = PartitionKeys.TABLE_ANNOTATION;
   private static final String SEQUENCE_COLUMN = "sequence_id";
 
   private Definitions() {}

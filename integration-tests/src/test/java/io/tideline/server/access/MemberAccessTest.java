@@ -2,8 +2,10 @@ package io.tideline.server.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.Conversation;
+import io.tideline.client.DeliverySettings;
 import io.tideline.client.DeviceEvent;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.Entry;
@@ -16,7 +18,9 @@ import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MetaBatch;
 import io.tideline.client.MetaUpdate;
+import io.tideline.client.PartitionBacklog;
 import io.tideline.client.ScanSpec;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
@@ -190,6 +194,29 @@ final class MemberAccessTest {
   }
 
   @Test
+  void aMuteOpensNothingWhileDeliveryIsOffAndDeletedRecordsReturnAfterwards() {
+    chat.join("off", "host", "pia");
+    send("off");
+    DeliverySettings delivery = app.stores().delivery(STORE).orElseThrow();
+    app.stores().alter(STORE, StoreAlteration.builder().noDelivery().build());
+    try {
+      clients.forEach(client -> assertThat(client.stores().delivery(STORE)).isEmpty());
+      app.meta().put(record("quin", "off"), MUTED);
+      assertThat(scan(phones("quin").getFirst(), "off")).isEmpty();
+      app.meta().delete(record("pia", "off"));
+      assertThat(app.meta().get(record("pia", "off"))).isEmpty();
+    } finally {
+      app.stores().alter(STORE, StoreAlteration.builder().delivery(delivery).build());
+      clients.forEach(client -> assertThat(client.stores().delivery(STORE)).isPresent());
+    }
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> chat.backlog().stream().allMatch(PartitionBacklog::isDelivered));
+    assertSees("pia", "off", 1);
+  }
+
+  @Test
   void historyIsReadableButNotUnread() {
     chat.join("old", "host", "lea");
     send("old");
@@ -242,7 +269,7 @@ final class MemberAccessTest {
           .extracting(Conversation::meta)
           .containsExactly(Message.of("title", "Hikers"));
     }
-    app.deleteTimeline(room);
+    app.meta().delete(room);
     assertThat(chat.conversations("ola"))
         .extracting(Conversation::meta)
         .containsExactly(Message.empty());

@@ -235,9 +235,7 @@ final class Edits {
     if (meta != null) {
       deleteMeta(context, timeline, meta, delete.ofMembership());
     }
-    if (context.conversations().areTracked()) {
-      KeptMetas.delete(context.view, context.out, timeline);
-    }
+
     boolean changes = meta != null || head.lastSequenceId() > head.trimmedThrough();
     return new DeleteTimelineResult.Done(head.lastSequenceId(), effect(context, changes));
   }
@@ -254,6 +252,9 @@ final class Edits {
       var _ = context.putNextMeta(timeline, present, ProtoFormat.encode(rest.get()));
     } else {
       context.deleteMeta(timeline, present);
+    }
+    if (context.conversations().areTracked()) {
+      KeptMetas.delete(context.view, context.out, timeline);
     }
   }
 

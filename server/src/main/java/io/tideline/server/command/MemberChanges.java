@@ -115,12 +115,8 @@ final class MemberChanges {
     if (meta == null) {
       return 0;
     }
-    KeptMetas.put(
-        context.out,
-        conversation,
-        context.head(conversation).epoch(),
-        meta.version(),
-        meta.value());
+    KeptMetas.put(context.out, conversation, meta.version(), meta.value());
+
     return meta.version();
   }
 

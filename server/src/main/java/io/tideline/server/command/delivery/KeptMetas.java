@@ -1,11 +1,9 @@
 package io.tideline.server.command.delivery;
 
 import com.google.common.base.Utf8;
-import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.WriteBatch;
-import io.tideline.proto.internal.v1.KeptMeta;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Value;
@@ -13,6 +11,7 @@ import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -30,24 +29,17 @@ public final class KeptMetas {
   /** The tags and lengths around a field. */
   private static final int FIELD_BYTES = 9;
 
-  /** Bounds one command. The timeline's new epoch hides the others. */
-  private static final int DELETED_MAX = 1_000;
-
   private KeptMetas() {}
 
-  public static void put(WriteBatch out, byte[] conversation, long epoch, long version, byte[] meta)
+  public static void put(WriteBatch out, byte[] conversation, long version, byte[] meta)
       throws IOException {
     byte[] fields =
         meta.length <= BYTES_MAX
             ? meta
             : ProtoFormat.encode(smallestFields(Message.parseFrom(meta)));
-    KeptMeta kept =
-        KeptMeta.newBuilder().setEpoch(epoch).setFields(ByteString.copyFrom(fields)).build();
+
     out.putRecord(
-        RecordTables.TAGGED,
-        TaggedKeys.keptMeta(conversation, version),
-        kept.toByteArray(),
-        WriteBatch.NEVER);
+        RecordTables.TAGGED, TaggedKeys.keptMeta(conversation, version), fields, WriteBatch.NEVER);
   }
 
   private static Message smallestFields(Message meta) {
@@ -69,26 +61,26 @@ public final class KeptMetas {
   }
 
   /** The encoded fields that a former member keeps. */
-  public static Optional<byte[]> read(
-      ReadView view, byte[] conversation, long epoch, MemberState member) throws IOException {
-    Optional<byte[]> stored =
-        view.record(
-            RecordTables.TAGGED, TaggedKeys.keptMeta(conversation, member.getKeptMetaVersion()));
-    return stored.isEmpty()
-        ? stored
-        : Optional.of(KeptMeta.parseFrom(stored.get()))
-            .filter(kept -> kept.getEpoch() == epoch)
-            .map(kept -> kept.getFields().toByteArray());
+  public static Optional<byte[]> read(ReadView view, byte[] conversation, MemberState member)
+      throws IOException {
+    return view.record(
+        RecordTables.TAGGED, TaggedKeys.keptMeta(conversation, member.getKeptMetaVersion()));
   }
 
-  /** With the timeline. */
+  /** With the conversation's meta; also those that this log entry has written. */
   public static void delete(ReadView view, WriteBatch out, byte[] conversation) throws IOException {
-    try (RecordCursor records =
-        view.records(
-            RecordTables.TAGGED,
-            TaggedKeys.keptMeta(conversation, 0),
-            TaggedKeys.keptMeta(conversation, Long.MAX_VALUE))) {
-      for (int count = 0; count < DELETED_MAX && records.next(); count++) {
+    byte[] start = TaggedKeys.keptMeta(conversation, 0);
+    byte[] end = TaggedKeys.keptMeta(conversation, Long.MAX_VALUE);
+    for (int i = out.size() - 1; i >= 0; i--) {
+      if (out.type(i) == WriteBatch.Type.PUT_RECORD
+          && out.tag(i) == RecordTables.TAGGED
+          && Arrays.compareUnsigned(start, out.key(i)) <= 0
+          && Arrays.compareUnsigned(out.key(i), end) < 0) {
+        out.deleteRecord(RecordTables.TAGGED, out.key(i));
+      }
+    }
+    try (RecordCursor records = view.records(RecordTables.TAGGED, start, end)) {
+      while (records.next()) {
         out.deleteRecord(RecordTables.TAGGED, records.key());
       }
     }

@@ -17,7 +17,7 @@ import java.util.Arrays;
  *   conversation  0xF1                   ConversationState
  *   conversation  0xF2  user             MemberState
  *   inbox         0xF3  hash, 16 bytes   InboxMark
- *   conversation  0xF4  version i64      KeptMeta
+ *   conversation  0xF4  version i64      Message, the meta that former members keep
  *   0x00          name                   ConsumerState
  * </pre>
  *

@@ -324,8 +324,7 @@ final class PartitionSummaries {
       return Optional.empty();
     }
     if (former.getKeptMetaVersion() != 0) {
-      TimelineHead head = facts.head();
-      return KeptMetas.read(view, facts.timeline(), head == null ? 0 : head.epoch(), former);
+      return KeptMetas.read(view, facts.timeline(), former);
     }
     // Before cluster version 0.6 none is kept. The present one serves if it is older than their
     // leaving, whose time an adopted member may lack.

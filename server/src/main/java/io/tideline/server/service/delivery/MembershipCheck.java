@@ -14,6 +14,7 @@ import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.GetMetaRequest;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.Projection;
+import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.read.TimelineReads;
@@ -32,12 +33,13 @@ record MembershipCheck(
               GetMetaRequest.newBuilder()
                   .setStore(request.getMembershipStore())
                   .setTimeline(DeliveryValidator.membershipOf(request))
-                  .setProjection(Projection.newBuilder().addAllFieldNames(Sight.FIELDS))
+                  .setProjection(
+                      Projection.newBuilder().addAllFieldNames(MembershipRecords.CLUSTER_FIELDS))
                   .build());
     } catch (Lookups.Unanswered why) {
       return Steps.unknown("The membership", why).build();
     }
-    if (record.isEmpty()) {
+    if (record.isEmpty() || MembershipRecords.isOfAStranger(record.get().getFields())) {
       return Steps.of(
               DELIVERY_FINDING_NEVER_MEMBER,
               "The user has no membership record for this conversation.")

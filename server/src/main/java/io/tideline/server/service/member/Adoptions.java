@@ -67,7 +67,7 @@ public final class Adoptions {
     boolean isLoaded = store.options().getAnnotations().containsValues(HAD_DELIVERY);
     int skipped = 0;
     for (Meta record : page.items()) {
-      if (isLoaded && !MembershipRecords.namesRanges(record.getFields().getFieldsMap().keySet())) {
+      if (isLoaded && !record.getFields().containsFields(MemberIds.VERSION_FIELD)) {
         skipped++;
       } else if (!isWrittenBy(store, record)
           && !MembershipRecords.isOfAStranger(record.getFields())) {
@@ -83,7 +83,7 @@ public final class Adoptions {
           events
               .now(
                   ClusterEventKind.CLUSTER_EVENT_KIND_STORE,
-                  "%d records of %s have no ranges, so their users were not made members; join those who are"
+                  "%d records of %s were written by an application, so their users were not made members; join those who are"
                       .formatted(skipped, all.memberships().name()))
               .setStore(store.name())
               .setFailure(true));

@@ -11,6 +11,7 @@ import io.tideline.proto.v1.Value;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.Failure;
@@ -56,6 +57,9 @@ public final class MembershipWrites {
     if (conversations == null) {
       return false;
     }
+    if (UpdateModes.deletes(update.getMode())) {
+      return stores.guardsDeletes(store);
+    }
     Map<String, Value> set = new HashMap<>(update.getSetFieldsMap());
     List<String> removed = new ArrayList<>(update.getRemoveFieldsList());
     update
@@ -83,6 +87,9 @@ public final class MembershipWrites {
       throws Exception {
     if (!MembershipRecords.namesRanges(set.keySet()) && !MembershipRecords.namesRanges(removed)) {
       return true;
+    }
+    if (!conversations.options().hasDelivery()) {
+      return false; // Nothing else can change members then.
     }
     ConversationFacts facts = inspections.member(conversations, key, context);
     Value version = set.get(MemberIds.VERSION_FIELD);

@@ -398,7 +398,7 @@ public final class MetaCalls {
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
-    Command.DeleteMeta command = new Command.DeleteMeta(key, stores.guardOf(store).isPresent());
+    Command.DeleteMeta command = new Command.DeleteMeta(key, stores.guardsDeletes(store));
     return Write.of(context, () -> partition.deleteMeta(command))
         .map(
             applied ->

@@ -167,7 +167,12 @@ public final class Stores {
     return requireTarget(conversations, conversations.options().getDelivery().getMembershipStore());
   }
 
-  /** The conversation store whose members alone decide the ranges in this store's meta. */
+  /** Whether a delete of this store's meta must leave the records of members. */
+  public boolean guardsDeletes(StoreDescriptor store) {
+    return guardOf(store).filter(one -> one.options().hasDelivery()).isPresent();
+  }
+
+  /** The conversation store whose membership records this store has. Its delivery may be off. */
   @SuppressWarnings("ReferenceEquality") // Each change makes a new image.
   public Optional<StoreDescriptor> guardOf(StoreDescriptor store) {
     CatalogImage image = catalog.image();
@@ -175,8 +180,13 @@ public final class Stores {
     if (known == null || known.image() != image) {
       known = new Guards(image, new HashMap<>());
       for (StoreDescriptor one : image.stores()) {
-        if (one.state() == StoreState.LIVE && MemberStatus.decidesIn(one.options())) {
+        if (one.state() != StoreState.LIVE) {
+          continue;
+        }
+        if (MemberStatus.decidesIn(one.options())) {
           known.byName().put(one.options().getDelivery().getMembershipStore(), one);
+        } else if (!one.options().hasDelivery() && one.facts().hasLastDelivery()) {
+          known.byName().putIfAbsent(one.facts().getLastDelivery().getMembershipStore(), one);
         }
       }
       guards = known;

@@ -390,8 +390,7 @@ public final class TimelineEdits {
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
     WriteOutcome.Applied<DeleteTimelineResult> applied =
         context.awaitApplied(
-            partition.deleteTimeline(
-                new Command.DeleteTimeline(key, stores.guardOf(store).isPresent())));
+            partition.deleteTimeline(new Command.DeleteTimeline(key, stores.guardsDeletes(store))));
     return switch (applied.result()) {
       case DeleteTimelineResult.Done done -> {
         DeleteTimelineResponse.Builder reply =

@@ -22,6 +22,7 @@ import io.tideline.server.service.call.Handler;
 import io.tideline.server.service.call.WriteHandler;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.records.CursorWrites;
+import io.tideline.server.service.records.MembershipWrites;
 import io.tideline.server.service.records.MetaBatches;
 import io.tideline.server.service.routing.FakeStores;
 import io.tideline.server.service.validate.MessageValidator;
@@ -83,7 +84,12 @@ final class LateWritesTest {
     BatchPutMetaRequest.Builder request = BatchPutMetaRequest.newBuilder().setStore(store.name());
     request.addItemsBuilder().setTimeline(timeline("c")).setFields(message("m"));
     MetaBatches batches =
-        new MetaBatches(node.stores(), null, node.versions(), new MetaValidator(messages));
+        new MetaBatches(
+            node.stores(),
+            null,
+            node.versions(),
+            new MetaValidator(messages),
+            new MembershipWrites(node.stores(), null));
     assertPlanRefused(batches::planPut, request.build());
   }
 

@@ -15,6 +15,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Short tortures: real processes, every kind of fault, reads of every kind, every promise checked.
@@ -79,6 +81,11 @@ class TortureIT {
   }
 
   @Test
+  void devicesEndEqualToTheModelThroughKills() throws IOException {
+    assertMessengerHas(torture("kill", "--messenger"), "sent", "joined", "events");
+  }
+
+  @Test
   @Tag("long")
   void devicesEndEqualToTheModelThroughEachTroubleOfANode() throws IOException {
     requireRoot();
@@ -93,37 +100,46 @@ class TortureIT {
   }
 
   private static void assertDelivered(Cli.Result run) throws IOException {
+    assertMessengerHas(run, "sent", "joined", "left", "edited", "recalled", "events", "splits");
+  }
+
+  private static void assertMessengerHas(Cli.Result run, String... kinds) throws IOException {
     JsonNode done = figures(run).path("messenger");
-    for (String kind :
-        new String[] {"sent", "joined", "left", "edited", "recalled", "events", "splits"}) {
+    for (String kind : kinds) {
       assertThat(done.path(kind).asLong()).as(kind).isPositive();
     }
   }
 
   @Test
-  void threeNodesOf02AreUpgradedUnderLoad() throws IOException {
-    assertFinalized(upgrade(PreviousRelease.V0_2, "none"));
+  void threeNodesOfTheNewestReleaseAreUpgradedUnderLoad() throws IOException {
+    Cli.Result run = upgrade(PreviousRelease.newest(), "none", "--messenger");
+    assertFinalized(run);
+    assertMessengerHas(run, "sent", "joined", "events");
   }
 
   @Test
   @Tag("long")
-  void threeNodesOf02AreUpgradedBetweenFaults() throws IOException {
-    assertFinalized(upgrade(PreviousRelease.V0_2, "kill,pause,split,merge"));
+  void threeNodesOfTheNewestReleaseAreUpgradedBetweenFaults() throws IOException {
+    Cli.Result run = upgrade(PreviousRelease.newest(), "kill,pause,split,merge", "--messenger");
+    assertFinalized(run);
+    assertDelivered(run);
   }
 
-  @Test
+  @ParameterizedTest
+  @EnumSource(names = {"V0_2", "V0_4"})
   @Tag("long")
-  void threeNodesOf04AreUpgradedBetweenFaults() throws IOException {
-    assertFinalized(upgrade(PreviousRelease.V0_4, "kill,pause,split,merge"));
+  void threeNodesOfAnOlderReleaseAreUpgradedBetweenFaults(PreviousRelease from) throws IOException {
+    assertFinalized(upgrade(from, "kill,pause,split,merge"));
   }
 
-  private Cli.Result upgrade(PreviousRelease from, String faults) throws IOException {
+  private Cli.Result upgrade(PreviousRelease from, String faults, String... more)
+      throws IOException {
+    Stream<String> release = Stream.of("--upgrade-from", from.distribution().toString());
     Cli.Result run =
         torture(
             faults.equals("none") ? UPGRADE_THINK_MILLIS : THINK_MILLIS,
             faults,
-            "--upgrade-from",
-            from.distribution().toString());
+            Stream.concat(release, Stream.of(more)).toArray(String[]::new));
     assertThat(run.output())
         .containsSubsequence(
             "node-1 is upgraded",

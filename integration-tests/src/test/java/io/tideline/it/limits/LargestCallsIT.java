@@ -33,6 +33,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.awaitility.core.ConditionFactory;
@@ -71,7 +72,16 @@ class LargestCallsIT {
 
   /** The methods that the gate calls in a crowd. The long tier calls all so. */
   private static final Set<String> ONE_OF_EACH_KIND =
-      Set.of("BatchAppend", "FanOut", "Scan", "Sync", "Tail", "BatchGetMeta", "SearchMessages");
+      Set.of(
+          "BatchAppend",
+          "FanOut",
+          "Scan",
+          "Sync",
+          "Tail",
+          "BatchGetMeta",
+          "SearchMessages",
+          "ChangeMembers",
+          "SyncInbox");
 
   private static final int MANY_AT_ONCE = 64;
 
@@ -122,9 +132,18 @@ class LargestCallsIT {
     }
   }
 
-  @Tag("long")
   @Test
   void theCallsOfAMessengerAreAnsweredOrRefusedByName() {
+    callAMessenger(ONE_OF_EACH_KIND::contains);
+  }
+
+  @Tag("long")
+  @Test
+  void eachCallOfAMessengerIsInACrowdToo() {
+    callAMessenger(_ -> true);
+  }
+
+  private void callAMessenger(Predicate<String> isCalledInACrowd) {
     LargestRequests.prepare(node.wire(), 0, 0);
     LargestDeliveries.prepare(node.wire());
     try (Wire other = new Wire(ServerProcess.HOST, node.grpcPort())) {
@@ -132,7 +151,9 @@ class LargestCallsIT {
           .forEach(
               (method, request) -> {
                 callAlone(method, request);
-                callInACrowd(method, request, AT_ONCE, () -> assertServed(other));
+                if (isCalledInACrowd.test(method.getBareMethodName())) {
+                  callInACrowd(method, request, AT_ONCE, () -> assertServed(other));
+                }
               });
     }
   }

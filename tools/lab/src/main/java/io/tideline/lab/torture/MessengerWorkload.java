@@ -5,6 +5,7 @@ import io.tideline.client.Messenger;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.RetryPolicy;
 import io.tideline.client.TidelineClient;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +40,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
       String name, PartitionChanges changes, Function<Random, Identifier> anyTimeline) {}
 
   private final TortureCluster cluster;
+  private final Torture.Errand beside;
   private final Tally tally;
   private final LongSupplier nanoClock;
   private final TidelineClient client;
@@ -48,8 +50,13 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   /** In the order of their next split or merge. */
   private final List<Store> stores = new ArrayList<>();
 
-  MessengerWorkload(TortureCluster cluster, Tally tally, LongSupplier nanoClock) {
+  /**
+   * @param beside takes the steps between faults, because the messenger has threads of its own
+   */
+  MessengerWorkload(
+      TortureCluster cluster, Torture.Errand beside, Tally tally, LongSupplier nanoClock) {
     this.cluster = cluster;
+    this.beside = beside;
     this.tally = tally;
     this.nanoClock = nanoClock;
     this.client = connect();
@@ -131,20 +138,20 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
     }
   }
 
-  /** It works in threads of its own, and never keeps the run going. */
   @Override
   public boolean goesOn() {
-    return false;
+    return beside.goesOn();
   }
 
   @Override
-  public void step() {
-    throw new IllegalStateException("the messenger has no steps between faults");
+  public void step() throws IOException, InterruptedException {
+    beside.step();
   }
 
   @Override
-  public List<String> finish() throws InterruptedException {
+  public List<String> finish() throws IOException, InterruptedException {
     actors.close();
+    beside.finish().forEach(tally::find);
     world.judge().forEach(tally::find);
     if (tally.count("sent") == 0) {
       tally.find("the messenger has sent nothing; give the run more --seconds");
@@ -175,10 +182,10 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
     }
   }
 
-  /** None, for they need not be on every node. {@link #finish} compares them. */
+  /** Not its own, which need not be on every node. {@link #finish} compares them. */
   @Override
   public List<Long> partitions() {
-    return List.of();
+    return beside.partitions();
   }
 
   @Override

@@ -194,8 +194,6 @@ public final class TortureCommand extends LabCommand {
     List<Fault> faults = faults(output);
     if (earlierRelease != null) {
       require(
-          !messenger, "--messenger does not go with --upgrade-from: it needs cluster version 0.5");
-      require(
           RollingUpgrade.toolsJar(earlierRelease).isPresent(),
           "--upgrade-from "
               + earlierRelease
@@ -258,14 +256,12 @@ public final class TortureCommand extends LabCommand {
       Consumer<String> diary = line -> progress.interject(() -> context.err().println(line));
       if (earlierRelease == null) {
         cluster.startAll();
-        return messenger
-            ? runWithMessenger(cluster, faults, diary, progress)
-            : run(cluster, faults, Torture.Errand.NONE, diary, progress);
+        return runWorkloads(cluster, faults, Torture.Errand.NONE, diary, progress);
       }
       Path jar = RollingUpgrade.toolsJar(earlierRelease).orElseThrow();
       try (RollingUpgrade upgrade = new RollingUpgrade(cluster, jar, diary)) {
         cluster.startAll();
-        return run(cluster, faults, upgrade, diary, progress);
+        return runWorkloads(cluster, faults, upgrade, diary, progress);
       }
     }
   }
@@ -289,11 +285,19 @@ public final class TortureCommand extends LabCommand {
         .run(faults, eachFault, errand, diary, progress::update, new CountDownLatch(1));
   }
 
-  private Torture.Result runWithMessenger(
-      TortureCluster cluster, List<Fault> faults, Consumer<String> diary, Progress progress)
+  private Torture.Result runWorkloads(
+      TortureCluster cluster,
+      List<Fault> faults,
+      Torture.Errand errand,
+      Consumer<String> diary,
+      Progress progress)
       throws IOException, InterruptedException {
+    if (!messenger) {
+      return run(cluster, faults, errand, diary, progress);
+    }
     Tally tally = new Tally(diary);
-    try (MessengerWorkload workload = new MessengerWorkload(cluster, tally, context.nanoClock())) {
+    try (MessengerWorkload workload =
+        new MessengerWorkload(cluster, errand, tally, context.nanoClock())) {
       workload.start(seed, thinkMillis, diary);
       Torture.Result result = run(cluster, faults, workload, diary, progress);
       messengerCounts = tally.counts();

@@ -30,12 +30,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** A cluster of release 0.4.0 is upgraded node by node, and one node goes back on the way. */
+/** A cluster of a release is upgraded node by node, and one node goes back on the way. */
 @Tag("long")
-final class UpgradeFrom04IT {
+final class RollingUpgradeIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int NODES = 3;
@@ -53,17 +54,19 @@ final class UpgradeFrom04IT {
     nodes.values().forEach(ChildProcess::close);
   }
 
-  @Test
-  void oldAndNewNodesServeAtEveryStep() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"V0_4, 0.4", "V0_5, 0.5"})
+  void oldAndNewNodesServeAtEveryStep(PreviousRelease from, String clusterVersion)
+      throws IOException {
     JavaLaunch current =
         JavaLaunch.likeThisProcess(Main.class.getName(), "384m").withQuickCompiler();
-    String jar = PreviousRelease.V0_4.toolsJar().toString();
+    String jar = from.toolsJar().toString();
     JavaLaunch old = new JavaLaunch(current.java(), current.jvmOptions(), jar, current.mainClass());
     for (int node = 0; node < NODES; node++) {
       start(node, old);
     }
     nodes.values().forEach(node -> node.awaitOutput("ready: gRPC", TIMEOUT));
-    createStore();
+    createStore(clusterVersion);
     assertEachNodeServes();
 
     replace(0, current);
@@ -79,9 +82,11 @@ final class UpgradeFrom04IT {
     }
   }
 
-  private void createStore() {
+  private void createStore(String clusterVersion) {
     try (TidelineClient client = connect(0)) {
-      await().atMost(TIMEOUT).until(() -> client.admin().versions().active().equals("0.4"));
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> client.admin().versions().active().equals(clusterVersion));
       StoreSpec spec =
           StoreSpec.builder("chat")
               .identifierField("name", IdentifierType.STRING)
@@ -122,7 +127,7 @@ final class UpgradeFrom04IT {
     }
   }
 
-  /** Both versions write to one index, and only the newer gives documents a timeline's hash. */
+  /** Both versions write to one index, and 0.4 gives documents no timeline's hash. */
   private void assertFindsAllMessages(TidelineClient client) {
     var _ = client.append(TimelineKey.of("chat", "b"), Message.of("text", "message elsewhere"));
     SearchSpec search =

@@ -13,7 +13,7 @@ final class Guarantees {
 
   private Guarantees() {}
 
-  /** Each row must name tests in its last cell, and each of them must have passed. */
+  /** Each row must name test methods in its last cell, and each of them must have passed. */
   static List<String> problems(String page, List<Result> results) {
     List<String> rows =
         page.lines()
@@ -30,10 +30,14 @@ final class Guarantees {
       if (tests.isEmpty()) {
         problems.add("no test is named for the guarantee " + row);
       }
-      tests.stream()
-          .filter(test -> !hasPassed(test, results))
-          .forEach(
-              test -> problems.add(test + " has not passed in this run, for the guarantee " + row));
+      for (String test : tests) {
+        if (!test.contains("#")) {
+          problems.add(
+              test + " names no method; write " + test + "#method for the guarantee " + row);
+        } else if (!hasPassed(test, results)) {
+          problems.add(test + " has not passed in this run, for the guarantee " + row);
+        }
+      }
     }
     return problems;
   }

@@ -41,20 +41,28 @@ final class ReportTest {
 
   @Test
   void aGuaranteeHoldsIfItsTestsHavePassed() {
-    assertThat(Guarantees.problems(page("`GoodTest`, `MixedTest#works`"), RUN)).isEmpty();
+    assertThat(Guarantees.problems(page("`GoodTest#works`, `MixedTest#works`"), RUN)).isEmpty();
+  }
+
+  @Test
+  void aClassAloneIsRefusedThoughAllItsTestsHavePassed() {
+    assertThat(Guarantees.problems(page("`GoodTest`"), RUN))
+        .singleElement()
+        .asString()
+        .startsWith("GoodTest names no method");
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {
         "",
-        "`Test`",
+        "`Test#works`",
         "`GoodTest#absent`",
-        "`GoodTest`, `AbsentTest`",
-        "`MixedTest`",
-        "`NeedyTest`",
-        "`EmptyTest`",
-        "`DeadTest`"
+        "`GoodTest#works`, `AbsentTest#works`",
+        "`MixedTest#breaks`",
+        "`NeedyTest#works`",
+        "`EmptyTest#`",
+        "`DeadTest#works`"
       })
   void anyOtherGuaranteeIsNamed(String tests) {
     assertThat(Guarantees.problems(page(tests), RUN))

@@ -46,10 +46,8 @@ record Result(
     return className.replace("io.tideline.", "") + (isOfClass() ? "" : "#" + method);
   }
 
-  /** Whether {@code NameTest} or {@code NameTest#method} means this test. */
+  /** Whether {@code NameTest#method} means this test. */
   boolean isNamedBy(String reference) {
-    return !isOfClass()
-        && (className.endsWith("." + reference)
-            || (className + "#" + method).endsWith("." + reference));
+    return !isOfClass() && (className + "#" + method).endsWith("." + reference);
   }
 }

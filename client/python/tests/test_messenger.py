@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 import tideline
-from tideline.messenger import ConversationInfo, MembersChanged, UnreadTotal
+from tideline.messenger import ConversationInfo, MembersChanged, RosterMember, UnreadTotal
 from tideline.v1.store_pb2 import AlterStoreRequest, AlterStoreResponse
 
 PREFIX = f"python-{secrets.token_hex(4)}"
@@ -50,6 +50,26 @@ def test_a_message_reaches_a_device_once_and_so_does_its_recall(chat):
     chat.await_delivery("team")
     assert set(catch_up(chat, "bob", position)[0]) == {("changed", "team", None)}
     assert [each.problem for each in chat.backlog()] == [""]
+
+
+def test_the_roster_tells_whom_to_notify(chat):
+    chat.join("push", ["pam", "quin", "rob", "sue"])
+    sent = chat.send("push", "pam", {"text": "lunch?"})
+    chat.mark_read("push", "pam", sent.id)
+    for _ in range(2):
+        chat.update_member("push", "quin", {"muted": True, "mutes": tideline.Increment(1)}, key="m")
+    chat.leave("push", ["sue"])
+    with pytest.raises(tideline.TidelineError, match="NOT_A_MEMBER"):
+        chat.update_member("push", "eve", {"muted": True})
+
+    assert list(chat.roster("push", page_size=2)) == [
+        RosterMember("pam", {}, sent.id, True),
+        RosterMember("quin", {"muted": True, "mutes": 1}, 0, True),
+        RosterMember("rob", {}, 0, True),
+    ]
+    audible = ~tideline.Field("muted").exists()
+    due = chat.roster("push", at=sent.id, unread=True, where=audible, page_size=1)
+    assert [(each.user, each.present) for each in due] == [("rob", True), ("sue", False)]
 
 
 def test_history_and_search_show_what_a_user_may_see(chat):

@@ -37,7 +37,15 @@ export type { Reason } from "./errors.js";
 export type { InboxBatch, InboxEvent, InboxOptions, InboxReference, Membership } from "./inbox/events.js";
 export type { InboxSync } from "./inbox/sync.js";
 export type { DeviceEvent, DeviceOptions, DevicePage } from "./messenger/devices.js";
-export type { ConversationInfo, MemberChange, MemberOptions, MembersChanged } from "./messenger/members.js";
+export type {
+  ConversationInfo,
+  MemberChange,
+  MemberOptions,
+  MembersChanged,
+  MemberUpdateOptions,
+  RosterMember,
+  RosterOptions,
+} from "./messenger/members.js";
 export type { Messenger } from "./messenger/messenger.js";
 export type { PartitionBacklog, SendOptions, Sent } from "./messenger/sends.js";
 export type { MessengerOptions } from "./messenger/setup.js";

@@ -25,6 +25,8 @@ export const SEARCH = { ...META_LIST, timelines: [], whereMeta: ["where"] };
 export const RANGE = { gt: ["from"], gte: ["from", "ge"], lt: ["to"], lte: ["to", "le"] };
 
 export const MEMBER_CHANGE = { leave: [] };
+export const NOT_OF_MEMBER_UPDATE = Object.keys(UPDATE);
+export const ROSTER = { ...FILTERED, at: ["atSequenceId"], unread: ["unreadOnly"] };
 export const DEVICE_SYNC = { position: [], fromNow: [] };
 export const HISTORY = { before: [] };
 export const ERASE_USER = { withMessages: [] };

@@ -154,3 +154,31 @@ test("what an older node ignores is an error", async (t) => {
   await assert.rejects(older.messenger("m").send("team", "ana", { text: "a" }), inactive);
   await assert.rejects(older.createStore("s", { id: { name: "string" }, changeRetentionMs: 1000 }), inactive);
 });
+
+test("the roster tells whom to notify", async () => {
+  await chat.join("push", ["pam", "quin", "rob", "sue"]);
+  const { id } = await chat.send("push", "pam", { text: "lunch?" });
+  await chat.markRead("push", "pam", id);
+  const mute = { set: { muted: true }, increment: { mutes: 1 } };
+  await chat.updateMember("push", "quin", mute, { key: "m" });
+  await chat.updateMember("push", "quin", mute, { key: "m" });
+  await chat.leave("push", ["sue"]);
+  await assert.rejects(chat.updateMember("push", "eve", mute), { reason: "NOT_A_MEMBER" });
+
+  assert.deepEqual(await chat.roster("push", { pageSize: 2 }).toArray(), [
+    { user: "pam", fields: {}, cursor: id, present: true },
+    { user: "quin", fields: { muted: true, mutes: 1 }, cursor: 0n, present: true },
+    { user: "rob", fields: {}, cursor: 0n, present: true },
+  ]);
+  const where = filter.not(filter.eq("muted", true));
+  assert.deepEqual(await chat.roster("push", { at: id, unread: true, where, pageSize: 1 }).toArray(), [
+    { user: "rob", fields: {}, cursor: 0n, present: true },
+    { user: "sue", fields: {}, cursor: 0n, present: false },
+  ]);
+});
+
+test("a restriction that a call about members would lose is refused", async () => {
+  const options: object = { unreadOnly: true, onlyIf: filter.exists("admin") };
+  assert.throws(() => chat.roster("push", options), { reason: "INVALID_NAME" });
+  await assert.rejects(chat.updateMember("push", "pam", { remove: ["muted"] }, options), { reason: "INVALID_NAME" });
+});

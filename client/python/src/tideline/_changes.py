@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from tideline._errors import TidelineError
 from tideline._values import Name, encode_fields, encode_strings, encode_text, encode_value
+from tideline.v1.members_pb2 import UpdateMemberRequest
 from tideline.v1.meta_pb2 import UpdateMetaRequest
 from tideline.v1.operation_pb2 import FieldOperation
 from tideline.v1.timeline_pb2 import UpdateRequest
@@ -57,7 +58,7 @@ def add_plain(request: UpdateRequest | UpdateMetaRequest, changes: Mapping[str, 
 
 
 def add_operations(
-    request: UpdateRequest | UpdateMetaRequest, changes: Mapping[str, object]
+    request: UpdateRequest | UpdateMetaRequest | UpdateMemberRequest, changes: Mapping[str, object]
 ) -> None:
     for name, change in changes.items():
         operation = _operation(change, f'operations["{name}"]')

@@ -2,7 +2,7 @@
 
 from dataclasses import KW_ONLY, dataclass
 from datetime import datetime, timedelta
-from typing import Literal, TypeAlias
+from typing import Any, Literal, TypeAlias
 
 from tideline._errors import TidelineError
 from tideline._model import Appended, Entry
@@ -36,6 +36,17 @@ class MembersChanged:
     """Of the message, which is appended only if anything changes."""
     changed_count: int
     member_count: int
+
+
+@dataclass(frozen=True, slots=True)
+class RosterMember:
+    user: str
+    fields: dict[str, Any]
+    """The application's fields, such as "muted", without those that the cluster keeps."""
+    cursor: int
+    """The id through which they have read; 0 without a cursor."""
+    present: bool
+    """False if they have left since the message `at`."""
 
 
 @dataclass(frozen=True, slots=True)

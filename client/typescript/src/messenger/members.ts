@@ -1,7 +1,9 @@
 import type { Target } from "../calls/target.js";
-import { encodeInt64, encodeTexts } from "../data/scalars.js";
+import { type Changes, encodeChanges } from "../data/changes.js";
+import type { Filter } from "../data/filters.js";
+import { encodeInt64, encodeOptionalInt64, encodeTexts, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
-import { encodeMessage, type Fields } from "../data/values.js";
+import { decodeMessage, encodeMessage, type Fields } from "../data/values.js";
 import { invalid, TidelineError } from "../errors.js";
 import { MemberService } from "../gen/tideline/v1/members_pb.js";
 import { decodePageToken, encodePageToken, type PageOptions, Pages } from "../pages.js";
@@ -28,6 +30,30 @@ export interface MembersChanged {
   id: bigint | undefined;
   changedCount: number;
   memberCount: number;
+}
+
+export interface MemberUpdateOptions extends CallOptions {
+  /** The request id, by default a random one. */
+  key?: string;
+}
+
+export interface RosterOptions extends PageOptions {
+  /** Those who were members when the message with this id was sent, instead of the present ones. */
+  at?: Int64;
+  /** Only members whose fields match. */
+  where?: Filter;
+  /** Only members who got the message `at`, or else the newest, and have not read it. */
+  unread?: boolean;
+}
+
+export interface RosterMember {
+  user: string;
+  /** The application's fields, such as "muted", without those that the cluster keeps. */
+  fields: Fields;
+  /** The id through which they have read; 0 without a cursor. */
+  cursor: bigint;
+  /** False if they have left since the message `at`. */
+  present: boolean;
 }
 
 export interface ConversationInfo {
@@ -92,6 +118,42 @@ export function list({ caller, store }: Target, conversation: string, options: P
     const page = { ...request, pageToken: encodePageToken(token) };
     const reply = await caller.call("read", method.listMembers, page, options);
     return { items: reply.users.map(({ kind }) => String(kind.value)), next: decodePageToken(reply.nextPageToken) };
+  });
+}
+
+export async function update(
+  { caller, store }: Target,
+  conversation: string,
+  user: string,
+  changes: Changes,
+  options: MemberUpdateOptions,
+): Promise<void> {
+  const { operations } = encodeChanges(changes, true);
+  const request = { store, timeline: encodeTimeline(conversation), user: encodeUser(user), operations };
+  await withKey(options.key, "request_id", (requestId) =>
+    caller.call("repeatable", method.updateMember, { ...request, requestId }, options),
+  );
+}
+
+export function roster({ caller, store }: Target, conversation: string, options: RosterOptions): Pages<RosterMember> {
+  const request = {
+    store,
+    timeline: encodeTimeline(conversation),
+    atSequenceId: encodeOptionalInt64(options.at, "at"),
+    filter: options.where,
+    unreadOnly: options.unread,
+    limit: options.pageSize,
+  };
+  return new Pages(async (token) => {
+    const page = { ...request, pageToken: encodePageToken(token) };
+    const reply = await caller.call("read", method.queryMembers, page, options);
+    const items = reply.members.map(({ user, fields, cursorSequenceId, present }) => ({
+      user: String(user?.kind.value),
+      fields: decodeMessage(fields),
+      cursor: cursorSequenceId,
+      present,
+    }));
+    return { items, next: decodePageToken(reply.nextPageToken) };
   });
 }
 

@@ -3,8 +3,9 @@ import type { Cursor } from "../calls/cursors.js";
 import type { Edited, RecallOptions, Updated, UpdateOptions } from "../calls/edits.js";
 import { search, type SearchOptions } from "../calls/search.js";
 import type { Target } from "../calls/target.js";
+import type { Changes } from "../data/changes.js";
 import type { Entry } from "../data/entries.js";
-import { checkOptions } from "../data/options.js";
+import { checkOptions, refuseOptions } from "../data/options.js";
 import { type Query, query } from "../data/queries.js";
 import type { Int64 } from "../data/scalars.js";
 import { encodeUser } from "../data/timelines.js";
@@ -73,6 +74,26 @@ export class Messenger<M extends object = Fields> {
   /** The present members, by name. */
   members(conversation: string, options: PageOptions = {}): Pages<string> {
     return members.list(this.#target, conversation, options);
+  }
+
+  /**
+   * Changes the application's fields of a present or former member, such as "muted". It grants no access: a stranger
+   * is NOT_A_MEMBER. Needs cluster version 0.6.
+   */
+  async updateMember(
+    conversation: string,
+    user: string,
+    changes: Changes,
+    options: members.MemberUpdateOptions = {},
+  ): Promise<void> {
+    refuseOptions(options, names.NOT_OF_MEMBER_UPDATE);
+    return members.update(this.#target, conversation, user, changes, options);
+  }
+
+  /** Members with their fields and cursors, by name. Needs cluster version 0.6. */
+  roster(conversation: string, options: members.RosterOptions = {}): Pages<members.RosterMember> {
+    checkOptions(options, names.ROSTER);
+    return members.roster(this.#target, conversation, options);
   }
 
   async describe(conversation: string, options: CallOptions = {}): Promise<members.ConversationInfo> {

@@ -6,16 +6,19 @@ from datetime import timedelta
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
+from tideline._changes import add_operations
 from tideline._errors import Kind, TidelineError, invalid
+from tideline._filters import Where, encode_filter
 from tideline._values import (
     Name,
+    decode_message,
     encode_id,
     encode_message,
     encode_retention,
     encode_text,
     encode_user,
 )
-from tideline.messenger import ConversationInfo, MembersChanged
+from tideline.messenger import ConversationInfo, MembersChanged, RosterMember
 from tideline.v1 import members_pb2 as wire
 
 # What a node takes in one call.
@@ -104,6 +107,58 @@ class Members(StoreCalls):
             lambda reply: (user.string_value for user in reply.users),
         )
 
+    async def update_member(
+        self,
+        conversation: Name,
+        user: Name,
+        changes: Mapping[str, object],
+        *,
+        key: Name | None = None,
+    ) -> None:
+        """Changes fields of a present or former member, such as "muted", as `Store.update` does.
+
+        It grants no access: a stranger is NOT_A_MEMBER. Needs cluster version 0.6.
+        """
+        key = key_or_new(key)
+        request = wire.UpdateMemberRequest(
+            store=self._store,
+            timeline=encode_id(conversation),
+            user=encode_user(user),
+            request_id=key,
+        )
+        add_operations(request, changes)
+        await self._caller.call(request, wire.UpdateMemberResponse, Kind.REPEATABLE, key)
+
+    def roster(
+        self,
+        conversation: Name,
+        *,
+        at: int | None = None,
+        where: Where | None = None,
+        unread: bool = False,
+        page_size: int = PAGE_SIZE_MAX,
+    ) -> Listing[RosterMember]:
+        """The present members with their fields and cursors, by name. Needs cluster version 0.6.
+
+        `at` lists those who were members when that message was sent. `where` tests their fields.
+        `unread` keeps those who got that message, or else the newest, and have not read it.
+        """
+        condition = encode_filter(where)
+        return Listing(
+            self._caller,
+            lambda token: wire.QueryMembersRequest(
+                store=self._store,
+                timeline=encode_id(conversation),
+                at_sequence_id=at,
+                filter=condition,
+                unread_only=unread,
+                limit=page_size,
+                page_token=token,
+            ),
+            wire.QueryMembersResponse,
+            lambda reply: map(_decode_member, reply.members),
+        )
+
     async def describe(self, conversation: Name) -> ConversationInfo:
         request = wire.ListMembersRequest(
             store=self._store, timeline=encode_id(conversation), limit=1
@@ -123,6 +178,11 @@ class Members(StoreCalls):
             remove_older=remove_older,
         )
         await self._caller.call(request, wire.SetConversationTtlResponse, Kind.REPEATABLE)
+
+
+def _decode_member(member: wire.RosterMember) -> RosterMember:
+    fields = decode_message(member.fields)
+    return RosterMember(member.user.string_value, fields, member.cursor_sequence_id, member.present)
 
 
 def _names(users: Iterable[Name]) -> set[str]:

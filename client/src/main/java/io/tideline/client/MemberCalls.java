@@ -6,7 +6,10 @@ import io.tideline.proto.v1.ChangeMembersResponse;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMembersResponse;
 import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.QueryMembersResponse;
 import io.tideline.proto.v1.SetConversationTtlRequest;
+import io.tideline.proto.v1.UpdateMemberRequest;
+import io.tideline.proto.v1.UpdateMemberResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,6 +72,41 @@ record MemberCalls(StoreCalls calls, MessageKeys requestIds) {
     ListMembersResponse page = list(conversation, pageToken, USERS_MAX);
     return new PageIterator.ListingPage<>(
         page.getUsersList().stream().map(WireNames::fromWire).toList(), page.getNextPageToken());
+  }
+
+  void update(TimelineKey conversation, String user, MetaUpdate update) {
+    if (update.condition().isPresent()
+        || update.expectedRevision().isPresent()
+        || update.createIfAbsent()) {
+      throw new IllegalArgumentException(
+          "an update of a member takes no onlyIf, expectedRevision or createIfAbsent; leave them out");
+    }
+    update.fields().requireDistinctFields();
+    UpdateMemberRequest request =
+        UpdateMemberRequest.newBuilder()
+            .setStore(conversation.store())
+            .setTimeline(WireValues.toWire(conversation.identifier()))
+            .setUser(WireNames.toWire(user))
+            .putAllOperations(WireOperations.toWire(update.fields()))
+            .setRequestId(update.fields().requestIdOr(requestIds))
+            .build();
+    UpdateMemberResponse reply =
+        calls.write(MemberServiceGrpc.getUpdateMemberMethod(), request, conversation);
+    calls.settings().saw(reply.getSessionToken());
+  }
+
+  PageIterator.ListingPage<RosterMember> rosterPage(
+      TimelineKey conversation, RosterSpec spec, ByteString pageToken) {
+    QueryMembersResponse page =
+        calls.read(
+            MemberServiceGrpc.getQueryMembersMethod(),
+            spec.toWire()
+                .setStore(conversation.store())
+                .setTimeline(WireValues.toWire(conversation.identifier()))
+                .setPageToken(pageToken)
+                .build());
+    return new PageIterator.ListingPage<>(
+        page.getMembersList().stream().map(RosterMember::new).toList(), page.getNextPageToken());
   }
 
   ConversationInfo describe(TimelineKey conversation) {

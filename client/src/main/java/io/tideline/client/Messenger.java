@@ -102,8 +102,8 @@ public final class Messenger {
   }
 
   /**
-   * Joins and removes users, in order with the messages. Joining a member or removing a stranger
-   * changes nothing.
+   * Joins and removes users, in order with the messages. Removing a stranger changes nothing, nor
+   * does joining a member, unless {@link MemberChange.Builder#withHistory} lets them read more.
    *
    * <p>Up to 1,000 users change atomically. More take several steps; if that fails, repeat it.
    */
@@ -114,6 +114,38 @@ public final class Messenger {
   /** The present members by name, fetched in pages while they are iterated. */
   public Iterable<String> members(String conversation) {
     return () -> new PageIterator<>(token -> members.page(conversation(conversation), token));
+  }
+
+  /**
+   * Sets the application's fields of a present or former member, such as "muted". It grants no
+   * access, and needs cluster version 0.6.
+   *
+   * @throws TidelineException NOT_A_MEMBER if the user never was one; INVALID_NAME for a field that
+   *     the cluster keeps, such as "through"
+   */
+  public void updateMember(String conversation, String user, Message fields) {
+    updateMember(conversation, user, MetaUpdate.builder().setAll(fields).build());
+  }
+
+  /**
+   * As {@link #updateMember(String, String, Message)}, with removals, operations and a request id.
+   *
+   * @throws IllegalArgumentException if the update has a condition or an expected revision, or
+   *     would create the record
+   */
+  public void updateMember(String conversation, String user, MetaUpdate update) {
+    members.update(conversation(conversation), user, update);
+  }
+
+  /** As {@link #members}, with each member's fields and cursor. Needs cluster version 0.6. */
+  public Iterable<RosterMember> roster(String conversation) {
+    return roster(conversation, RosterSpec.present());
+  }
+
+  /** Chosen members, such as those to notify of a message. */
+  public Iterable<RosterMember> roster(String conversation, RosterSpec spec) {
+    return () ->
+        new PageIterator<>(token -> members.rosterPage(conversation(conversation), spec, token));
   }
 
   public ConversationInfo describe(String conversation) {

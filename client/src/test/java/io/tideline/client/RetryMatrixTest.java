@@ -167,6 +167,10 @@ class RetryMatrixTest {
         new Operation(
             "ChangeMembers", WriteKind.REPEATABLE, c -> c.messenger("chat").join("room", "ana")),
         new Operation(
+            "UpdateMember",
+            WriteKind.REPEATABLE,
+            c -> c.messenger("chat").updateMember("room", "ana", HELLO)),
+        new Operation(
             "SetConversationTtl",
             WriteKind.REPEATABLE,
             c -> c.messenger("chat").setTtl("room", Duration.ZERO)),

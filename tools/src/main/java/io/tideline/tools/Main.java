@@ -66,6 +66,7 @@ import io.tideline.tools.inspect.InspectCommand;
 import io.tideline.tools.messenger.DeviceSyncCommand;
 import io.tideline.tools.messenger.MemberCommands;
 import io.tideline.tools.messenger.MessengerCommands;
+import io.tideline.tools.messenger.RosterCommand;
 import io.tideline.tools.messenger.SendCommand;
 import io.tideline.tools.messenger.TtlCommand;
 import io.tideline.tools.messenger.UserCommands;
@@ -301,6 +302,8 @@ public final class Main implements Runnable {
         new MemberCommands.Join(context),
         new MemberCommands.Leave(context),
         new MemberCommands.ListMembers(context),
+        new RosterCommand(context),
+        new MemberCommands.Update(context),
         new SendCommand(context),
         new DeviceSyncCommand(context),
         new TtlCommand(context),

@@ -151,6 +151,21 @@ class RealNodeTest {
     typed(ExitCode.FAILED, "messenger send chat team eve -f=text=no");
     assertThat(typed(ExitCode.OK, "messenger send chat team ana -f=text=lunch --wait"))
         .contains("Sent as id 2.");
+    typed(ExitCode.OK, "messenger update-member chat team bob -f=muted:bool=true");
+    typed(ExitCode.FAILED, "messenger update-member chat team zoe -f=muted:bool=true");
+    typed(ExitCode.USAGE, "messenger update-member chat team bob");
+    assertThat(typed(ExitCode.OK, "messenger roster chat team --where=muted:bool=true -o=json"))
+        .isEqualToIgnoringNewLines(
+            "{\"user\":\"bob\",\"present\":true,\"cursor_sequence_id\":0,\"fields\":{\"muted\":true}}");
+    typed(ExitCode.OK, "cursor commit chat_conversations team 1 --reader=ana");
+    assertThat(
+            typed(
+                ExitCode.OK,
+                "messenger roster chat team --at=1 --unread --where-not=muted:bool=true"))
+        .containsPattern("eve +no +0")
+        .doesNotContain("ana", "bob");
+    typed(ExitCode.USAGE, "messenger roster chat team --at=0");
+    typed(ExitCode.USAGE, "messenger roster chat team --where=muted");
     String page = typed(ExitCode.OK, "messenger sync chat bob -o=json");
     assertThat(page).contains("bye", "lunch");
     typed(ExitCode.OK, "messenger send chat team ana -f=text=noon --wait");

@@ -4,6 +4,7 @@ import static io.tideline.it.badinput.BadRequest.invalid;
 import static io.tideline.it.badinput.BadRequest.missing;
 import static io.tideline.it.badinput.BadRequest.refused;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
@@ -13,12 +14,15 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.ChangeMembersRequest;
+import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListConversationTtlsRequest;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.MemberMessage;
 import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.QueryMembersRequest;
 import io.tideline.proto.v1.SetConversationTtlRequest;
+import io.tideline.proto.v1.UpdateMemberRequest;
 import java.util.Collections;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -94,6 +98,38 @@ final class BadMembers {
             "limit",
             "0",
             "1..1000"),
+        missing("member's update of no field", removal(), "operations"),
+        invalid(
+            "member's update of a range",
+            removal("through"),
+            ERROR_REASON_INVALID_NAME,
+            "operations",
+            "through",
+            "none of after, through, earlier, member_version, delivery_id"),
+        refused(
+            "member's update without delivery",
+            removal("muted"),
+            Status.Code.FAILED_PRECONDITION,
+            ERROR_REASON_FEATURE_NOT_ACTIVE),
+        invalid(
+            "roster at a negative id",
+            query(r -> r.setAtSequenceId(-1)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "at_sequence_id",
+            "-1",
+            "0.." + Long.MAX_VALUE),
+        invalid(
+            "roster page of 1,001",
+            query(r -> r.setLimit(1_001)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "limit",
+            "1001",
+            "1..1000"),
+        refused(
+            "roster without delivery",
+            query(r -> r),
+            Status.Code.FAILED_PRECONDITION,
+            ERROR_REASON_FEATURE_NOT_ACTIVE),
         invalid(
             "conversation's TTL below a second",
             w ->
@@ -117,6 +153,28 @@ final class BadMembers {
             .setTimeline(Samples.TIMELINE)
             .build();
     return wire -> members(wire).changeMembers(request);
+  }
+
+  private static Consumer<Wire> removal(String... fields) {
+    UpdateMemberRequest.Builder request =
+        UpdateMemberRequest.newBuilder()
+            .setStore(Samples.DENSE)
+            .setTimeline(Samples.TIMELINE)
+            .setUser(ANA);
+    for (String field : fields) {
+      request.putOperations(field, FieldOperation.newBuilder().setRemove(true).build());
+    }
+    return wire -> members(wire).updateMember(request.build());
+  }
+
+  private static Consumer<Wire> query(UnaryOperator<QueryMembersRequest.Builder> choice) {
+    QueryMembersRequest request =
+        choice
+            .apply(QueryMembersRequest.newBuilder())
+            .setStore(Samples.DENSE)
+            .setTimeline(Samples.TIMELINE)
+            .build();
+    return wire -> members(wire).queryMembers(request);
   }
 
   private static MemberServiceGrpc.MemberServiceBlockingStub members(Wire wire) {

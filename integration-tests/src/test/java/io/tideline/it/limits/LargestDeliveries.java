@@ -10,18 +10,21 @@ import io.tideline.proto.v1.ChangeServiceGrpc;
 import io.tideline.proto.v1.ChangeStart;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.DeliveryServiceGrpc;
+import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListUserConversationsRequest;
 import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.QueryMembersRequest;
 import io.tideline.proto.v1.ReadChangesRequest;
 import io.tideline.proto.v1.ReadHistoryRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TotalUnreadRequest;
+import io.tideline.proto.v1.UpdateMemberRequest;
 import io.tideline.proto.v1.UserServiceGrpc;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -84,6 +87,19 @@ final class LargestDeliveries {
     all.put(
         MemberServiceGrpc.getListMembersMethod(),
         ListMembersRequest.newBuilder().setStore(STORE).setTimeline(GROUP).build());
+    FieldOperation.Builder note = FieldOperation.newBuilder();
+    note.getSetBuilder().setStringValue(LARGE_TEXT);
+    all.put(
+        MemberServiceGrpc.getUpdateMemberMethod(),
+        UpdateMemberRequest.newBuilder()
+            .setStore(STORE)
+            .setTimeline(GROUP)
+            .setUser(join.getJoin(0))
+            .putOperations("note", note.build())
+            .build());
+    all.put(
+        MemberServiceGrpc.getQueryMembersMethod(),
+        QueryMembersRequest.newBuilder().setStore(STORE).setTimeline(GROUP).build());
     all.put(
         MemberServiceGrpc.getAdoptMembersMethod(),
         AdoptMembersRequest.newBuilder().setStore(STORE).build());

@@ -124,6 +124,8 @@ final class NoSecretsTest {
       SetConversationTtl {$D,$T,"ttlMs":86400000}
       AwaitDelivery {$D,$T}
       ListMembers {$D,$T}
+      UpdateMember {$D,$T,"user":$U,"operations":{"nickname":{"set":$V}}}
+      QueryMembers {$D,$T}
       ListConversationTtls {$D}
       SyncInbox {$D,"user":$U}
       TailInbox {$D,"user":$U}

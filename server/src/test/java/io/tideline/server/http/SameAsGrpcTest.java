@@ -152,6 +152,8 @@ final class SameAsGrpcTest {
       SetConversationTtl {$D,$T,"ttlMs":86400000}
       AwaitDelivery {$D,$T}
       ListMembers {$D,$T}
+      UpdateMember {$D,$T,"user":$U,"operations":{"muted":{"set":{"boolValue":true}}}}
+      QueryMembers {$D,$T}
       ListConversationTtls {$D}
       SyncInbox {$D,"user":$U}
       TailInbox {$D,"user":$U}

@@ -3,6 +3,7 @@ package io.tideline.tools.data;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.FieldOperation;
 import io.tideline.client.Message;
+import io.tideline.client.MetaUpdate;
 import io.tideline.client.Value;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that change single fields of an entry or of meta. */
-final class FieldChangeOptions extends MessageOptions {
+public final class FieldChangeOptions extends MessageOptions {
   private static final Pattern WHOLE_NUMBER = Pattern.compile("[+-]?[0-9]+");
 
   @Option(
@@ -58,6 +59,16 @@ final class FieldChangeOptions extends MessageOptions {
       paramLabel = "ID",
       description = "Apply the update once, however often it is run within the dedup window.")
   private @Nullable String requestId;
+
+  /** The whole change, for meta or a member. */
+  public MetaUpdate.Builder ofMeta(ToolContext context) {
+    MetaUpdate.Builder update = MetaUpdate.builder();
+    update.setAll(set(context));
+    remove.forEach(update::remove);
+    operations().forEach(update::apply);
+    requestId().ifPresent(update::requestId);
+    return update;
+  }
 
   /** Names of fields to remove. */
   List<String> remove() {

@@ -123,12 +123,7 @@ public final class MetaCommands {
     }
 
     private MetaUpdate update() {
-      Message set = change.set(context);
-      MetaUpdate.Builder update = MetaUpdate.builder();
-      update.setAll(set);
-      change.remove().forEach(update::remove);
-      change.operations().forEach(update::apply);
-      change.requestId().ifPresent(update::requestId);
+      MetaUpdate.Builder update = change.ofMeta(context);
       if (expectRevision != null) {
         update.expectedRevision(expectRevision);
       }

@@ -10,10 +10,12 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.data.FieldChangeOptions;
 import java.util.List;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -116,6 +118,38 @@ public final class MemberCommands {
     @Override
     MemberChange.Builder of(List<String> names) {
       return MemberChange.builder().leave(names);
+    }
+  }
+
+  /** Changes a member's fields. */
+  @Command(
+      name = "update-member",
+      description = "Change fields of a present or former member; it grants no access.",
+      footer = {
+        "",
+        "Examples:",
+        "  tideline messenger update-member chat team bob --field muted:bool=true",
+      })
+  public static final class Update extends MessengerCommand {
+    @Mixin private FieldChangeOptions change;
+
+    @Parameters(index = "1", paramLabel = "CONVERSATION", description = "Name of the conversation.")
+    private String conversation;
+
+    @Parameters(index = "2", paramLabel = "USER", description = "Name of the user.")
+    private String user;
+
+    public Update(ToolContext context) {
+      super(context);
+    }
+
+    @Override
+    int run(Messenger chat, Output output) {
+      chat.updateMember(conversation, user, change.ofMeta(context).build());
+      output.done(
+          "Updated " + user + " in " + conversation + ".",
+          Json.object().put("conversation", conversation).put("user", user));
+      return ExitCode.OK;
     }
   }
 

@@ -2,6 +2,7 @@ package io.tideline.tools.im;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.tideline.client.ChangeClient;
 import io.tideline.client.ChangeEvent;
@@ -23,7 +24,10 @@ import io.tideline.client.MemberChange;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
+import io.tideline.client.MetaUpdate;
 import io.tideline.client.PartitionBacklog;
+import io.tideline.client.RosterMember;
+import io.tideline.client.RosterSpec;
 import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
@@ -32,6 +36,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -105,6 +110,60 @@ class MessengerClientTest {
     assertThat(chat.history("cy", "team").entries())
         .extracting(Entry::recalled)
         .containsExactly(true);
+  }
+
+  @Test
+  void theRosterTellsWhomToNotify() {
+    Messenger chat =
+        client.messenger("push").createStores(MessengerSettings.defaults().withoutIndex());
+    Message muted = Message.builder().put("muted", true).build();
+    chat.join("team", "ana", "bob", "cy", "di");
+    long id = chat.send("team", "ana", LUNCH).sequenceId();
+    chat.markRead("team", "ana", id);
+    chat.updateMember("team", "bob", muted);
+    chat.changeMembers("team", MemberChange.builder().leave("di").join("ed").build());
+
+    assertThat(chat.roster("team"))
+        .extracting(
+            RosterMember::user, one -> one.fields().fields(), RosterMember::cursorSequenceId)
+        .containsExactly(
+            tuple("ana", Map.of(), id),
+            tuple("bob", muted.fields(), 0L),
+            tuple("cy", Map.of(), 0L),
+            tuple("ed", Map.of(), 0L));
+    Filter audible = Filter.not(Filter.equal("muted", true));
+    assertThat(chat.roster("team", RosterSpec.at(id).unreadOnly().withFilter(audible)))
+        .extracting(RosterMember::user, RosterMember::isPresent)
+        .containsExactly(tuple("cy", true), tuple("di", false));
+  }
+
+  @Test
+  void anUpdateOfAMemberIsAppliedOnceAndGrantsNothing() {
+    Messenger chat =
+        client.messenger("push").createStores(MessengerSettings.defaults().withoutIndex());
+    chat.join("club", "ana");
+    MetaUpdate warning = MetaUpdate.builder().increment("warnings", 1).requestId("w").build();
+    chat.updateMember("club", "ana", warning);
+    chat.updateMember("club", "ana", warning);
+
+    assertThatThrownBy(() -> chat.updateMember("club", "eve", warning))
+        .hasMessageContaining("NOT_A_MEMBER");
+    MetaUpdate opening = MetaUpdate.builder().remove("through").build();
+    assertThatThrownBy(() -> chat.updateMember("club", "ana", opening))
+        .hasMessageContaining("INVALID_NAME");
+    for (MetaUpdate.Builder unfit :
+        List.of(
+            MetaUpdate.builder().onlyIf(Filter.exists("admin")),
+            MetaUpdate.builder().expectedRevision(1),
+            MetaUpdate.builder().createIfAbsent(),
+            MetaUpdate.builder().remove("muted"))) {
+      MetaUpdate update = unfit.set("muted", true).build();
+      assertThatThrownBy(() -> chat.updateMember("club", "ana", update))
+          .isInstanceOf(IllegalArgumentException.class);
+    }
+    assertThat(chat.roster("club"))
+        .extracting(RosterMember::fields)
+        .containsExactly(Message.builder().put("warnings", 1L).build());
   }
 
   @Test

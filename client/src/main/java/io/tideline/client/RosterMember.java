@@ -1,0 +1,42 @@
+package io.tideline.client;
+
+/** A member of a conversation, with the application's fields and how far they have read. */
+public final class RosterMember {
+
+  private final String user;
+  private final Message fields;
+  private final long cursorSequenceId;
+  private final boolean isPresent;
+
+  RosterMember(io.tideline.proto.v1.RosterMember wire) {
+    this.user = WireNames.fromWire(wire.getUser());
+    this.fields = WireValues.fromWire(wire.getFields());
+    this.cursorSequenceId = wire.getCursorSequenceId();
+    this.isPresent = wire.getPresent();
+  }
+
+  public String user() {
+    return user;
+  }
+
+  /** The application's fields, such as "muted", without those that the cluster keeps. */
+  public Message fields() {
+    return fields;
+  }
+
+  /** The id through which they have {@linkplain Messenger#markRead read}; 0 without a cursor. */
+  public long cursorSequenceId() {
+    return cursorSequenceId;
+  }
+
+  /** False if they have left since the message of {@link RosterSpec#at}. */
+  public boolean isPresent() {
+    return isPresent;
+  }
+
+  @Override
+  public String toString() {
+    return "RosterMember[user=%s, fields=%s, cursorSequenceId=%s, isPresent=%s]"
+        .formatted(user, fields, cursorSequenceId, isPresent);
+  }
+}

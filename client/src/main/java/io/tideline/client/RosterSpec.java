@@ -1,0 +1,57 @@
+package io.tideline.client;
+
+import io.tideline.proto.v1.QueryMembersRequest;
+
+/**
+ * Which members {@link Messenger#roster(String, RosterSpec)} lists. Immutable.
+ *
+ * <pre>{@code
+ * RosterSpec toNotify = RosterSpec.at(id).unreadOnly().withFilter(Filter.not(Filter.equal("muted", true)));
+ * }</pre>
+ */
+public final class RosterSpec {
+
+  private final QueryMembersRequest wire;
+
+  private RosterSpec(QueryMembersRequest.Builder wire) {
+    this.wire = wire.build();
+  }
+
+  /** The present members. */
+  public static RosterSpec present() {
+    return new RosterSpec(QueryMembersRequest.newBuilder());
+  }
+
+  /**
+   * Those who were members when the message with this id was sent, even if they have left since.
+   */
+  public static RosterSpec at(long sequenceId) {
+    if (sequenceId < 1) {
+      throw new IllegalArgumentException("the sequence id is " + sequenceId + "; give 1 or more");
+    }
+    return new RosterSpec(QueryMembersRequest.newBuilder().setAtSequenceId(sequenceId));
+  }
+
+  /** Only members whose {@linkplain RosterMember#fields fields} match. */
+  public RosterSpec withFilter(Filter filter) {
+    return new RosterSpec(toWire().setFilter(WireValues.toWire(filter)));
+  }
+
+  /** Only members who got the message of {@link #at}, or else the newest, and have not read it. */
+  public RosterSpec unreadOnly() {
+    return new RosterSpec(toWire().setUnreadOnly(true));
+  }
+
+  QueryMembersRequest.Builder toWire() {
+    return wire.toBuilder();
+  }
+
+  @Override
+  public String toString() {
+    return "RosterSpec["
+        + (wire.getAtSequenceId() == 0 ? "present" : "at=" + wire.getAtSequenceId())
+        + (wire.hasFilter() ? ", filtered" : "")
+        + (wire.getUnreadOnly() ? ", unreadOnly" : "")
+        + "]";
+  }
+}

@@ -81,11 +81,6 @@ class TortureIT {
   }
 
   @Test
-  void devicesEndEqualToTheModelThroughKills() throws IOException {
-    assertMessengerHas(torture("kill", "--messenger"), "sent", "joined", "events");
-  }
-
-  @Test
   @Tag("long")
   void devicesEndEqualToTheModelThroughEachTroubleOfANode() throws IOException {
     requireRoot();

@@ -31,6 +31,10 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   private static final Duration DEVICE_PAUSE = Duration.ofMillis(50);
   private static final Duration SENDER_PAUSE = Duration.ofSeconds(1);
   private static final Duration RESHAPE_PAUSE = Duration.ofSeconds(5);
+
+  /** A new connection or a split costs many calls, so those who make them rest that much longer. */
+  private static final int COSTLY_REST_FACTOR = 10;
+
   private static final int WRITERS = 4;
 
   /** About as long as a send takes, so that a sender ends before, during or after it. */
@@ -78,7 +82,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   }
 
   /**
-   * @param restMillis added to each pause of writers and devices
+   * @param restMillis lengthens the pauses of all actors
    */
   void start(long seed, long restMillis, Consumer<String> diary) {
     Random seeds = new Random(seed);
@@ -94,8 +98,10 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
       actors.start(
           device.toString(), DEVICE_PAUSE.plusMillis(restMillis), () -> device.step(random));
     }
+    long longRestMillis = COSTLY_REST_FACTOR * restMillis;
     Random ofSenders = new Random(seeds.nextLong());
-    actors.start("killed-sender", SENDER_PAUSE, () -> killSender(ofSenders));
+    actors.start(
+        "killed-sender", SENDER_PAUSE.plusMillis(longRestMillis), () -> killSender(ofSenders));
     BiConsumer<String, Function<Random, Identifier>> add =
         (name, anyTimeline) ->
             stores.add(
@@ -111,7 +117,10 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
         MessengerWorld.MEMBERSHIPS,
         random -> Identifier.of(anyUser(random), world.anyTalk(random).name()));
     Random ofChanges = new Random(seeds.nextLong());
-    actors.start("reshaping-messenger", RESHAPE_PAUSE, () -> reshapeNext(ofChanges));
+    actors.start(
+        "reshaping-messenger",
+        RESHAPE_PAUSE.plusMillis(longRestMillis),
+        () -> reshapeNext(ofChanges));
   }
 
   private static String anyUser(Random random) {

@@ -170,14 +170,15 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
       throws MalformedLineException {
     if (order.isEmpty() && written.isAmbiguous()) {
       throw new OpenQuestionException(
-          "'%s' is %s, which is %s with --date-order dmy and %s with --date-order mdy: say which"
+          "'%s' is %s, which is %s with --date-order dmy and %s with --date-order mdy: say which%s"
               .formatted(
                   field,
                   ChatFormat.shorten(time),
                   written.date(DateOrder.DMY),
-                  written.date(DateOrder.MDY)));
+                  written.date(DateOrder.MDY),
+                  written.fitsYearFirst() ? ", or ymd if the year comes first" : ""));
     }
-    DateOrder chosen = order.or(written::provenOrder).orElse(DateOrder.DMY);
+    DateOrder chosen = order.isPresent() ? order.get() : ownOrder(field, time, written);
     try {
       return written.date(chosen);
     } catch (DateTimeException noSuchDay) {
@@ -188,6 +189,13 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
           "'%s' is %s, which is no date in the order %s: see --date-order"
               .formatted(field, ChatFormat.shorten(time), chosen));
     }
+  }
+
+  private static DateOrder ownOrder(String field, JsonNode time, WrittenTime written)
+      throws OpenQuestionException {
+    DateSurvey alone = DateSurvey.ofValues();
+    alone.add(written);
+    return alone.order(field, time.asText()).orElse(DateOrder.DMY);
   }
 
   private static MalformedLineException notATime(String field, JsonNode time) {

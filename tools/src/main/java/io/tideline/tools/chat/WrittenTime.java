@@ -44,7 +44,7 @@ public final class WrittenTime {
   private static final String DATE =
       """
       (?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,?\\x20)?
-      (?: (?<a>\\d{1,4}) [-/.年]\\x20? (?<b>\\d{1,2}) [-/.月]\\x20? (?<c>\\d{1,4}) [.日]?
+      (?: (?<a>\\d{1,4}) (?<separator>[-/.年]\\x20?) (?<b>\\d{1,2}) [-/.月]\\x20? (?<c>\\d{1,4}) [.日]?
         | (?: (?<dayFirst>\\d{1,2}) \\.?[-\\x20] (?<monthSecond>[a-z]{3,9}) \\.?
             | (?<monthFirst>[a-z]{3,9}) \\.?\\x20 (?<daySecond>\\d{1,2}) (?:st|nd|rd|th)? )
           ,?[-\\x20] (?<year>\\d{4}|\\d\\d) )
@@ -73,6 +73,18 @@ public final class WrittenTime {
           DATE + CLOCK + ZONE, Pattern.COMMENTS | Pattern.CASE_INSENSITIVE | Pattern.UNICODE_CASE);
 
   private final Matcher parts;
+
+  /** The numbers of a date, as they stand. */
+  public record Numbers(int first, String separator, int second, int third) {
+    /** Whether it is more than a day before {@code other}, if the year comes last. */
+    boolean isWellBefore(Numbers other, DateOrder order) {
+      return roughDay(order) + 1 < other.roughDay(order);
+    }
+
+    private int roughDay(DateOrder order) {
+      return third * 12 * 31 + (order == DateOrder.DMY ? second * 31 + first : first * 31 + second);
+    }
+  }
 
   private WrittenTime(Matcher parts) {
     this.parts = parts;
@@ -114,9 +126,25 @@ public final class WrittenTime {
     return parts.group("hour") != null;
   }
 
-  /** Whether its date is three numbers that do not begin with a year of four digits. */
+  /**
+   * Whether its date is three numbers that do not begin with a year of four digits, or one marked
+   * as such.
+   */
   public boolean needsOrder() {
-    return parts.group("a") != null && parts.group("a").length() <= 2;
+    return parts.group("a") != null
+        && parts.group("a").length() <= 2
+        && !parts.group("separator").startsWith("年");
+  }
+
+  /** Zeros if the month is a word. */
+  public Numbers numbers() {
+    String separator = parts.group("separator");
+    return new Numbers(number("a"), separator == null ? "" : separator, number("b"), number("c"));
+  }
+
+  /** Whether it can be read with a year of two digits first. */
+  boolean fitsYearFirst() {
+    return needsOrder() && parts.group("a").length() == 2 && number("b") <= 12 && number("c") <= 31;
   }
 
   /** The order that this date proves, by a day above 12. A year of two digits counts as last. */

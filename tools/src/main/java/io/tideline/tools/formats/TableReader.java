@@ -3,6 +3,7 @@ package io.tideline.tools.formats;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.tideline.tools.chat.ChatFormat;
+import io.tideline.tools.chat.DateSurvey;
 import io.tideline.tools.chat.MalformedLineException;
 import io.tideline.tools.chat.OpenQuestionException;
 import io.tideline.tools.chat.TimeFormat;
@@ -126,17 +127,27 @@ record TableReader(ExportFormat format) implements ExportReader {
 
     /** Reads on only while the dates leave the order open. */
     Optional<TimeFormat.DateOrder> provenOrder() throws IOException, SyntaxException {
+      DateSurvey dates = DateSurvey.ofValues();
+      Row first = null;
       try (TableRows rows = new TableRows(file.open(), header, dialect)) {
-        for (Row row = rows.next(); row != null; row = rows.next()) {
+        for (Row row = rows.next(); row != null && !dates.isSettled(); row = rows.next()) {
           String value = value(row, Field.TIME);
           Optional<WrittenTime> time = WrittenTime.of(value);
-          if (time.isPresent()
-              ? !time.get().needsOrder() || time.get().provenOrder().isPresent()
-              : value.matches("[\\d.]+")) {
-            return time.flatMap(WrittenTime::provenOrder);
+          if (time.isPresent() && time.get().needsOrder()) {
+            dates.add(time.get());
+            first = first == null ? row : first;
+          } else if (time.isPresent() || value.matches("[\\d.]+")) {
+            break;
           }
         }
+      }
+      if (first == null) {
         return Optional.empty();
+      }
+      try {
+        return dates.order(name(Field.TIME), value(first, Field.TIME));
+      } catch (OpenQuestionException question) {
+        throw Exports.ask(file.place(first.line()), question);
       }
     }
 

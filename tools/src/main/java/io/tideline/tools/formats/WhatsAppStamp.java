@@ -1,6 +1,5 @@
 package io.tideline.tools.formats;
 
-import io.tideline.tools.chat.TimeFormat.DateOrder;
 import io.tideline.tools.chat.WrittenTime;
 import java.util.Arrays;
 import java.util.Objects;
@@ -32,7 +31,7 @@ record WhatsAppStamp(Style style, String text, WrittenTime time, boolean isMarke
 
   private static final Pattern CLOCK_FIRST =
       Pattern.compile("(?U)(\\D{0,4}\\d\\d?[:.]\\d\\d.*?),?\\h(\\d+[-/.]\\d+[-/.]\\d+)");
-  private static final Pattern DATE = Pattern.compile("(?U)(\\d+)(\\D\\h?)(\\d+)\\D\\h?(\\d+)");
+
   private static final Pattern LETTER = Pattern.compile("\\p{L}");
   private static final Pattern NUMBER = Pattern.compile("(?U)\\d+");
 
@@ -64,18 +63,6 @@ record WhatsAppStamp(Style style, String text, WrittenTime time, boolean isMarke
       boolean isLongYearLast,
       long numbers,
       boolean hasWords) {}
-
-  /** The numbers of a date, as they stand. */
-  record Numbers(int first, String separator, int second, int third) {
-    /** Whether it is more than a day before {@code other}, if the year comes last. */
-    boolean isWellBefore(Numbers other, DateOrder order) {
-      return roughDay(order) + 1 < other.roughDay(order);
-    }
-
-    private int roughDay(DateOrder order) {
-      return third * 12 * 31 + (order == DateOrder.DMY ? second * 31 + first : first * 31 + second);
-    }
-  }
 
   /** That of a file's first record. */
   static Optional<WhatsAppStamp> first(String head) {
@@ -120,20 +107,8 @@ record WhatsAppStamp(Style style, String text, WrittenTime time, boolean isMarke
     return Integer.toString(buddhistYear + (buddhistYear < 100 ? 2500 : 0) - BUDDHIST_YEARS_AHEAD);
   }
 
-  /** Zeros if the month is a word. */
-  Numbers numbers() {
-    Matcher date = DATE.matcher(text);
-    return date.lookingAt()
-        ? new Numbers(
-            Integer.parseInt(date.group(1)),
-            date.group(2),
-            Integer.parseInt(date.group(3)),
-            Integer.parseInt(date.group(4)))
-        : new Numbers(0, "", 0, 0);
-  }
-
   Spelling spelling() {
-    Numbers date = numbers();
+    WrittenTime.Numbers date = time.numbers();
     return new Spelling(
         date.separator(),
         date.first() > 99,

@@ -2,10 +2,10 @@ package io.tideline.tools.formats;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tideline.tools.chat.DateSurvey;
 import io.tideline.tools.chat.OpenQuestionException;
 import io.tideline.tools.chat.TimeFormat.DateOrder;
 import io.tideline.tools.cli.BoundedLines;
-import io.tideline.tools.formats.WhatsAppStamp.Numbers;
 import io.tideline.tools.formats.WhatsAppStamp.Spelling;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,7 +25,7 @@ final class WhatsAppSurvey {
   private static final int NAMES_MAX = 10_240;
 
   private final Set<String> speakers = new HashSet<>();
-  private final Map<Spelling, Dates> dates = new HashMap<>();
+  private final Map<Spelling, DateSurvey> dates = new HashMap<>();
   private @Nullable String firstName;
 
   WhatsAppSurvey(ExportFile file, WhatsAppStamp.Style style) throws IOException {
@@ -44,7 +44,9 @@ final class WhatsAppSurvey {
   private void add(WhatsAppStamp stamp, @Nullable WhatsAppText said) {
     // After the first message, a line without a sender may be typed, so it proves nothing.
     if (stamp.time().needsOrder() && (said != null || firstName == null)) {
-      dates.computeIfAbsent(stamp.spelling(), _ -> new Dates(stamp.numbers())).add(stamp);
+      dates
+          .computeIfAbsent(stamp.spelling(), _ -> DateSurvey.ofLinesSince(WhatsAppChat.FIRST_YEAR))
+          .add(stamp.time());
     }
     if (said != null && firstName == null) {
       firstName = said.sender();
@@ -66,65 +68,7 @@ final class WhatsAppSurvey {
 
   /** The order that the dates of this stamp's spelling prove. */
   Optional<DateOrder> provenOrder(WhatsAppStamp stamp) throws OpenQuestionException {
-    Dates alike = dates.get(stamp.spelling());
-    if (alike == null) {
-      return Optional.empty();
-    }
-    if (alike.mayBeginWithYear()) {
-      throw new OpenQuestionException(
-          "'time' is \"%s\", which may begin with the year or the day: say --date-order ymd or --date-order dmy"
-              .formatted(stamp.text()));
-    }
-    return alike.proven;
-  }
-
-  /** The dates of one spelling. */
-  private static final class Dates {
-    private Optional<DateOrder> proven = Optional.empty();
-    private @Nullable Numbers lastAmbiguous;
-
-    /** The date that gave the proof, unless it is the first, which nobody has typed. */
-    private @Nullable Numbers witness;
-
-    private Numbers last;
-    private boolean fitYearFirst = true;
-    private long changesOfFirst;
-    private long changesOfThird;
-
-    Dates(Numbers first) {
-      last = first;
-    }
-
-    void add(WhatsAppStamp stamp) {
-      Numbers date = stamp.numbers();
-      weigh(date, stamp.time().provenOrder());
-      fitYearFirst &=
-          date.first() >= WhatsAppChat.FIRST_YEAR % 100
-              && date.second() <= 12
-              && date.third() <= 31;
-      changesOfFirst += date.first() == last.first() ? 0 : 1;
-      changesOfThird += date.third() == last.third() ? 0 : 1;
-      last = date;
-    }
-
-    /** A typed line may look like a message, so a date that is out of its place proves nothing. */
-    private void weigh(Numbers date, Optional<DateOrder> order) {
-      if (order.isEmpty()) {
-        lastAmbiguous = date;
-        proven = proven.filter(held -> witness == null || !date.isWellBefore(witness, held));
-      } else if (proven.isEmpty()
-          && (lastAmbiguous == null || !date.isWellBefore(lastAmbiguous, order.get()))) {
-        proven = order;
-        witness = lastAmbiguous == null ? null : date;
-      }
-    }
-
-    /** Days change more often than years. In a tie, 30.06.21 has its usual meaning. */
-    boolean mayBeginWithYear() {
-      return fitYearFirst
-          && proven.isPresent()
-          && (changesOfFirst < changesOfThird
-              || (changesOfFirst == changesOfThird && !last.separator().equals(".")));
-    }
+    DateSurvey alike = dates.get(stamp.spelling());
+    return alike == null ? Optional.empty() : alike.order("time", stamp.text());
   }
 }

@@ -58,6 +58,11 @@ final class ImportRun {
       if (!file.canBeReadAgain()) {
         throw cannotRewind();
       }
+      // Without the flag, no date was read with a short year first.
+      if (start.times().order().isEmpty()
+          && options.times().order().equals(Optional.of(TimeFormat.DateOrder.YMD))) {
+        throw otherTimes();
+      }
       output.note("The file has changed: comparing all its lines with the stores.");
       try {
         return write(start.rewound(), true);
@@ -75,14 +80,7 @@ final class ImportRun {
     if (!file.isLog()
         && start.isBegun()
         && !told.or(start.times()).equals(start.times().or(told))) {
-      throw new ToolException(
-          ExitCode.DATA,
-          "the import of "
-              + kept.orElseThrow()
-              + " had another --time-zone, --date-order or --time-unit, so its messages would be"
-              + " written a second time",
-          "Repeat the earlier flags, or import into other stores. If this is another export, remove"
-              + " the checkpoint.");
+      throw otherTimes();
     }
     // Lines that were skipped for their times may be readable now.
     boolean knowsMoreOfTimes = !start.times().or(options.times()).equals(start.times());
@@ -91,6 +89,17 @@ final class ImportRun {
           target, 0, "", start.attemptedSinceMillis(), start.lineKeysThrough(), start.times(), 0);
     }
     return start;
+  }
+
+  private ToolException otherTimes() {
+    return new ToolException(
+        ExitCode.DATA,
+        "the import of "
+            + options.checkpoint().orElseThrow()
+            + " had another --time-zone, --date-order or --time-unit, so its messages would be"
+            + " written a second time",
+        "Repeat the earlier flags, or import into other stores. If this is another export, remove"
+            + " the checkpoint.");
   }
 
   private ToolException cannotRewind() {

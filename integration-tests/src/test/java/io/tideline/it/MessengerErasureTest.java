@@ -119,6 +119,15 @@ final class MessengerErasureTest {
       chat.awaitDelivery(conversation);
       chat.unreact(conversation, id, user, "like");
     }
+    chat.join("imported", "ana", "ida");
+    chat.send(
+        "imported",
+        "ana",
+        Message.builder()
+            .put("reactions", List.of("+1 3 " + user + " zoe", "eyes 1 " + user))
+            .build());
+    chat.leave("imported", "ida");
+    chat.awaitDelivery("imported");
     chat.join("others", "ana");
     for (String conversation : List.of("others", "empty")) {
       TimelineKey timeline = TimelineKey.of(chat.store(), conversation);
@@ -136,6 +145,13 @@ final class MessengerErasureTest {
     chat.eraseUser(user, true);
 
     assertInNoFile("ERASEDUSER", "privatewords");
+    assertThat(
+            chat.history("ida", "imported")
+                .entries()
+                .getFirst()
+                .message()
+                .getStringList("reactions"))
+        .contains(List.of("+1 2 zoe"));
     assertThat(chat.members("books")).containsExactly("ana", "zoe");
     assertThat(chat.conversations(user)).isEmpty();
     assertThat(chat.search("zoe", "stays").hits()).hasSize(5);

@@ -3,6 +3,7 @@ package io.tideline.tools.formats;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.server.text.ImportedReaction;
 import io.tideline.tools.chat.ChatFormat;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.MalformedLineException;
@@ -145,10 +146,9 @@ final class Draft {
    * @param users those that the export names, who may be fewer
    */
   Draft reaction(String emoji, long count, List<String> users) {
-    String counted = emoji + " " + Math.max(count, users.size());
-    return with(
-        Fields.REACTIONS,
-        List.of(users.isEmpty() ? counted : counted + " " + String.join(" ", users)));
+    ImportedReaction reaction =
+        new ImportedReaction(emoji, Math.max(count, users.size()), String.join(" ", users));
+    return with(Fields.REACTIONS, List.of(reaction.text()));
   }
 
   /** Ends the draft. */

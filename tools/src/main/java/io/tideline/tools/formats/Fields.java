@@ -1,5 +1,7 @@
 package io.tideline.tools.formats;
 
+import io.tideline.server.text.ImportedReaction;
+
 /** The further fields of imported messages. They mean the same in every format. */
 public final class Fields {
   /** String: the id that the message had in the other program. */
@@ -18,7 +20,7 @@ public final class Fields {
   public static final String EDITED = "edited";
 
   /** List of strings: "EMOJI COUNT", then the users that the export names, all between blanks. */
-  public static final String REACTIONS = "reactions";
+  public static final String REACTIONS = ImportedReaction.FIELD;
 
   /** List of strings: paths, addresses or names of attached files, which are not imported. */
   public static final String ATTACHMENTS = "attachments";

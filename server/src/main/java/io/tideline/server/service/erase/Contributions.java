@@ -19,8 +19,11 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.UserValidator;
+import io.tideline.server.text.ImportedReaction;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Removes a user's reactions from one conversation and its copies, and their messages if asked. */
 final class Contributions {
@@ -55,8 +58,7 @@ final class Contributions {
       }
       conversation.awaitDelivery(); // For each page, so that the backlog leaves room for senders.
       // A copy keeps the reactions of its time, also those that were taken back since.
-      copies.withdraw(
-          page.getEntriesList().stream().filter(entry -> !reactions(entry).isEmpty()).toList());
+      copies.withdraw(page.getEntriesList().stream().filter(this::hasReactions).toList());
       covered = page.getCoverage();
     } while (covered.getHasMore());
     if (wasMember || hasFoundAny) {
@@ -114,17 +116,61 @@ final class Contributions {
     }
     Optional<String> name = UserValidator.textOf(request.getUser());
     if (name.isPresent() && !SeededBug.ERASURE_KEEPS_REACTIONS.isPlanted()) {
+      rewriteImported(entry, name.get());
       unreact(entry, name.get());
     }
   }
 
+  /**
+   * Takes two operations on a set, because replacing the list would withhold the message from
+   * former members. The revisions keep two erasures from putting back each other's user.
+   */
+  private void rewriteImported(Entry entry, String name) throws Exception {
+    StringList.Builder stale = StringList.newBuilder();
+    StringList.Builder fresh = StringList.newBuilder();
+    for (String text : strings(entry, ImportedReaction.FIELD)) {
+      ImportedReaction reaction =
+          text.contains(name) ? ImportedReaction.parse(text).orElse(null) : null;
+      if (reaction == null) {
+        continue;
+      }
+      ImportedReaction rest =
+          reaction.without(
+              name, Set.copyOf(strings(entry, REACTION_PREFIX_DEFAULT + reaction.emoji())));
+      if (!rest.equals(reaction)) {
+        stale.addValues(text);
+        if (rest.count() > 0) {
+          fresh.addValues(rest.text());
+        }
+      }
+    }
+    int revision = entry.getRevision();
+    if (!strings(entry, ImportedReaction.FIELD).containsAll(fresh.getValuesList())) {
+      changeImported(entry, revision++, FieldOperation.newBuilder().setAddToSet(fresh));
+    }
+    if (stale.getValuesCount() > 0) {
+      changeImported(entry, revision, FieldOperation.newBuilder().setRemoveFromSet(stale));
+    }
+  }
+
+  private void changeImported(Entry entry, int revision, FieldOperation.Builder operation)
+      throws Exception {
+    write(
+        updateOf(entry)
+            .setExpectedRevision(revision)
+            .putOperations(ImportedReaction.FIELD, operation.build()));
+  }
+
+  private static List<String> strings(Entry entry, String field) {
+    return entry
+        .getMessage()
+        .getFieldsOrDefault(field, Value.getDefaultInstance())
+        .getStringListValue()
+        .getValuesList();
+  }
+
   private void unreact(Entry entry, String name) throws Exception {
-    UpdateRequest.Builder update =
-        UpdateRequest.newBuilder()
-            .setStore(steps.store())
-            .setTimeline(timeline)
-            .setSequenceId(entry.getSequenceId())
-            .setOmitValues(true);
+    UpdateRequest.Builder update = updateOf(entry);
     reactions(entry)
         .forEach(
             (field, users) -> {
@@ -137,13 +183,35 @@ final class Contributions {
               }
             });
     if (update.getOperationsCount() > 0) {
-      hasFoundAny = true;
-      steps.run(context -> steps.handlers().edits().update(update.build(), context));
+      write(update);
     }
   }
 
+  private UpdateRequest.Builder updateOf(Entry entry) {
+    return UpdateRequest.newBuilder()
+        .setStore(steps.store())
+        .setTimeline(timeline)
+        .setSequenceId(entry.getSequenceId())
+        .setOmitValues(true);
+  }
+
+  private void write(UpdateRequest.Builder update) throws Exception {
+    hasFoundAny = true;
+    steps.run(context -> steps.handlers().edits().update(update.build(), context));
+  }
+
+  private boolean hasReactions(Entry entry) {
+    return !reactions(entry).isEmpty() || entry.getMessage().containsFields(ImportedReaction.FIELD);
+  }
+
   private Map<String, Value> reactions(Entry entry) {
+    Map<String, Value> fields = entry.getMessage().getFieldsMap();
+    // An import knows no other prefix.
+    boolean isImported = fields.containsKey(ImportedReaction.FIELD);
     return Maps.filterKeys(
-        entry.getMessage().getFieldsMap(), field -> field.startsWith(reactionPrefix));
+        fields,
+        field ->
+            field.startsWith(reactionPrefix)
+                || (isImported && field.startsWith(REACTION_PREFIX_DEFAULT)));
   }
 }

@@ -1,13 +1,18 @@
 package io.tideline.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.client.DevicePage;
 import io.tideline.client.DevicePosition;
+import io.tideline.client.Entry;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
+import io.tideline.client.MetaUpdate;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TidelineServer;
@@ -27,6 +32,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -286,6 +292,141 @@ class ImportArrivalTest {
     assertThat(execute(ExitCode.OK, typed, List.of("im", "--user", "Zoë Lind")))
         .contains("#1 Zoë Lind: charts", "#3 Zoë Lind: ahoy", "Bo, Zoë Lind, kim", "You left")
         .doesNotContain("unread", "! ");
+  }
+
+  @Test
+  void eventsDecideWhoIsAMemberAndApplyOnce() throws Exception {
+    String first = "01 - Al added Ben, Col and Dot;02 - Ben: b;02 - Al removed Ben;02 - Al: a";
+    importChat("Crew", first);
+    Messenger chat = client.messenger("im");
+    assertThat(chat.members("Crew")).containsExactly("Al", "Col", "Dot");
+    assertThat(unread(chat, "Col")).containsExactly(0L);
+    assertThatThrownBy(() -> chat.history("Ben", "Crew"))
+        .isInstanceOfSatisfying(
+            TidelineException.class,
+            refused -> assertThat(refused.code()).isEqualTo(ErrorCode.NOT_A_MEMBER));
+
+    String second = first + ";02 - Dot left;04 - Al: secret";
+    assertThat(importChat("Crew", second))
+        .contains("as in the export: 1.")
+        .doesNotContain("warning");
+    assertThat(chat.history("Dot", "Crew").entries())
+        .extracting(Entry::sequenceId)
+        .containsExactlyInAnyOrder(1L, 2L);
+
+    assertThat(importChat("Crew", "00 - Ben: older")).contains("senders who did not join");
+    assertThat(chat.members("Crew")).containsExactly("Al", "Col");
+
+    chat.join("Crew", "Dot");
+    importChat("Crew", second + ";05 - Al added Ben");
+    assertThat(chat.members("Crew")).containsExactly("Al", "Ben", "Col", "Dot");
+  }
+
+  @Test
+  void aMemberWhoAlreadyHasTooMuchIsRemovedAndNamed() throws Exception {
+    importChat("Late", "01 - Eli: e;03 - Flo: f");
+
+    assertThat(importChat("Late", "01 - Eli: e;02 - Flo removed Eli;03 - Flo: f"))
+        .contains("warning: Eli was removed from Late");
+    assertThat(client.messenger("im").members("Late")).containsExactly("Flo");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"fresh, false", "taken, true"})
+  void threadsAndReactionsBecomeTheMessengers(String prefix, boolean wasPlain) throws Exception {
+    Path day = directory.resolve(prefix + ".json");
+    String records =
+        """
+    {"type":"message","user":"ivy","ts":"1710928801.1","text":"root","reactions":[{"name":"+1","count":3,"users":["ivy","jon"]}]}
+    {"type":"message","user":"jon","ts":"1710928802.1","text":"reply","thread_ts":"1710928801.1"}
+    {"type":"message","user":"jon","ts":"1710928803.1","text":"orphan","thread_ts":"1.1"}
+    {"type":"message","user":"jon","ts":"1710928804.1","text":"","subtype":"channel_leave"}
+    {"type":"message","user":"kit","ts":"1710928805.1","text":"","subtype":"channel_join"}
+    """;
+    Files.writeString(day, records);
+    Messenger chat = client.messenger(prefix);
+    if (wasPlain) {
+      run(ExitCode.OK, day, "--conversation", "c", "--conversations", chat.store(), "--no-inbox");
+      assertThat(entries(chat).get(1).message().getString("thread")).contains("1710928801.1");
+    }
+    String[] options = {"--conversation", "c", "--messenger", prefix};
+    run(ExitCode.OK, day, options);
+
+    List<Entry> stored = entries(chat);
+    assertThat(chat.members("c")).containsExactly("ivy", "kit");
+    assertThat(stored).hasSize(3).allMatch(entry -> (entry.revision() > 0) == wasPlain);
+    assertThat(stored.get(0).message().getStringList("reaction:+1"))
+        .contains(List.of("ivy", "jon"));
+    assertThat(stored.get(0).message().getLong("replies")).hasValue(1);
+    assertThat(stored.get(1).message().getLong("thread")).hasValue(1);
+    assertThat(stored.get(2).message().fields())
+        .containsKey("source_thread")
+        .doesNotContainKey("thread");
+    run(ExitCode.OK, day, options);
+    assertThat(entries(chat)).isEqualTo(stored);
+
+    chat.unreact("c", 1, "jon", "+1");
+    Files.writeString(day, records + records.lines().toList().get(1).replace("802.1", "809.1"));
+    assertThat(run(ExitCode.OK, day, options)).contains("threads and reactions: 2.");
+    stored = entries(chat);
+    assertThat(stored).hasSize(4);
+    assertThat(stored.get(0).message().getStringList("reaction:+1")).contains(List.of("ivy"));
+    assertThat(stored.get(0).message().getLong("replies")).hasValue(2);
+    assertThat(stored.get(3).message().getLong("thread")).hasValue(1);
+  }
+
+  @Test
+  void theTitleNamesTheConversationUntilTheApplicationRenamesIt() throws Exception {
+    Path export =
+        Files.writeString(
+            directory.resolve("discord.json"),
+            """
+    {"guild":{"id":"1"},"channel":{"id":"77","name":"Galley"},"messages":[
+    {"id":"5","type":"Default","timestamp":"2024-03-20T10:00:00Z","content":"soup","author":{"name":"max"},
+    "reactions":[{"emoji":{"name":"yum"},"count":2,"users":[{"name":"Nia Berg"},{"name":"max"}]}]}]}
+    """);
+    run(ExitCode.OK, export, "--messenger", "im");
+    Messenger chat = client.messenger("im");
+    TimelineKey galley = chat.conversation("77");
+    assertThat(client.meta().get(galley).orElseThrow().fields().getString("name"))
+        .contains("Galley");
+    assertThat(
+            chat.history("max", "77").entries().getFirst().message().getStringList("reaction:yum"))
+        .contains(List.of("Nia Berg", "max"));
+
+    client.meta().update(galley, MetaUpdate.builder().set("name", "Kitchen").build());
+    run(ExitCode.OK, export, "--messenger", "im");
+    assertThat(client.meta().get(galley).orElseThrow().fields().getString("name"))
+        .contains("Kitchen");
+  }
+
+  @Test
+  void aTableThatWasReadWithTheYearLastIsNotDoubled() throws Exception {
+    Path table =
+        Files.writeString(
+            directory.resolve("year.csv"), "room,sender,time,text\nyear,oz,24.03.17 09:00Z,hi\n");
+    run(ExitCode.OK, table);
+
+    assertThat(run(ExitCode.DATA, table, "--date-order", "ymd")).contains("a second time");
+    assertThat(texts("conversations", "year")).containsExactly("hi");
+  }
+
+  /** Imports a new WhatsApp file, whose lines begin with their minutes. */
+  private static String importChat(String name, String lines) throws IOException {
+    Path file =
+        Files.write(
+            Files.createTempFile(directory, "chat", ".txt"),
+            Stream.of(lines.split(";")).map(line -> "23/04/2021, 18:" + line).toList());
+    return run(
+        ExitCode.OK, file, "--messenger", "im", "--conversation", name, "--time-zone", "UTC");
+  }
+
+  private static List<Entry> entries(Messenger chat) {
+    List<Entry> entries = new ArrayList<>();
+    client
+        .scan(ScanSpec.builder(chat.conversation("c")).messagesOnly().build())
+        .forEach(entries::add);
+    return entries;
   }
 
   private static List<Long> unread(Messenger chat, String user) {

@@ -30,9 +30,9 @@ public final class ChatFormat {
   static final int NAME_BYTES_MAX = 2_000;
 
   /** A message takes 1,024 fields, an inbox adds one to those of the line. */
-  static final int FIELDS_MAX = 1_000;
+  public static final int FIELDS_MAX = 1_000;
 
-  static final int FIELD_NAME_BYTES_MAX = 255;
+  public static final int FIELD_NAME_BYTES_MAX = 255;
 
   private static final int SHOWN_VALUE_LENGTH_MAX = 40;
 

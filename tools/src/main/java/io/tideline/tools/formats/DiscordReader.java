@@ -3,6 +3,7 @@ package io.tideline.tools.formats;
 import io.tideline.tools.chat.MalformedLineException;
 import io.tideline.tools.chat.TimeFormat;
 import java.io.IOException;
+import java.util.List;
 import java.util.Set;
 
 /** The JSON files of DiscordChatExporter, one for each channel or thread. */
@@ -26,10 +27,35 @@ final class DiscordReader implements JsonReader {
           String channel = chat.name("channel.id");
           if (MESSAGE_TYPES.contains(message.name("type"))) {
             input.sink().message(draft(channel, chat, message, options.times()).message(), place);
+            for (Item reaction : message.list("reactions")) {
+              reaction.each("users", "name").forEach(input.sink()::reactingUser);
+            }
           } else {
-            input.leaveOut(message, ExportSink.EVENTS);
+            input.event(
+                message,
+                place,
+                (event, _) -> readEvent(channel, event, options.times(), input.sink()));
           }
         });
+  }
+
+  private static void readEvent(String channel, Item event, TimeFormat times, ExportSink sink)
+      throws MalformedLineException {
+    boolean isArrival = event.is("type", "GuildMemberJoin", "7");
+    boolean isRemoval = event.is("type", "RecipientRemove", "2");
+    if (!isArrival && !isRemoval && !event.is("type", "RecipientAdd", "1")) {
+      return;
+    }
+    List<String> users =
+        isArrival
+            ? List.of(event.name("author.name", "author.id"))
+            : event.each("mentions", "name", "id");
+    if (users.isEmpty()) {
+      throw event.wrong("mentions", "a list of users");
+    }
+    for (String user : users) {
+      sink.memberEvent(new MemberEvent(channel, user, event.time("timestamp", times), !isRemoval));
+    }
   }
 
   private static Draft draft(String channel, Item chat, Item message, TimeFormat times)

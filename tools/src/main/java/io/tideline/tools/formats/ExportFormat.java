@@ -35,6 +35,14 @@ public enum ExportFormat {
     return this != OPENAI && this != SHAREGPT;
   }
 
+  /** Whether it can have {@link MemberEvent}s. */
+  public boolean hasMemberEvents() {
+    return switch (this) {
+      case SLACK, TELEGRAM, DISCORD, WHATSAPP, MATTERMOST, OPENIM, ROCKETCHAT -> true;
+      case TIDELINE, CSV, TSV, OPENAI, SHAREGPT, CHATGPT -> false;
+    };
+  }
+
   /** Whether the order of the file is that of the conversation, whatever the times say. */
   public boolean keepsFileOrder() {
     return this == TIDELINE || this == WHATSAPP || !hasTimes();

@@ -37,6 +37,27 @@ public interface ExportSink {
   /** The export lists memberships by user, so a conversation that no user names has no members. */
   default void listsAllMembers() {}
 
+  /** Whether events are read at all. If not, a malformed one is only counted, like any other. */
+  default boolean readsEvents() {
+    return false;
+  }
+
+  /** Events of one time come in the order in which they happened. */
+  default void memberEvent(MemberEvent event) {}
+
+  /**
+   * An event that may change the members, but does not tell how.
+   *
+   * @param reason a plural that names the kind; never text of the file
+   */
+  default void unclearEvent(String reason, String place) {}
+
+  /** A conversation's display name from that time on, unless its messages carry it. */
+  default void title(String conversation, String title, long timeMillis) {}
+
+  /** A name that may stand in {@link Fields#REACTIONS}, and may have blanks. */
+  default void reactingUser(String name) {}
+
   /**
    * A string or a number that no message holds, and that is no part of a bad or left out record.
    *

@@ -152,6 +152,20 @@ record JsonInput(ExportFile file, ExportSink sink) {
     sink.leftOut(reason);
   }
 
+  /** Counts an event, and has it read if the sink wants that. */
+  void event(Item record, String place, RecordReader reader) throws IOException {
+    try {
+      if (sink.readsEvents()) {
+        reader.read(record, place);
+      }
+    } catch (OpenQuestionException open) {
+      throw Exports.ask(place, open);
+    } catch (MalformedLineException malformed) {
+      sink.unclearEvent("malformed events", place);
+    }
+    leaveOut(record, ExportSink.EVENTS);
+  }
+
   /**
    * Reads chats: objects with a list {@code messages} of any length. A first pass collects their
    * other fields, which may stand behind that list.

@@ -45,6 +45,14 @@ final class MattermostReader implements JsonReader {
                 throw line.wrong("type", "the name of another field, such as post");
               }
               readMembers(line, input.sink());
+              if (type.equals("channel")) {
+                input
+                    .sink()
+                    .title(
+                        line.first("channel.team") + "/" + line.first("channel.name"),
+                        line.first("channel.display_name"),
+                        0);
+              }
               input.leaveOut(line, "records of teams, channels, users and the like");
             }
           }
@@ -105,7 +113,7 @@ final class MattermostReader implements JsonReader {
       TimeFormat times)
       throws IOException, MalformedLineException {
     if (post.peek("type").startsWith("system_")) {
-      input.leaveOut(post, ExportSink.EVENTS);
+      input.event(post, place, (event, _) -> readEvent(conversation, event, times, input.sink()));
       return;
     }
     String text = post.text("message");
@@ -129,6 +137,30 @@ final class MattermostReader implements JsonReader {
     }
     reactions.forEach((emoji, users) -> draft.reaction(emoji, 0, users));
     input.sink().message(draft.message(), place);
+  }
+
+  private static void readEvent(String conversation, Item event, TimeFormat times, ExportSink sink)
+      throws MalformedLineException {
+    String type = event.peek("type");
+    String user =
+        switch (type) {
+          case "system_join_channel",
+              "system_guest_join_channel",
+              "system_leave_channel",
+              "system_join_team",
+              "system_leave_team",
+              "system_remove_from_team" ->
+              event.name("user");
+          case "system_add_to_channel", "system_add_guest_to_chan", "system_add_to_team" ->
+              event.name("props.addedUsername");
+          case "system_remove_from_channel" -> event.name("props.removedUsername");
+          default -> "";
+        };
+    if (!user.isEmpty()) {
+      boolean isMember = type.contains("_join_") || type.contains("_add_");
+      sink.memberEvent(
+          new MemberEvent(conversation, user, event.time("create_at", times), isMember));
+    }
   }
 
   private static String id(Item post) {

@@ -17,6 +17,15 @@ final class OpenImReader implements JsonReader {
   private static final int TEXT = 101;
   private static final int NOTIFICATIONS_BEGIN = 1000;
   private static final int STATUS_DELETED = 4;
+  private static final int GROUP_CREATED = 1501;
+  private static final int MEMBER_QUIT = 1504;
+  private static final int MEMBER_KICKED = 1508;
+  private static final int MEMBER_INVITED = 1509;
+  private static final int MEMBER_ENTERED = 1510;
+  private static final int GROUP_RENAMED = 1520;
+  private static final Set<Integer> GROUP_EVENTS =
+      Set.of(
+          GROUP_CREATED, MEMBER_QUIT, MEMBER_KICKED, MEMBER_INVITED, MEMBER_ENTERED, GROUP_RENAMED);
 
   /** Notice of a recall, typing, and a reaction that is added or removed. */
   private static final Set<Integer> SIGNALS = Set.of(111, 113, 121, 122);
@@ -55,7 +64,7 @@ final class OpenImReader implements JsonReader {
       return;
     }
     if (type >= NOTIFICATIONS_BEGIN || SIGNALS.contains(type)) {
-      input.leaveOut(slot, ExportSink.EVENTS);
+      input.event(slot, place, (event, _) -> readEvent(conversation, type, event, input, times));
       return;
     }
     String raw = slot.text("msg.content");
@@ -91,5 +100,37 @@ final class OpenImReader implements JsonReader {
       content.countRest("content", input.sink());
     }
     input.sink().message(draft.message(), place);
+  }
+
+  private static void readEvent(
+      String conversation, int type, Item slot, JsonInput input, TimeFormat times)
+      throws MalformedLineException {
+    if (!GROUP_EVENTS.contains(type)) {
+      return;
+    }
+    // Notifications that the chat does not show have a conversation of their own.
+    String group = conversation.replaceFirst("^n_", "sg_");
+    long time = slot.time("msg.send_time", times);
+    Item detail = embedded(embedded(slot, "msg.content"), "detail");
+    input.sink().title(group, detail.first("group.groupName"), time);
+    List<String> users =
+        switch (type) {
+          case GROUP_CREATED -> detail.each("memberList", "userID");
+          case MEMBER_QUIT -> List.of(detail.name("quitUser.userID"));
+          case MEMBER_KICKED -> detail.each("kickedUserList", "userID");
+          case MEMBER_INVITED -> detail.each("invitedUserList", "userID");
+          case MEMBER_ENTERED -> List.of(detail.name("entrantUser.userID"));
+          default -> List.of();
+        };
+    boolean isMember = type != MEMBER_QUIT && type != MEMBER_KICKED;
+    users.forEach(user -> input.sink().memberEvent(new MemberEvent(group, user, time, isMember)));
+  }
+
+  private static Item embedded(Item outer, String path) throws MalformedLineException {
+    try {
+      return new Item(JsonInput.JSON.readTree(outer.name(path)));
+    } catch (JsonProcessingException notJson) {
+      throw outer.wrong(path, "JSON in a string");
+    }
   }
 }

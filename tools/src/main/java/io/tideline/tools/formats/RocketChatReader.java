@@ -30,9 +30,28 @@ final class RocketChatReader implements JsonReader {
             case "" -> sink.message(draft(room, message, options.times()).message(), place);
             case "rm" -> input.leaveOut(message, ExportSink.DELETED);
             case "e2e", "otr" -> input.leaveOut(message, "encrypted messages");
-            default -> input.leaveOut(message, ExportSink.EVENTS);
+            default ->
+                input.event(
+                    message, place, (event, _) -> readEvent(room, event, options.times(), sink));
           }
         });
+  }
+
+  private static void readEvent(String room, Item event, TimeFormat times, ExportSink sink)
+      throws MalformedLineException {
+    long time = event.time("ts", times);
+    switch (event.peek("t")) {
+      case "uj", "ujt", "ut" ->
+          sink.memberEvent(new MemberEvent(room, event.name("u.username", "u._id"), time, true));
+      case "ul", "ult" ->
+          sink.memberEvent(new MemberEvent(room, event.name("u.username", "u._id"), time, false));
+      case "au", "added-user-to-team" ->
+          sink.memberEvent(new MemberEvent(room, event.name("msg"), time, true));
+      case "ru", "removed-user-from-team" ->
+          sink.memberEvent(new MemberEvent(room, event.name("msg"), time, false));
+      case "r" -> sink.title(room, event.name("msg"), time);
+      default -> {}
+    }
   }
 
   private static Draft draft(String room, Item message, TimeFormat times)

@@ -41,6 +41,7 @@ final class SlackNames {
           String name = entry.name("name", "id");
           if (isList(list.file())) {
             names.put(entry.name("id"), name);
+            list.sink().reactingUser(name);
           }
           if (entry.at("members").isArray()) {
             // A malformed list that is skipped counts as empty, so that it lets no sender in.

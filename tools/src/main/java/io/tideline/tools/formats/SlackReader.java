@@ -67,12 +67,30 @@ final class SlackReader implements ExportReader {
       input.records(
           (message, place) -> {
             Optional<String> reason = reasonToLeaveOut(message);
-            if (reason.isPresent()) {
+            if (reason.equals(Optional.of(ExportSink.EVENTS))) {
+              input.event(
+                  message, place, (event, _) -> readEvent(conversation, event, names, times, sink));
+            } else if (reason.isPresent()) {
               input.leaveOut(message, reason.get());
             } else {
               sink.message(draft(conversation, message, names, times).message(), place);
             }
           });
+    }
+  }
+
+  private static void readEvent(
+      String conversation, Item event, SlackNames names, TimeFormat times, ExportSink sink)
+      throws MalformedLineException {
+    String subtype = event.peek("subtype");
+    if (subtype.matches("(channel|group)_(join|leave)")) {
+      String id = event.name("user");
+      sink.memberEvent(
+          new MemberEvent(
+              conversation,
+              names.user(id).orElse(id),
+              event.time("ts", times),
+              subtype.endsWith("join")));
     }
   }
 

@@ -51,6 +51,7 @@ final class TelegramReader implements JsonReader {
   public void read(JsonInput input, ReadOptions options) throws IOException {
     TimeFormat times = options.times().or(SECONDS);
     ExportSink sink = input.sink();
+    TelegramMembers members = new TelegramMembers(sink);
     input.chats(
         Set.of("id", "name"),
         Set.of("chats", "left_chats", "list"),
@@ -58,13 +59,20 @@ final class TelegramReader implements JsonReader {
           if (!message.is("type", "message") && message.peek("type").isEmpty()) {
             throw message.wrong("type", "a string that is not empty");
           }
+          members.learnNames(chat.first("id", "name"), message);
           switch (message.peek("type")) {
-            case "service" -> input.leaveOut(message, ExportSink.EVENTS);
+            case "service" ->
+                input.event(message, place, (event, _) -> members.add(chat, event, times, place));
             case "unsupported" ->
                 input.leaveOut(message, "messages that Telegram could not export");
             default -> sink.message(draft(chat, message, times).message(), place);
           }
         });
+    members.finish();
+  }
+
+  static long time(Item record, TimeFormat times) throws MalformedLineException {
+    return record.time(record.has("date_unixtime") ? "date_unixtime" : "date", times);
   }
 
   private static Draft draft(Item chat, Item message, TimeFormat times)
@@ -76,7 +84,7 @@ final class TelegramReader implements JsonReader {
         new Draft(
                 chat.first("id", "name"),
                 message.name("from_id", "from"),
-                message.time(message.has("date_unixtime") ? "date_unixtime" : "date", times),
+                time(message, times),
                 text(message))
             .with(Fields.SOURCE_ID, message.first("id"))
             .with(Fields.SENDER_NAME, message.first("from"))

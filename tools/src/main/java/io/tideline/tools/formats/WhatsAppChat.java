@@ -50,6 +50,7 @@ final class WhatsAppChat {
   private final String conversation;
   private final ReadOptions options;
   private final ExportSink sink;
+  private final WhatsAppMembers members;
   private @Nullable Begun open;
 
   /** A message whose further lines may yet come. */
@@ -73,7 +74,7 @@ final class WhatsAppChat {
   /**
    * @param offset in the text of the message above
    */
-  private record Event(long line, long millis, int offset) {}
+  private record Event(long line, long millis, int offset, WhatsAppStamp stamp, String text) {}
 
   WhatsAppChat(
       ExportFile file,
@@ -89,6 +90,7 @@ final class WhatsAppChat {
     this.conversation = conversation;
     this.options = options;
     this.sink = sink;
+    this.members = new WhatsAppMembers(conversation, survey.speakers(), sink);
   }
 
   void read() throws IOException {
@@ -99,6 +101,7 @@ final class WhatsAppChat {
       }
     }
     finish(null, 0);
+    members.finish();
   }
 
   private void take(byte[] bytes, long number) throws IOException {
@@ -113,12 +116,21 @@ final class WhatsAppChat {
       if (!line.isBlank()) {
         sink.leftOut(stamp == null ? "lines before the first message" : ExportSink.EVENTS);
       }
+      if (stamp != null) {
+        readEvent(stamp, line.substring(stamp.end()), number);
+      }
       return;
     } else if (!line.isBlank() && message.size <= RECORD_BYTES_MAX) {
       OptionalLong millis =
           stamp != null && mayBeEvent(stamp) ? validMillis(stamp, number) : OptionalLong.empty();
-      if (millis.isPresent()) {
-        message.events.add(new Event(number, millis.getAsLong(), message.text.length()));
+      if (stamp != null && millis.isPresent()) {
+        message.events.add(
+            new Event(
+                number,
+                millis.getAsLong(),
+                message.text.length(),
+                stamp,
+                line.substring(stamp.end())));
       } else {
         message.events.clear();
       }
@@ -182,8 +194,15 @@ final class WhatsAppChat {
     } catch (MalformedLineException malformed) {
       sink.bad(place, malformed.reason());
     }
-    for (int i = 0; i < events.size(); i++) {
+    for (Event event : events) {
       sink.leftOut(ExportSink.EVENTS);
+      readEvent(event.stamp(), event.text(), event.line());
+    }
+  }
+
+  private void readEvent(WhatsAppStamp stamp, String text, long line) {
+    if (sink.readsEvents()) {
+      validMillis(stamp, line).ifPresent(millis -> members.read(text, millis, file.place(line)));
     }
   }
 
@@ -205,6 +224,11 @@ final class WhatsAppChat {
       throw new MalformedLineException(message.fault);
     }
     WhatsAppText said = said(message, end);
+    // Under a name that never speaks, iOS's own text is an event even where it is kept in doubt.
+    if (isNotice(message, said)
+        || (said.isNotice(true) && !survey.speakers().contains(said.sender()))) {
+      readEvent(message.stamp, said.text(), message.line);
+    }
     if (said.isDeleted()) {
       sink.leftOut(ExportSink.DELETED);
     } else if (isNotice(message, said)) {

@@ -135,6 +135,11 @@ record WhatsAppText(String sender, String text, boolean isMarked) {
     return isOfGroup || NOTICE.matcher(text).find() || (DEED.matcher(text).find() && namesSender());
   }
 
+  /** Whether an event is in a language that is known here. */
+  static boolean hasKnownWords(String event) {
+    return DEED.matcher(event).find() || NOTICE.matcher(event).find();
+  }
+
   private boolean namesSender() {
     return Pattern.compile("(?<!\\p{L})" + Pattern.quote(sender) + "(?!\\p{L})")
         .matcher(name(text))

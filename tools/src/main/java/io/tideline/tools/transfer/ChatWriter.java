@@ -290,12 +290,15 @@ public final class ChatWriter {
     whileWaiting.run();
     long silentNanos = nanoClock.getAsLong() - progressNanos;
     if (silentNanos > patienceNanos) {
-      fail(
-          new ToolException(
-              ExitCode.UNAVAILABLE,
-              "no write was acknowledged for " + Humans.duration(Duration.ofNanos(silentNanos)),
-              "Start the node again and repeat the command: it resumes where it stopped."));
+      fail(unacknowledged(Duration.ofNanos(silentNanos)));
     }
+  }
+
+  static ToolException unacknowledged(Duration silence) {
+    return new ToolException(
+        ExitCode.UNAVAILABLE,
+        "no write was acknowledged for " + Humans.duration(silence),
+        "Start the node again and repeat the command: it resumes where it stopped.");
   }
 
   private static int writes(Submission submission) {

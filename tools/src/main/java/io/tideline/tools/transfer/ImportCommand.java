@@ -336,9 +336,19 @@ public final class ImportCommand implements Callable<Integer> {
         input.format().hasTimes() && !importTime
             ? times(patient, conversationStore, inboxStore, output)
             : EntryTimes.ofTheImport(input.format().hasTimes());
+    Optional<MemberRemoval> removal =
+        delivery.map(_ -> new MemberRemoval(patient, conversations, output::warn));
     ImportRun run =
         new ImportRun(
-            context, output, client, options, caller.messageBytesMax(), dedupWindow, input, times);
+            context,
+            output,
+            client,
+            options,
+            caller.messageBytesMax(),
+            dedupWindow,
+            input,
+            times,
+            removal);
     if (delivery.isEmpty()) {
       ImportSummary summary = run.run(target);
       output.done(summary.sentence(), summary.toJson(input.format()));
@@ -347,7 +357,12 @@ public final class ImportCommand implements Callable<Integer> {
     InputConversations imported = input.keepConversations();
     ImportSummary summary = run.run(target);
     MemberImport members =
-        new MemberImport(patient, conversations, delivery.get().membershipStore());
+        new MemberImport(
+            patient,
+            conversations,
+            delivery.get().membershipStore(),
+            input.outline(),
+            removal.orElseThrow().count());
     try (Progress progress = new Progress(context, "members", "conversations")) {
       members.run(imported, progress);
     }

@@ -14,6 +14,8 @@ import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.formats.ExportFormat;
 import io.tideline.tools.formats.ExportSink;
 import io.tideline.tools.formats.Exports;
+import io.tideline.tools.formats.Fields;
+import io.tideline.tools.formats.MemberEvent;
 import io.tideline.tools.formats.ReadOptions;
 import java.io.Closeable;
 import java.io.IOException;
@@ -40,6 +42,7 @@ final class ImportFile implements Closeable {
   private final boolean isPipe;
   private @Nullable Path scratch;
   private @Nullable InputConversations conversations;
+  private Outline outline = new Outline(false);
 
   /**
    * @param named the format, if the user has named it
@@ -87,6 +90,27 @@ final class ImportFile implements Closeable {
   void note(ChatMessage message) {
     if (conversations != null) {
       conversations.message(message);
+      outline.title(
+          message.conversation(),
+          message.extra().path(Fields.CONVERSATION_NAME).asText(""),
+          message.timeMillis());
+    }
+  }
+
+  /** Of the last reading; complete only after {@link #keepConversations}. */
+  Outline outline() {
+    return outline;
+  }
+
+  private Survey beginReading(EntryTimes entryTimes) {
+    outline = new Outline(format.hasMemberEvents());
+    return new Survey(entryTimes);
+  }
+
+  private void count(Survey survey, ChatMessage message, String place) {
+    survey.add(message, place);
+    if (conversations != null) {
+      outline.message(message);
     }
   }
 
@@ -101,7 +125,7 @@ final class ImportFile implements Closeable {
     if (!isLog()) {
       return spool(times, entryTimes, !format.keepsFileOrder());
     }
-    Survey survey = new Survey(entryTimes);
+    Survey survey = beginReading(entryTimes);
     if (isPipe) {
       return new ImportInput.Log(new LogReader(bytes(), survey.unread()::add), times, -1, survey);
     }
@@ -129,7 +153,7 @@ final class ImportFile implements Closeable {
         Progress progress = new Progress(context, "read", "messages")) {
       for (LogRecord record = reader.next(); record != null; record = reader.next()) {
         try {
-          survey.add(record.parse(times), record.place());
+          count(survey, record.parse(times), record.place());
         } catch (MalformedLineException toldWhenItIsReached) {
           continue;
         }
@@ -147,7 +171,7 @@ final class ImportFile implements Closeable {
   private ImportInput spool(TimeFormat times, EntryTimes entryTimes, boolean byTime)
       throws IOException {
     RecordSorter sorter = new RecordSorter(temporaryDirectory(), RecordSorter.MEMORY_BYTES);
-    Survey survey = new Survey(entryTimes);
+    Survey survey = beginReading(entryTimes);
     try (Progress progress = new Progress(context, "read", "messages")) {
       Spool spool = new Spool(sorter, survey, byTime, progress);
       if (isLog()) {
@@ -225,7 +249,7 @@ final class ImportFile implements Closeable {
     }
 
     void add(ChatMessage message, String place, byte[] line) {
-      survey.add(message, place);
+      count(survey, message, place);
       sorter.add(byTime ? message.timeMillis() : 0, place, line);
       progress.update(survey.messages(), -1);
     }
@@ -239,6 +263,7 @@ final class ImportFile implements Closeable {
     public void member(String conversation, String user) {
       if (conversations != null) {
         conversations.member(conversation, user);
+        outline.listed(conversation, user);
       }
     }
 
@@ -254,6 +279,34 @@ final class ImportFile implements Closeable {
       if (conversations != null) {
         conversations.listsAllMembers();
       }
+    }
+
+    @Override
+    public boolean readsEvents() {
+      return conversations != null;
+    }
+
+    @Override
+    public void memberEvent(MemberEvent event) {
+      if (conversations != null) {
+        conversations.hasEvent(event.conversation());
+        outline.memberEvent(event);
+      }
+    }
+
+    @Override
+    public void unclearEvent(String reason, String place) {
+      outline.unclearEvent(reason, place);
+    }
+
+    @Override
+    public void title(String conversation, String title, long timeMillis) {
+      outline.title(conversation, title, timeMillis);
+    }
+
+    @Override
+    public void reactingUser(String name) {
+      outline.reactingUser(name);
     }
 
     @Override

@@ -29,8 +29,12 @@ final class ImportRun {
   private final Duration dedupWindow;
   private final ImportFile file;
   private final EntryTimes times;
+  private final Optional<MemberRemoval> removal;
   private final Set<String> warned = new HashSet<>();
 
+  /**
+   * @param removal present if the conversations are a messenger's
+   */
   ImportRun(
       ToolContext context,
       Output output,
@@ -39,7 +43,9 @@ final class ImportRun {
       int messageBytesMax,
       Duration dedupWindow,
       ImportFile file,
-      EntryTimes times) {
+      EntryTimes times,
+      Optional<MemberRemoval> removal) {
+    this.removal = removal;
     this.file = file;
     this.times = times;
     this.context = context;
@@ -58,9 +64,7 @@ final class ImportRun {
       if (!file.canBeReadAgain()) {
         throw cannotRewind();
       }
-      // Without the flag, no date was read with a short year first.
-      if (start.times().order().isEmpty()
-          && options.times().order().equals(Optional.of(TimeFormat.DateOrder.YMD))) {
+      if (putsYearFirstNow(start)) {
         throw otherTimes();
       }
       output.note("The file has changed: comparing all its lines with the stores.");
@@ -84,11 +88,21 @@ final class ImportRun {
     }
     // Lines that were skipped for their times may be readable now.
     boolean knowsMoreOfTimes = !start.times().or(options.times()).equals(start.times());
-    if (options.restore() || knowsMoreOfTimes) {
+    if (options.restore() || (knowsMoreOfTimes && !putsYearFirstNow(start))) {
       return new Checkpoint(
           target, 0, "", start.attemptedSinceMillis(), start.lineKeysThrough(), start.times(), 0);
     }
     return start;
+  }
+
+  /**
+   * If so, and the export's messages differ from the checkpoint's, they are stored with other
+   * years.
+   */
+  private boolean putsYearFirstNow(Checkpoint start) {
+    return !file.isLog()
+        && start.times().order().isEmpty()
+        && options.times().order().equals(Optional.of(TimeFormat.DateOrder.YMD));
   }
 
   private ToolException otherTimes() {
@@ -123,6 +137,7 @@ final class ImportRun {
                 .formatted(
                     input.unit(), Humans.count(start.line()), options.checkpoint().orElseThrow()));
       }
+      removal.ifPresent(members -> members.run(file.outline()));
       return write(input, start, hasChanged);
     }
   }
@@ -135,8 +150,13 @@ final class ImportRun {
           new ClientSource(
               client.withDeadline(options.retryFor()),
               store -> progress.interject(() -> relyOnKeys(store, start, hasChanged)));
+      AppendSink fitted =
+          removal.isPresent()
+              ? new MessengerSink(sink, options, file.outline(), messageBytesMax)
+              : sink;
       ImportJob.Destination destination =
-          new ImportJob.Destination(source, sink, messageBytesMax, dedupWindow, times, file::note);
+          new ImportJob.Destination(
+              source, fitted, messageBytesMax, dedupWindow, times, file::note);
       ImportJob job = new ImportJob(context, options, destination, reader, start, progress);
       boolean isOtherLog = false;
       try {

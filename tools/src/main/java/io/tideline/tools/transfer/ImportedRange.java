@@ -2,15 +2,15 @@ package io.tideline.tools.transfer;
 
 import io.tideline.client.Entry;
 import io.tideline.tools.chat.ChatFormat;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * A conversation from an id to its last imported message: who has written there, and whose cursor
  * may pass it. Live messages can lie between the imported ones.
  */
 final class ImportedRange {
-  private final Set<String> senders = new HashSet<>();
+  private final Map<String, Long> senders = new HashMap<>();
   private long through;
   private Live live;
 
@@ -44,12 +44,13 @@ final class ImportedRange {
       // Also those of other exports, since no later import looks at this range again.
       if (isImported
           || (!sender.isEmpty() && entry.message().get(ChatFormat.TIME_MILLIS) != null)) {
-        senders.add(sender);
+        senders.merge(sender, entry.message().getLong(ChatFormat.TIME_MILLIS).orElse(0), Math::max);
       }
     }
   }
 
-  Set<String> senders() {
+  /** Each with the time of their last message. */
+  Map<String, Long> senders() {
     return senders;
   }
 

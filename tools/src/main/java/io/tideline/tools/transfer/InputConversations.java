@@ -12,7 +12,9 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -26,6 +28,8 @@ final class InputConversations implements Closeable {
   private static final byte MESSAGE = 0;
   private static final byte MEMBER = 1;
   private static final byte LIST = 2;
+  private static final byte EVENT = 3;
+  private static final byte FIELDS = 4;
 
   private final RecordSorter sorter;
   private final boolean isDated;
@@ -35,12 +39,16 @@ final class InputConversations implements Closeable {
   /**
    * @param hasList whether the export says who the members are, which may be nobody
    * @param listed the members that the export lists
+   * @param needsFields whether {@link MessengerFields} apply to some of its messages
+   * @param threads the source ids that its replies name
    */
   record Conversation(
       String name,
       boolean hasList,
       SortedSet<String> listed,
       Fingerprints messages,
+      boolean needsFields,
+      Set<String> threads,
       boolean isDated) {
 
     /** Whether an entry holds a message of the input, and not one that was sent live. */
@@ -61,6 +69,12 @@ final class InputConversations implements Closeable {
     Stream.of(message.text(), ValueParts.identifyingText(message))
         .distinct()
         .forEach(text -> addTrace(message, text));
+    if (MessengerFields.appliesTo(message)) {
+      add(
+          message.conversation(),
+          FIELDS,
+          MessengerFields.sourceThread(ChatMapping.forConversation(message)).orElse(""));
+    }
   }
 
   private void addTrace(ChatMessage message, String text) {
@@ -71,8 +85,12 @@ final class InputConversations implements Closeable {
   }
 
   void member(String conversation, String user) {
-    byte[] name = user.getBytes(StandardCharsets.UTF_8);
-    add(conversation, ByteBuffer.allocate(1 + name.length).put(MEMBER).put(name).array());
+    add(conversation, MEMBER, user);
+  }
+
+  /** A conversation with events has members even if nobody wrote. */
+  void hasEvent(String conversation) {
+    add(conversation, new byte[] {EVENT});
   }
 
   void listsMembersOf(String conversation) {
@@ -81,6 +99,11 @@ final class InputConversations implements Closeable {
 
   void listsAllMembers() {
     listsAllMembers = true;
+  }
+
+  private void add(String conversation, byte kind, String text) {
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    add(conversation, ByteBuffer.allocate(1 + bytes.length).put(kind).put(bytes).array());
   }
 
   private void add(String conversation, byte[] record) {
@@ -106,17 +129,22 @@ final class InputConversations implements Closeable {
     boolean hasList = listsAllMembers;
     SortedSet<String> listed = new TreeSet<>();
     Fingerprints messages = new Fingerprints();
+    boolean needsFields = false;
+    Set<String> threads = new HashSet<>();
     for (; next != null && next.place().equals(name); advance()) {
       ByteBuffer record = ByteBuffer.wrap(next.bytes());
       byte kind = record.get();
-      hasList |= kind != MESSAGE;
+      hasList |= kind == MEMBER || kind == LIST;
+      needsFields |= kind == FIELDS;
       if (kind == MESSAGE) {
         messages.add(record.getLong());
       } else if (kind == MEMBER) {
         listed.add(StandardCharsets.UTF_8.decode(record).toString());
+      } else if (kind == FIELDS && record.hasRemaining()) {
+        threads.add(StandardCharsets.UTF_8.decode(record).toString());
       }
     }
-    return new Conversation(name, hasList, listed, messages, isDated);
+    return new Conversation(name, hasList, listed, messages, needsFields, threads, isDated);
   }
 
   private void advance() {

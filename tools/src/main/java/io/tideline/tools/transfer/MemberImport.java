@@ -15,6 +15,7 @@ import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.Value;
 import io.tideline.tools.chat.ChatFormat;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Progress;
@@ -22,8 +23,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
@@ -31,7 +34,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Gatherers;
 
 /**
- * Gives the imported conversations of a messenger their members, and marks the history as read.
+ * Gives the imported conversations of a messenger their members and titles, and marks the history
+ * as read.
  *
  * <p>It runs after the messages are written, so the cluster delivers none of them to those who
  * join. For each conversation it moves the cursors, joins who has no membership record, and then
@@ -46,6 +50,9 @@ final class MemberImport {
 
   /** In a conversation's meta: a hash of the last list of members. */
   private static final String LISTED = "imported_members";
+
+  /** In a conversation's meta: what people call it. */
+  private static final String NAME = "name";
 
   /** Their writes share log entries. Each holds a page in memory. */
   private static final int CONVERSATIONS_AT_ONCE = 32;
@@ -64,14 +71,29 @@ final class MemberImport {
   private final TidelineClient client;
   private final Messenger chat;
   private final String memberships;
+  private final Outline outline;
+  private final long removed;
   private final Semaphore commits = new Semaphore(CURSORS_AT_ONCE);
   private final AtomicLong joined = new AtomicLong();
   private final AtomicLong former = new AtomicLong();
   private final AtomicLong unfit = new AtomicLong();
   private final AtomicLong behind = new AtomicLong();
   private final AtomicLong denied = new AtomicLong();
+  private final AtomicLong doubtful = new AtomicLong();
+  private final AtomicLong edits = new AtomicLong();
+  private final AtomicLong withoutFields = new AtomicLong();
 
-  MemberImport(TidelineClient client, String conversations, String memberships) {
+  /**
+   * @param removed the count of {@link MemberRemoval}, for the summary
+   */
+  MemberImport(
+      TidelineClient client,
+      String conversations,
+      String memberships,
+      Outline outline,
+      long removed) {
+    this.outline = outline;
+    this.removed = removed;
     this.client = client;
     this.chat = client.messengerOn(conversations);
     this.memberships = memberships;
@@ -107,31 +129,69 @@ final class MemberImport {
   private void complete(InputConversations.Conversation input) {
     TimelineKey timeline = chat.conversation(input.name());
     Message noted = client.meta().get(timeline).map(Meta::fields).orElse(Message.empty());
+    if (input.needsFields()) {
+      StoredFields.Counts counts = new StoredFields(client, timeline, input, outline).complete();
+      edits.addAndGet(counts.written());
+      withoutFields.addAndGet(counts.refused());
+    }
+    Optional<String> title =
+        outline.titleOf(input.name()).filter(text -> !text.equals(input.name()));
+    // Any other name is the application's.
+    if (title.isPresent()
+        && (noted.get(NAME) == null || Value.of(input.name()).equals(noted.get(NAME)))) {
+      client
+          .meta()
+          .update(timeline, MetaUpdate.builder().createIfAbsent().set(NAME, title.get()).build());
+    }
+    addMembers(input, timeline, noted);
+  }
+
+  private void addMembers(
+      InputConversations.Conversation input, TimelineKey timeline, Message noted) {
+    MemberHistory history = outline.membersOf(input.name());
     long after = noted.getLong(THROUGH).orElse(0);
     ImportedRange range = read(input, after);
     String list = Long.toHexString(MessageIdentity.hash(0, String.join("\0", input.listed())));
     boolean hasNewList = input.hasList() && !noted.getString(LISTED).orElse("").equals(list);
-    if (range.through() == after && !hasNewList) {
+    if (range.through() == after && !hasNewList && !history.hasNewEvents(noted)) {
       return;
     }
-    Set<String> users = new TreeSet<>();
+    Set<String> present = new HashSet<>();
+    chat.members(input.name()).forEach(present::add);
+    Set<String> users = new TreeSet<>(present);
     // A sender whom a list omits may have been removed. An earlier input may have brought the list.
     if (!input.hasList() && noted.getString(LISTED).isEmpty()) {
-      users.addAll(range.senders());
+      users.addAll(history.newArrivals(noted, after > 0));
+      range
+          .senders()
+          .forEach(
+              (sender, lastMillis) -> {
+                if (users.contains(sender) || history.isRemoved(sender)) {
+                  return;
+                }
+                if (history.mayHaveLeft(lastMillis, noted)) {
+                  doubtful.incrementAndGet();
+                } else {
+                  users.add(sender);
+                }
+              });
     }
     MetaUpdate.Builder note = MetaUpdate.builder().createIfAbsent().set(THROUGH, range.through());
+    history.noteAsImported(noted, note);
     if (hasNewList) {
       users.addAll(input.listed());
       note.set(LISTED, list);
     }
     if (noted.isEmpty()) {
-      note.setIfAbsent("name", input.name());
+      note.setIfAbsent(NAME, input.name());
     }
-    chat.members(input.name()).forEach(users::add);
+
     List<String> fit = users.stream().filter(MemberImport::canHaveCursor).toList();
     unfit.addAndGet(users.size() - fit.size());
     Map<String, Message> records = records(input.name(), fit);
-    List<String> joining = fit.stream().filter(user -> !records.containsKey(user)).toList();
+    // A record may lag behind its member, and joining again would give them the history.
+    List<String> joining =
+        fit.stream().filter(user -> !records.containsKey(user) && !present.contains(user)).toList();
     former.addAndGet(records.values().stream().filter(MemberImport::hasLeft).count());
     if (range.through() > after && !records.isEmpty()) {
       markRead(timeline, whoMayPass(timeline, range, records), range.through());
@@ -217,7 +277,17 @@ final class MemberImport {
   }
 
   List<String> warnings() {
-    List<String> warnings = new ArrayList<>();
+    List<String> warnings = new ArrayList<>(outline.warnings());
+    if (doubtful.get() > 0) {
+      warnings.add(
+          "warning: senders who did not join, because a newer export with removals was imported before: %s. Add those who belong, and import the oldest export first."
+              .formatted(Humans.count(doubtful.get())));
+    }
+    if (withoutFields.get() > 0) {
+      warnings.add(
+          "warning: messages whose threads or reactions were not converted, because they changed meanwhile or would become too large: %s. Repeat the command."
+              .formatted(Humans.count(withoutFields.get())));
+    }
     if (denied.get() > 0) {
       warnings.add(
           "warning: members and read marks of %s were left out. Repeat the command with the permissions read, append and edit on store %s, and read on store %s."
@@ -233,22 +303,25 @@ final class MemberImport {
 
   /** To follow another sentence. A user counts once for each conversation. */
   String sentences() {
-    return sentence("Members who joined, with the history marked as read", joined)
-        + sentence("Members who have left, and stay out", former)
-        + sentence("Members whose read marks stay before earlier unread messages", behind);
+    return sentence("Members who joined, with the history marked as read", joined.get())
+        + sentence("Members who were removed, as in the export", removed)
+        + sentence("Members who have left, and stay out", former.get())
+        + sentence("Members whose read marks stay before earlier unread messages", behind.get())
+        + sentence("Edits that completed stored threads and reactions", edits.get());
   }
 
-  private static String sentence(String what, AtomicLong count) {
-    return count.get() == 0 ? "" : " " + what + ": " + Humans.count(count.get()) + ".";
+  private static String sentence(String what, long count) {
+    return count == 0 ? "" : " " + what + ": " + Humans.count(count) + ".";
   }
 
   ObjectNode addTo(ObjectNode json) {
     json.putObject("members")
         .put("joined", joined.get())
+        .put("removed", removed)
         .put("former", former.get())
         .put("with_unread", behind.get())
         .put("unfit_names", unfit.get())
         .put("denied_conversations", denied.get());
-    return json;
+    return json.put("edits", edits.get());
   }
 }

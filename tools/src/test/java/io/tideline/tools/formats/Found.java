@@ -15,6 +15,9 @@ final class Found implements ExportSink {
   final Map<String, Integer> leftOut = new TreeMap<>();
   final Map<String, List<String>> notStored = new TreeMap<>();
   final List<String> members = new ArrayList<>();
+  final Map<String, Boolean> isMember = new TreeMap<>();
+  final List<String> unclear = new ArrayList<>();
+  final Map<String, String> titles = new TreeMap<>();
   final List<String> bad = new ArrayList<>();
 
   static Found in(Path export) throws IOException {
@@ -66,5 +69,25 @@ final class Found implements ExportSink {
   @Override
   public void bad(String place, String cause) {
     bad.add(place + ": " + cause);
+  }
+
+  @Override
+  public boolean readsEvents() {
+    return true;
+  }
+
+  @Override
+  public void memberEvent(MemberEvent event) {
+    isMember.put(event.user(), event.isMember());
+  }
+
+  @Override
+  public void unclearEvent(String reason, String place) {
+    unclear.add(reason);
+  }
+
+  @Override
+  public void title(String conversation, String title, long timeMillis) {
+    titles.put(conversation, title);
   }
 }

@@ -1,5 +1,6 @@
 package io.tideline.tools.formats;
 
+import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -92,7 +93,7 @@ final class WhatsAppMembers {
     Phrase(String words, boolean isMember) {
       this(
           Pattern.compile(
-              words.replace("BY", "(?<by>.{1,100}?)").replace("WHO", "(?<who>.+?)") + "\\.?"),
+              words.replace("BY", "(?<by>.{1,100}?)").replace("WHO", "(?<who>.+?)") + "[.,]?"),
           isMember);
     }
   }
@@ -176,6 +177,12 @@ final class WhatsAppMembers {
    */
   private Optional<String> speaker(String name) {
     return Stream.of(name, name + ".", "~ " + name, name.replaceFirst("^~ ?", ""))
+        .flatMap(
+            one ->
+                Stream.of(
+                    one,
+                    Normalizer.normalize(one, Normalizer.Form.NFC),
+                    Normalizer.normalize(one, Normalizer.Form.NFD)))
         .filter(speakers::contains)
         .findFirst();
   }

@@ -85,6 +85,13 @@ class MemberEventsTest {
                 true));
   }
 
+  @ParameterizedTest
+  @CsvSource({"Zoë, Zoe\u0308", "Zoe\u0308, Zoë", "Zoë, 'Zoë,'"})
+  void whatsAppRemovesASenderInAnotherSpelling(String sender, String removed) throws IOException {
+    assertThat(chat("30.06.21, 08:00 - ", sender + ": hi", "You removed " + removed).isMember)
+        .isEqualTo(Map.of(sender, false));
+  }
+
   @Test
   void telegramFindsTheIdsOfNames() throws IOException {
     Found found =

@@ -349,6 +349,17 @@ test("a repeated batch is stored once, with a warning if its options have served
   assert.equal(warn.mock.callCount(), 1);
 });
 
+test("a repeated batch is stored once, whatever the order of its fields", async (t) => {
+  t.mock.method(console, "warn", () => undefined);
+  const rooms = await newStore();
+  const shared = { key: "k" };
+
+  await rooms.appendAll([{ timeline: "team", message: { a: 1, b: 2 } }], shared);
+  await rooms.appendAll([{ timeline: "team", message: { b: 2, a: 1 } }], shared);
+
+  assert.equal((await rooms.scan("team").toArray()).length, 1);
+});
+
 test("an index finds the word forms of its language, and a refusal names the trace", async () => {
   const rooms = await newStore({ index: { text: { type: "text", language: "en" }, title: "text" } });
   await rooms.append("team", { text: "it failed", title: "it failed" });

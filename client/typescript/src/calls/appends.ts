@@ -85,6 +85,8 @@ export function appendAll(
     given.flatMap((item, index): Places => {
       if (item.key !== undefined) return [];
       const { timeline, message } = encodeItem(item, `items[${index}].`);
+      // To a node, the same fields in another order are the same message.
+      message.fields.sort((one, other) => (one.key < other.key ? -1 : 1));
       return [[`${target.store}/${index}/${keyOf(timeline)}`, encode(MessageSchema, message)]];
     });
   return unlessShared(options, places, (key) => appendBatch(target, given, key, options));

@@ -323,6 +323,19 @@ class ImportArrivalTest {
   }
 
   @Test
+  void aUserWhoMutedAsAStrangerHasNotLeft() throws Exception {
+    importChat("Quiet", "01 - Gus: g");
+    TimelineKey record = TimelineKey.of("im_memberships", "Hal", "Quiet");
+    client.meta().put(record, Message.builder().put("muted", true).build());
+    assertThat(execute(ExitCode.OK, "/list\n", List.of("im", "--user", "Hal")))
+        .doesNotContain("Quiet", "! ");
+
+    assertThat(importChat("Quiet", "01 - Gus: g;02 - Hal: h")).doesNotContain("have left");
+    assertThat(client.messenger("im").members("Quiet")).containsExactly("Gus", "Hal");
+    assertThat(client.meta().get(record).orElseThrow().fields().fields()).containsKey("muted");
+  }
+
+  @Test
   void aMemberWhoAlreadyHasTooMuchIsRemovedAndNamed() throws Exception {
     importChat("Late", "01 - Eli: e;03 - Flo: f");
 

@@ -224,6 +224,11 @@ final class MemberImport {
     return record.get("through") != null;
   }
 
+  /** Its range is closed, although the user has never joined. */
+  private static boolean isOfAStranger(Message record) {
+    return Value.of(0L).equals(record.get("member_version"));
+  }
+
   /** Of present and former members. An application may also write a record, such as to mute. */
   private Map<String, Message> records(String conversation, List<String> users) {
     Map<String, Message> records = new HashMap<>();
@@ -234,6 +239,7 @@ final class MemberImport {
         .map(MetaResult::orThrow)
         .flatMap(found -> found.stream())
         .filter(meta -> meta.fields().get("after") != null || hasLeft(meta.fields()))
+        .filter(meta -> !isOfAStranger(meta.fields()))
         .forEach(meta -> records.put(ChatMapping.name(meta.timeline()), meta.fields()));
     return records;
   }

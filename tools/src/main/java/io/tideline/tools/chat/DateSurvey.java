@@ -3,6 +3,7 @@ package io.tideline.tools.chat;
 import io.tideline.tools.chat.TimeFormat.DateOrder;
 import io.tideline.tools.chat.WrittenTime.Numbers;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class DateSurvey {
   private final int shortYearMin;
   private final boolean mayBeTyped;
+  private final Set<String> yearLastSeparators;
   private Optional<DateOrder> proven = Optional.empty();
   private @Nullable Numbers lastAmbiguous;
 
@@ -23,19 +25,20 @@ public final class DateSurvey {
   private long changesOfFirst;
   private long changesOfThird;
 
-  private DateSurvey(int shortYearMin, boolean mayBeTyped) {
+  private DateSurvey(int shortYearMin, boolean mayBeTyped, Set<String> yearLastSeparators) {
     this.shortYearMin = shortYearMin;
     this.mayBeTyped = mayBeTyped;
+    this.yearLastSeparators = yearLastSeparators;
   }
 
   /** For the values of a column or a field, in any order. */
   public static DateSurvey ofValues() {
-    return new DateSurvey(0, false);
+    return new DateSurvey(0, false, Set.of(".", "/"));
   }
 
   /** For a chat's lines, oldest first. A date out of its place may be typed, and proves nothing. */
   public static DateSurvey ofLinesSince(int firstYear) {
-    return new DateSurvey(firstYear % 100, true);
+    return new DateSurvey(firstYear % 100, true, Set.of("."));
   }
 
   /** Ignores a time that needs no order. */
@@ -88,12 +91,13 @@ public final class DateSurvey {
     return proven;
   }
 
-  /** Days change more often than years. In a tie, 30.06.21 has its usual meaning. */
+  /** Days change more often than years. In a tie, the separator may have a usual meaning. */
   private boolean mayBeginWithYear() {
     return last != null
         && fitYearFirst
         && proven.isPresent()
         && (changesOfFirst < changesOfThird
-            || (changesOfFirst == changesOfThird && !last.separator().equals(".")));
+            || (changesOfFirst == changesOfThird
+                && !yearLastSeparators.contains(last.separator())));
   }
 }

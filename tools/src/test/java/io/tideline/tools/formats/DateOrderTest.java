@@ -10,22 +10,17 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The same dates get the same answer in a table, a chat and JSON. */
+/** The order of day, month and year in a table, a chat and JSON. */
 class DateOrderTest {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @CsvSource({
-    "24-03-17",
-    "24/03/17",
-    "24-03-17;24-03-18",
-    "24-03-17;23-12-30;24-03-02",
-    "24. 3. 17."
-  })
+  @CsvSource({"24-03-17", "24-03-17;24-03-18", "24-03-17;23-12-30;24-03-02", "24. 3. 17."})
   void aShortYearThatMayComeFirstIsAskedFor(String dates) throws IOException {
     for (Path file : List.of(table(dates), chat(dates), json(dates))) {
       assertThatThrownBy(() -> TextRows.of(file, TextRows.UTC))
@@ -40,6 +35,22 @@ class DateOrderTest {
   void datesThatShowTheirOrderNeedNoOption(String dates) throws IOException {
     for (Path file : List.of(table(dates), chat(dates))) {
       assertThat(TextRows.of(file, TextRows.UTC).getFirst()).contains("2024-03-17T09:00");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"17/03/24", "17/03/24;18/03/24", "17.03.24"})
+  void valuesWithSlashesOrDotsBeginWithTheDay(String dates) throws IOException {
+    for (Path file : List.of(table(dates), json(dates))) {
+      assertThat(TextRows.of(file, TextRows.UTC).getFirst()).contains("2024-03-17T09:00");
+    }
+  }
+
+  @Test
+  void slashesAreAskedForInAChatOrIfTheLastNumberChangesMoreOften() throws IOException {
+    for (Path file : List.of(table("24/03/17;24/03/18"), chat("24/03/17"))) {
+      assertThatThrownBy(() -> TextRows.of(file, TextRows.UTC))
+          .hasMessageContaining("--date-order ymd");
     }
   }
 

@@ -84,7 +84,7 @@ public final class ChangeIndex {
   }
 
   /** The end of the last stretch. */
-  long through() {
+  public long through() {
     return lastPage.through();
   }
 

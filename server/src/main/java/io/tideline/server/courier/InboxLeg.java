@@ -10,6 +10,7 @@ import io.tideline.proto.internal.v1.InboxBehind;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.v1.OriginKind;
+import io.tideline.server.command.ChangeIndex;
 import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberPeriods;
@@ -47,11 +48,18 @@ final class InboxLeg extends Leg {
     ENTRIES,
     /** Withdraws the copies of trimmed entries. */
     TRIM,
-    /** Checks marks and has a large group followed, or clears the inboxes of a closed one. */
+    /**
+     * Checks marks, has a large group followed, and tells those who return of the changes that they
+     * have missed. Or it clears the inboxes of a closed conversation.
+     */
     MEMBERS
   }
 
-  private record Check(long mark, boolean follows) {}
+  /**
+   * @param missedThrough the last CHANGE entry of an absence that has ended; 0 if a later row tells
+   *     of it, or there is none
+   */
+  private record Check(long mark, boolean follows, long missedThrough) {}
 
   private final boolean isForerunner;
   private @Nullable InboxLeg forerunner;
@@ -229,20 +237,19 @@ final class InboxLeg extends Leg {
       return;
     }
     Map<Check, List<ByteString>> checks = new LinkedHashMap<>();
+    boolean checksMarks = rechecks || due.state().hasLargeAfter();
     for (NamedMember member : read.members()) {
-      MemberState state = member.getState();
-      Check check =
-          new Check(
-              MemberIds.lastOwed(state, Math.min(due.lastId(), due.largeAfter())),
-              Turn.lastId(state) > due.largeAfter());
-      if ((check.follows || check.mark > 0)
-          && (rechecks || state.getVersion() > done.membersVersion())) {
-        checks.computeIfAbsent(check, _ -> new ArrayList<>()).add(member.getUser());
+      if (rechecks || member.getState().getVersion() > done.membersVersion()) {
+        Check check = checkOf(member.getState(), step, due);
+        if (check.follows || check.missedThrough > 0 || (checksMarks && check.mark > 0)) {
+          checks.computeIfAbsent(check, _ -> new ArrayList<>()).add(member.getUser());
+        }
       }
     }
     // An inbox skips what is older than its erasure.
     long joinedMillis =
         read.members().stream().mapToLong(it -> it.getState().getJoinTimeMs()).max().orElse(0);
+    long rowMillis = Math.max(step.timeMillis, joinedMillis);
     // A device may have listed a new membership store before it was filled.
     StoreDescriptor memberships = writes.route().memberships();
     long epoch =
@@ -259,11 +266,34 @@ final class InboxLeg extends Leg {
                 .setFollow(
                     writes.item(
                         writes
-                            .origin(due.largeAfter(), Math.max(step.timeMillis, joinedMillis))
+                            .origin(due.largeAfter(), rowMillis)
                             .setKind(OriginKind.ORIGIN_KIND_FOLLOW)));
+          } else if (check.missedThrough > 0) {
+            // A recall may have moved the mark to this id, so the inbox would skip an item.
+            append
+                .setFollowEpoch(Long.MIN_VALUE + check.missedThrough)
+                .setFollow(
+                    writes.item(
+                        writes
+                            .origin(check.missedThrough, rowMillis)
+                            .setKind(OriginKind.ORIGIN_KIND_CHANGES)));
           }
           outbox.addAll(writes.appends(some, append));
         });
+  }
+
+  private Check checkOf(MemberState member, Step step, Due due) throws IOException {
+    long mark = MemberIds.lastOwed(member, Math.min(due.lastId(), due.largeAfter()));
+    boolean follows = Turn.lastId(member) > due.largeAfter();
+    long joinedAfter = member.getPeriodsList().getLast().getAfter();
+    if (follows || member.getPeriodsCount() == 1 || joinedAfter > due.lastId()) {
+      return new Check(mark, follows, 0);
+    }
+    long changed =
+        Math.min(
+            joinedAfter,
+            ChangeIndex.read(step.view(conversation.source), conversation.key).through());
+    return new Check(mark, false, changed > mark ? changed : 0);
   }
 
   private boolean rechecks(Due due) {
@@ -335,7 +365,7 @@ final class InboxLeg extends Leg {
     } else if (pass != Pass.MEMBERS
         && !isForerunner
         && (rechecks(due)
-            || (due.state().hasLargeAfter() && done.membersVersion() < goal.membersVersion()))) {
+            || (due.work().getHasUnpublished() && done.membersVersion() < goal.membersVersion()))) {
       begin(Pass.MEMBERS);
     } else {
       done = done.max(goal);

@@ -11,6 +11,10 @@ public enum SeededBug {
   UNFINISHED_SEARCH_DROPPED,
   /** A turn withdraws copies before it has moved the inboxes' marks past them. */
   WITHDRAWAL_BEFORE_APPEND,
+  /** A former member is shown text that was written after they left. */
+  LATER_EDIT_SHOWN,
+  /** A former member's device passes a swept CHANGE entry without a look at later ones. */
+  SWEPT_CHANGE_MISSED,
   /** An erased user's reactions stay. */
   ERASURE_KEEPS_REACTIONS,
   /** A change stream skips an event if its page has ended within a log entry. */

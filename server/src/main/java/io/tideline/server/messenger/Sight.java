@@ -9,6 +9,7 @@ import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.failpoint.SeededBug;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -206,7 +207,7 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
 
   /** Whether the edit with this id came after the last range; 0 stands for no edit. */
   public boolean withholds(long editId) {
-    return editId != 0 && editId > top();
+    return editId != 0 && editId > top() && !SeededBug.LATER_EDIT_SHOWN.isPlanted();
   }
 
   /** Whether the content of a message is visible, given its last edit. */

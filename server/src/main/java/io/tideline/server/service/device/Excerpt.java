@@ -45,14 +45,15 @@ final class Excerpt {
     }
     for (; taken < read.getEventsCount(); taken++) {
       MemberEvent next = read.getEvents(taken);
-      if (next.getSequenceId() > through) {
+      boolean isAfterLeaving = next.getSequenceId() > read.getLastSequenceId();
+      if (next.getSequenceId() > through && !isAfterLeaving) {
         return true;
       }
       if (!fits.test(next.getEvent())
           || !page.add(conversation, next.getEvent(), next.getTimeMs())) {
         return false;
       }
-      if (next.getSequenceId() > read.getLastSequenceId()) {
+      if (isAfterLeaving) {
         position.passRemovals(conversation, next.getSequenceId());
       } else {
         position.move(conversation, next.getSequenceId());

@@ -151,6 +151,7 @@ final class InboxWalk {
               .setConversation(conversation.key)
               .setAfter(conversation.copiedThrough)
               .setThrough(conversation.readThrough)
+              .setRemovalsAfter(position.removalsAfter(conversation.key))
               .build());
     }
     List<MemberPage> pages = sources.conversations(reads, page.room());

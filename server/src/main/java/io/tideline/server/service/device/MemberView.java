@@ -22,6 +22,7 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
@@ -36,7 +37,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +45,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A read ends with the user's last period. It also passes the ids between two periods, so a user
  * who returns learns what became of their earlier messages. Beyond the last period it can look for
  * recalls and deletions, which have a position of their own.
+ *
+ * <p>An update's CHANGE entry is swept once a later one has the same target, and that may lie
+ * beyond the last period. So before a former member's read passes a missing id, it looks there for
+ * updates too.
  */
 final class MemberView {
   /** What the reads of one partition share. Confined to its thread. */
@@ -66,6 +70,15 @@ final class MemberView {
     private boolean isSpent() {
       return rowsLeft <= 0 || room.isFull();
     }
+  }
+
+  private interface Visitor {
+    /**
+     * Returns whether the page is then complete through the id.
+     *
+     * @param row null at the end of a scan
+     */
+    boolean pass(long sequenceId, @Nullable RowCursor row) throws IOException, InterruptedException;
   }
 
   private final TimelineFacts facts;
@@ -134,13 +147,13 @@ final class MemberView {
     boolean isComplete =
         read.getTargetSequenceIdsCount() > 0
             ? readWithdrawn(read.getTargetSequenceIdsList())
-            : readRange(read.getAfter(), read.getThrough());
+            : readRange(read);
     if (top < facts.lastSequenceId()) {
       if (read.getAfter() == 0) {
         // The device has nothing yet, and gets each message in this state or a later one.
         page.setRemovalsThrough(facts.lastSequenceId());
-      } else if (isComplete && read.hasRemovalsAfter()) {
-        isComplete = readRemovals(Math.max(top, read.getRemovalsAfter()));
+      } else if (isComplete && read.hasRemovalsAfter() && read.getThrough() == Long.MAX_VALUE) {
+        isComplete = readBeyond(read, false);
       }
     }
     return page.setHasMore(!isComplete)
@@ -163,48 +176,82 @@ final class MemberView {
     return id;
   }
 
-  private boolean readRange(long after, long through) throws IOException, InterruptedException {
-    long start = floor(after);
-    if (start < after) {
+  private boolean readRange(MemberRead read) throws IOException, InterruptedException {
+    long start = floor(read.getAfter());
+    if (start < read.getAfter()) {
       page.addEvents(rewound(conversation, start));
     }
     page.setCoveredThrough(start);
-    long end = Math.max(start, floor(through));
+    long end = Math.max(start, floor(read.getThrough()));
     long from = Math.max(start, member.getPeriods(0).getAfter());
-    return scan(from, end, page::setCoveredThrough);
+    return scan(
+        from,
+        end,
+        (id, row) -> {
+          long expected =
+              Math.max(Math.max(from, page.getCoveredThrough()) + 1, facts.firstRetained());
+          boolean passesGap = row == null ? id >= expected : id > expected;
+          if ((passesGap && !readSwept(read)) || !addRow(row, true)) {
+            return false;
+          }
+          page.setCoveredThrough(id);
+          return true;
+        });
   }
 
-  private boolean readRemovals(long after) throws IOException, InterruptedException {
-    return scan(after, facts.lastSequenceId(), page::setRemovalsThrough);
+  /** A device that has nothing yet gets each message in its present state. */
+  private boolean readSwept(MemberRead read) throws IOException, InterruptedException {
+    return read.getAfter() == 0
+        || !read.hasRemovalsAfter()
+        || top >= facts.lastSequenceId()
+        || SeededBug.SWEPT_CHANGE_MISSED.isPlanted()
+        || readBeyond(read, true);
   }
 
-  /** Whether it has come to the end. Reports each id through which the page is complete. */
-  private boolean scan(long after, long through, LongConsumer covered)
+  /** Reads the changes that follow the user's last period. */
+  private boolean readBeyond(MemberRead read, boolean withUpdates)
       throws IOException, InterruptedException {
-    if (after < through && (budget.isSpent() || !addRows(after, through, covered))) {
-      return false;
-    }
-    covered.accept(through);
-    return true;
+    long after = Math.max(top, Math.max(read.getRemovalsAfter(), page.getRemovalsThrough()));
+    return scan(
+        after,
+        facts.lastSequenceId(),
+        (id, row) -> {
+          if (!addRow(row, withUpdates)) {
+            return false;
+          }
+          page.setRemovalsThrough(id);
+          return true;
+        });
   }
 
-  private boolean addRows(long after, long through, LongConsumer covered)
+  /** Whether it has come to the end. */
+  private boolean scan(long after, long through, Visitor visitor)
       throws IOException, InterruptedException {
-    try (RowCursor rows =
-        facts.view().scan(facts.timeline(), after + 1, through + 1, Direction.FORWARD)) {
-      while (rows.next()) {
-        if (budget.isSpent() || !add(eventOf(rows), rows.sequenceId(), rows.timestampMillis())) {
-          return false;
+    if (after < through) {
+      if (budget.isSpent()) {
+        return false;
+      }
+      try (RowCursor rows =
+          facts.view().scan(facts.timeline(), after + 1, through + 1, Direction.FORWARD)) {
+        while (rows.next()) {
+          if (budget.isSpent() || !visitor.pass(rows.sequenceId(), rows)) {
+            return false;
+          }
+          budget.rowsLeft--;
+          budget.pace.passRow();
         }
-        budget.rowsLeft--;
-        budget.pace.passRow();
-        covered.accept(rows.sequenceId());
       }
     }
-    return true;
+    return visitor.pass(through, null);
   }
 
-  private @Nullable DeviceEvent eventOf(RowCursor row) throws IOException, InterruptedException {
+  private boolean addRow(@Nullable RowCursor row, boolean withUpdates)
+      throws IOException, InterruptedException {
+    return row == null || add(eventOf(row, withUpdates), row.sequenceId(), row.timestampMillis());
+  }
+
+  private @Nullable DeviceEvent eventOf(RowCursor row, boolean withUpdates)
+      throws IOException, InterruptedException {
     if (row.kind() != StoredEntry.KIND_CHANGE) {
       return MemberIds.receives(member, row.sequenceId())
           ? withEntry(DEVICE_EVENT_KIND_MESSAGE, row)
@@ -215,7 +262,8 @@ final class MemberView {
     boolean isUpdate = change.getChangeType() == ChangeType.CHANGE_TYPE_UPDATED;
     if (told.contains(target)
         || !sight.has(target)
-        || (isUpdate && sight.withholds(row.sequenceId()))) {
+        || (isUpdate && !withUpdates)
+        || (row.sequenceId() > top && target > page.getCoveredThrough())) {
       return null;
     }
     try (RowCursor original = rowOf(target)) {

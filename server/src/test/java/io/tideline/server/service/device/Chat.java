@@ -11,6 +11,7 @@ import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.InboxServiceGrpc;
@@ -109,6 +110,20 @@ public final class Chat {
                     .setTimeline(TestNode.timeline(conversation))
                     .setSequenceId(id)
                     .putSetFields("text", Samples.text(text))
+                    .build());
+  }
+
+  void react(String conversation, long id) {
+    FieldOperation like =
+        FieldOperation.newBuilder().setIncrement(Value.newBuilder().setInt64Value(1)).build();
+    var _ =
+        node.timelines()
+            .update(
+                UpdateRequest.newBuilder()
+                    .setStore(store)
+                    .setTimeline(TestNode.timeline(conversation))
+                    .setSequenceId(id)
+                    .putOperations("likes", like)
                     .build());
   }
 

@@ -10,6 +10,7 @@ import io.grpc.Context;
 import io.tideline.proto.internal.v1.DevicePosition;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.InboxServiceGrpc;
+import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.TrimRequest;
@@ -118,9 +119,39 @@ final class SyncInboxTest {
     assertNext(away, "b 1 MESSAGE (withheld)", "b 2 MESSAGE (recalled)", "b 2 CHANGED (recalled)");
 
     chat.join("b", "bob");
+    chat.awaitDelivery("b");
+    assertNext(away, "b 1 CHANGED later", "b 2 CHANGED (recalled)");
     chat.send("b", "back");
     chat.awaitDelivery("b");
-    assertNext(away, "b 1 CHANGED later", "b 2 CHANGED (recalled)", "b 5 MESSAGE back");
+    assertNext(away, "b 5 MESSAGE back");
+  }
+
+  @Test
+  @Tag("long")
+  void aFormerMemberGetsAnEditOfTheirOwnTimeAfterItsNoticeIsSwept() {
+    chat.join("j", "joe");
+    chat.send("j", "first");
+    SyncInboxRequest.Builder device = chat.device("joe");
+    chat.react("j", 1); // The first of consecutive CHANGE entries is never swept.
+    assertThat(pull(device)).contains("j 1 MESSAGE first");
+    chat.edit("j", 1, "second");
+    chat.leave("j", "joe");
+    ScanRequest notice =
+        ScanRequest.newBuilder()
+            .setStore("chat")
+            .setTimeline(TestNode.timeline("j"))
+            .setFromSequenceId(3)
+            .setToSequenceId(4)
+            .build();
+    do {
+      IntStream.range(0, 1_200).forEach(_ -> chat.react("j", 1));
+      chat.awaitDelivery("j");
+    } while (cluster.node(0).timelines().scan(notice).getEntriesCount() > 0);
+
+    assertThat(pull(device.clone())).containsExactly("j 1 CHANGED second");
+    chat.trimInbox("joe", chat.inbox("joe").getLast().getSequenceId());
+    assertThat(pull(device)).containsExactly("j 1 CHANGED second");
+    assertNext(device);
   }
 
   @Test

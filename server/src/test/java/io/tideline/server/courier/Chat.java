@@ -48,6 +48,7 @@ final class Chat implements AutoCloseable {
   static final int BACKLOG_MAX = 2_000;
 
   final FakeCluster cluster = new FakeCluster();
+  final SteeredNetwork network = new SteeredNetwork(cluster);
   final Courier courier;
 
   /** Partitions whose writes fail. */
@@ -63,11 +64,7 @@ final class Chat implements AutoCloseable {
   }
 
   Chat(SequenceMode inboxMode, int fanOutMax, int weightMax) throws IOException {
-    this(StoreOptions.newBuilder().setSequenceMode(inboxMode).build(), fanOutMax, weightMax);
-  }
-
-  Chat(StoreOptions inboxOptions, int fanOutMax, int weightMax) throws IOException {
-    this.inboxOptions = inboxOptions;
+    this.inboxOptions = StoreOptions.newBuilder().setSequenceMode(inboxMode).build();
     StoreOptions.Builder options =
         StoreOptions.newBuilder().setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE);
     StoreOptions.Builder delivered = options.clone().setDeliveryId(7);
@@ -81,7 +78,7 @@ final class Chat implements AutoCloseable {
     cluster.create(MEMBERSHIPS, "memberships", options, "user", "conversation");
     cluster.divide(MEMBERSHIPS, List.of(name("m")));
     createInboxes();
-    courier = new Courier(cluster, cluster.scheduler, weightMax);
+    courier = new Courier(network, cluster.scheduler, weightMax);
     cluster.listener = courier.listener();
   }
 
@@ -194,9 +191,9 @@ final class Chat implements AutoCloseable {
    */
   boolean step() {
     boolean hasMore = courier.dispatcher().step() == 0;
-    for (FakeCluster.Flight flight : List.copyOf(cluster.flights)) {
+    for (SteeredNetwork.Flight flight : List.copyOf(network.flights)) {
       if (!hung.contains(flight.partitionId())) {
-        cluster.flights.remove(flight);
+        network.flights.remove(flight);
         (down.contains(flight.partitionId()) ? flight.fail() : flight.apply()).run();
         hasMore = true;
       }

@@ -157,7 +157,7 @@ final class CourierTest {
       chat.send("team", "trimmed");
       chat.send("team", "recalled");
       chat.settle();
-      chat.cluster.isDiskFull = isDiskFull;
+      chat.network.isDiskFull = isDiskFull;
       if (!isDiskFull) {
         chat.down.add(chat.partitionOf(MEMBERSHIPS, "bob"));
         chat.join("team", "bob");
@@ -171,7 +171,7 @@ final class CourierTest {
 
       assertThat(chat.inbox("ana")).containsExactly("REFERENCE 1", "REFERENCE 2");
       assertThat(done).isNotDone();
-      chat.cluster.isDiskFull = false;
+      chat.network.isDiskFull = false;
       chat.down.clear();
       chat.settle();
       assertThat(chat.inbox("ana")).hasSize(4).endsWith("COPY 3", "CHANGES 4");
@@ -186,11 +186,11 @@ final class CourierTest {
         chat.send(idle, "hi");
       }
       chat.runFor(2_000);
-      chat.cluster.term = 0;
+      chat.network.term = 0;
       chat.runFor(200);
       chat.join("team", "ana");
       chat.send("team", "hi");
-      chat.cluster.term = 2;
+      chat.network.term = 2;
       chat.cluster.scheduler.advance(200);
       chat.run();
 
@@ -298,6 +298,28 @@ final class CourierTest {
       assertThat(chat.inbox("ana")).containsExactly("REFERENCE 1", "FOLLOW 1");
       assertThat(chat.inbox("bob")).containsExactly("REFERENCE 1", "CHANGES 3");
       assertThat(chat.inbox("zoe")).containsExactly("FOLLOW 1").isEqualTo(chat.inbox("eve"));
+    }
+  }
+
+  @Test
+  void aUserWhoReturnsIsToldOfMissedChangesOnceAndStillFollowsLater() throws IOException {
+    try (Chat chat = new Chat(SEQUENCE_MODE_DENSE, 2, Residents.WEIGHT_MAX)) {
+      chat.join("team", "ana");
+      chat.send("team", "edited");
+      chat.send("team", "recalled");
+      chat.leave("team", "ana");
+      chat.edit("team", 1, "later");
+      chat.recall("team", 2);
+      chat.settle();
+      assertThat(chat.inbox("ana")).containsExactly("REFERENCE 1", "REFERENCE 2", "CHANGES 4");
+
+      chat.join("team", "ana");
+      chat.settle();
+      chat.write("team", it -> it.setRecheck(true));
+      chat.settle();
+      chat.join("team", "bob", "zoe");
+      chat.settle();
+      assertThat(chat.inbox("ana")).hasSize(5).endsWith("CHANGES 4", "CHANGES 4", "FOLLOW 4");
     }
   }
 

@@ -23,7 +23,6 @@ import io.tideline.server.clock.ManualScheduler;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.PartitionOptions;
-import io.tideline.server.command.Removals;
 import io.tideline.server.command.TimelineStateMachine;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.replica.ChangeListener;
@@ -43,8 +42,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three stores with real state machines, and a network that a test steers. The partitions of a
- * store share one engine, so a split is only a new descriptor.
+ * Three stores with real state machines, for scripted cases. The partitions of a store share one
+ * engine, and apply writes at once.
  */
 final class FakeCluster implements Cluster, AutoCloseable {
   static final long CONVERSATIONS = 1;
@@ -54,16 +53,8 @@ final class FakeCluster implements Cluster, AutoCloseable {
   /** The one partition of the conversations. */
   static final long SOURCE = 1;
 
-  /**
-   * A write on its way. {@code apply} may be run any number of times, and answers the first time.
-   */
-  record Flight(long partitionId, Runnable apply, Runnable fail) {}
-
   final ManualScheduler scheduler = new ManualScheduler();
-  final List<Flight> flights = new ArrayList<>();
   ChangeListener listener = ChangeListener.NONE;
-  long term = 1;
-  boolean isDiskFull;
   @Nullable Refusal refusal;
 
   private final EngineResources resources;
@@ -152,7 +143,7 @@ final class FakeCluster implements Cluster, AutoCloseable {
 
   @Override
   public long ledTerm(long partitionId) {
-    return term;
+    return 1;
   }
 
   @Override
@@ -168,33 +159,19 @@ final class FakeCluster implements Cluster, AutoCloseable {
   @Override
   public CompletableFuture<WriteOutcome<List<DeliveryOutcome>>> deliver(
       long partitionId, List<DeliveryWrite> writes) {
-    if (isDiskFull && !writes.stream().map(Command.Deliver::new).allMatch(Removals::isRemoval)) {
-      return CompletableFuture.completedFuture(
-          new WriteOutcome.Refused<>(Refusal.of(Refusal.Reason.DISK_FULL, "the disk is full", 0)));
-    }
     PartitionDescriptor partition =
         stores.values().stream()
             .flatMap(it -> it.partition(partitionId).stream())
             .findAny()
             .orElseThrow();
-    CompletableFuture<WriteOutcome<List<DeliveryOutcome>>> answer = new CompletableFuture<>();
-    Runnable apply =
-        () -> {
-          assertThat(writes.stream().flatMap(FakeCluster::keys))
-              .allMatch(key -> partition.contains(key.toByteArray()));
-          assertThat(writes.stream().mapToLong(Writes::writtenBytes).sum()).isLessThan(4L << 20);
-          List<CommandResult> results =
-              apply(
-                  partition.storeId(), writes.stream().<Command>map(Command.Deliver::new).toList());
-          answer.complete(
-              new WriteOutcome.Applied<>(
-                  results.stream().map(it -> ((CommandResult.Delivered) it).outcome()).toList(),
-                  index));
-        };
-    flights.add(
-        new Flight(
-            partitionId, apply, () -> answer.complete(new WriteOutcome.Unknown<>("no answer"))));
-    return answer;
+    assertThat(writes.stream().flatMap(FakeCluster::keys))
+        .allMatch(key -> partition.contains(key.toByteArray()));
+    assertThat(writes.stream().mapToLong(Writes::writtenBytes).sum()).isLessThan(4L << 20);
+    List<CommandResult> results =
+        apply(partition.storeId(), writes.stream().<Command>map(Command.Deliver::new).toList());
+    return CompletableFuture.completedFuture(
+        new WriteOutcome.Applied<>(
+            results.stream().map(it -> ((CommandResult.Delivered) it).outcome()).toList(), index));
   }
 
   private static Stream<ByteString> keys(DeliveryWrite write) {
@@ -208,15 +185,8 @@ final class FakeCluster implements Cluster, AutoCloseable {
 
   @Override
   public CompletableFuture<Boolean> write(long partitionId, List<ConversationWrite> writes) {
-    CompletableFuture<Boolean> answer = new CompletableFuture<>();
-    Runnable apply =
-        () -> {
-          apply(
-              CONVERSATIONS, writes.stream().<Command>map(Command.WriteConversation::new).toList());
-          answer.complete(true);
-        };
-    flights.add(new Flight(partitionId, apply, () -> answer.complete(false)));
-    return answer;
+    apply(CONVERSATIONS, writes.stream().<Command>map(Command.WriteConversation::new).toList());
+    return CompletableFuture.completedFuture(true);
   }
 
   @Override

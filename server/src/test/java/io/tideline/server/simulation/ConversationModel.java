@@ -1,0 +1,143 @@
+package io.tideline.server.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** What a conversation must be. Only {@link #join} and {@link #leave} grant or end access. */
+final class ConversationModel {
+
+  final String name;
+
+  /** By id; also the deleted and trimmed ones, which devices may have. */
+  final NavigableMap<Long, MessageModel> messages = new TreeMap<>();
+
+  final Set<String> members = new TreeSet<>();
+
+  /** With the title at which each has left. */
+  final Map<String, String> formerMembers = new TreeMap<>();
+
+  final Set<String> muted = new TreeSet<>();
+  final Map<String, Long> cursors = new TreeMap<>();
+  String title = "";
+  long trimmedThrough;
+  boolean isLarge;
+
+  ConversationModel(String name) {
+    this.name = name;
+  }
+
+  ConversationModel(ConversationModel other) {
+    this.name = other.name;
+    this.title = other.title;
+    this.trimmedThrough = other.trimmedThrough;
+    this.isLarge = other.isLarge;
+    other.messages.forEach((id, message) -> messages.put(id, new MessageModel(message)));
+    members.addAll(other.members);
+    formerMembers.putAll(other.formerMembers);
+    muted.addAll(other.muted);
+    cursors.putAll(other.cursors);
+  }
+
+  /** Whether the user is or was a member. */
+  boolean knows(String user) {
+    return members.contains(user) || formerMembers.containsKey(user);
+  }
+
+  /** A present member may be given the history too. */
+  void join(String user, boolean withHistory) {
+    members.add(user);
+    formerMembers.remove(user);
+    for (MessageModel message : messages.values()) {
+      message.joined(user);
+      if (withHistory) {
+        message.readers.add(user);
+      }
+    }
+  }
+
+  void leave(String user) {
+    if (members.remove(user)) {
+      formerMembers.put(user, title);
+      messages.values().forEach(message -> message.left(user));
+    }
+  }
+
+  /** Makes the user a stranger. */
+  void forget(String user) {
+    List.of(members, formerMembers.keySet(), muted, cursors.keySet())
+        .forEach(users -> users.remove(user));
+    messages.values().forEach(message -> message.forget(user));
+  }
+
+  /** A stranger's mute shows once they join. */
+  void mute(String user, boolean isMuted) {
+    if (isMuted) {
+      muted.add(user);
+    } else {
+      muted.remove(user);
+    }
+  }
+
+  void add(MessageModel message) {
+    assertThat(message.id)
+        .as("a new id")
+        .isGreaterThan(messages.isEmpty() ? 0 : messages.lastKey());
+    message.receivers.addAll(members);
+    message.readers.addAll(members);
+    if (!isLarge) {
+      message.inboxes.addAll(members);
+    }
+    messages.put(message.id, message);
+  }
+
+  MessageModel message(long id) {
+    assertThat(messages.keySet()).as("the messages of %s", name).contains(id);
+    return Objects.requireNonNull(messages.get(id));
+  }
+
+  /** Neither deleted nor trimmed; ascending. */
+  List<MessageModel> retained() {
+    return messages.tailMap(trimmedThrough, false).values().stream()
+        .filter(message -> !message.isDeleted)
+        .toList();
+  }
+
+  List<MessageModel> readableBy(String user) {
+    return retained().stream().filter(message -> message.readers.contains(user)).toList();
+  }
+
+  /** The message in the user's list. */
+  Optional<MessageModel> preview(String user) {
+    return readableBy(user).reversed().stream()
+        .filter(message -> !message.isRecalled())
+        .findFirst();
+  }
+
+  String titleFor(String user) {
+    return formerMembers.getOrDefault(user, title);
+  }
+
+  /** History is not unread, nor is anything in a conversation that the user has left. */
+  long unread(String user) {
+    if (!members.contains(user)) {
+      return 0;
+    }
+    return retained().stream()
+        .filter(message -> message.receivers.contains(user) && !message.sender.equals(user))
+        .filter(message -> message.id > cursors.getOrDefault(user, 0L) && !message.isRecalled())
+        .count();
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

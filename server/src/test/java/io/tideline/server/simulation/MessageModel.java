@@ -1,0 +1,124 @@
+package io.tideline.server.simulation;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** A message with all its versions, and who may see which. */
+final class MessageModel {
+
+  final long id;
+  final String sender;
+  final long timeMillis;
+
+  /** The members when it was sent. */
+  final Set<String> receivers = new TreeSet<>();
+
+  /** The receivers, and those who were given the history. */
+  final Set<String> readers = new TreeSet<>();
+
+  /** The receivers whose inbox must have a row for it. */
+  final Set<String> inboxes = new TreeSet<>();
+
+  boolean isDeleted;
+
+  /** The CHANGE entry of its last recall or deletion; 0 for none. */
+  long removalId;
+
+  private final List<Content> versions = new ArrayList<>();
+
+  /** For each former member, the index of the version at which they left. */
+  private final Map<String, Integer> leftAt = new HashMap<>();
+
+  MessageModel(long id, String sender, long timeMillis, String text) {
+    this.id = id;
+    this.sender = sender;
+    this.timeMillis = timeMillis;
+    versions.add(new Content(text, List.of()));
+  }
+
+  MessageModel(MessageModel other) {
+    this.id = other.id;
+    this.sender = other.sender;
+    this.timeMillis = other.timeMillis;
+    this.isDeleted = other.isDeleted;
+    this.removalId = other.removalId;
+    receivers.addAll(other.receivers);
+    readers.addAll(other.readers);
+    inboxes.addAll(other.inboxes);
+    versions.addAll(other.versions);
+    leftAt.putAll(other.leftAt);
+  }
+
+  Content content() {
+    return versions.getLast();
+  }
+
+  boolean isRecalled() {
+    return content().equals(Content.RECALLED);
+  }
+
+  /** No two edits have the same text. */
+  void edit(String text) {
+    versions.add(new Content(text, content().likes()));
+  }
+
+  void toggleLike(String user) {
+    List<String> likes = new ArrayList<>(content().likes());
+    if (!likes.remove(user)) {
+      likes.add(user);
+    }
+    versions.add(new Content(content().text(), likes));
+  }
+
+  void recall(long changeId) {
+    versions.add(Content.RECALLED);
+    removalId = changeId;
+  }
+
+  void left(String user) {
+    leftAt.put(user, versions.size() - 1);
+  }
+
+  void joined(String user) {
+    leftAt.remove(user);
+  }
+
+  void forget(String user) {
+    List.of(receivers, readers, inboxes, leftAt.keySet()).forEach(users -> users.remove(user));
+  }
+
+  /** What a reader is shown now. */
+  Content shownTo(String user) {
+    return shown(content(), user);
+  }
+
+  /** What a reader's device may get while delivery is behind. */
+  List<Content> everShownTo(String user) {
+    return shownSince(0, user);
+  }
+
+  /**
+   * What it may have in the end. After its user has left, it is owed only recalls and deletions.
+   */
+  List<Content> finallyShownTo(String user) {
+    int last = versions.size() - 1;
+    return shownSince(isRecalled() ? last : leftAt.getOrDefault(user, last), user);
+  }
+
+  private List<Content> shownSince(int index, String user) {
+    return versions.stream().skip(index).map(version -> shown(version, user)).toList();
+  }
+
+  /** A text that was written after the user left is withheld. */
+  private Content shown(Content version, String user) {
+    boolean isTheirs =
+        versions.stream()
+            .limit(leftAt.getOrDefault(user, versions.size()) + 1L)
+            .anyMatch(own -> own.text().equals(version.text()));
+    return isTheirs || version.equals(Content.RECALLED) ? version : Content.WITHHELD;
+  }
+}

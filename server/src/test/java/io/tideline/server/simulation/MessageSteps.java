@@ -1,0 +1,181 @@
+package io.tideline.server.simulation;
+
+import static io.tideline.server.node.TestNode.timeline;
+import static io.tideline.server.service.Samples.text;
+import static io.tideline.server.simulation.SimulatedNode.CONVERSATIONS;
+import static io.tideline.server.simulation.SimulatedNode.userId;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tideline.proto.v1.AppendRequest;
+import io.tideline.proto.v1.CommitCursorsRequest;
+import io.tideline.proto.v1.CursorResult;
+import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.DeleteRequest;
+import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.FieldOperation;
+import io.tideline.proto.v1.MemberMessage;
+import io.tideline.proto.v1.RecallRequest;
+import io.tideline.proto.v1.TrimRequest;
+import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.server.node.TestNode;
+import io.tideline.server.service.Refusals;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** The calls that send and change messages. */
+final class MessageSteps {
+
+  interface OnMessage {
+    void take(Simulation run, ConversationModel conversation, MessageModel message);
+  }
+
+  private MessageSteps() {}
+
+  /** A step on a message that still has its text, often the newest. */
+  static Consumer<Simulation> onAny(OnMessage step) {
+    return run -> {
+      ConversationModel conversation = run.anyConversation();
+      List<MessageModel> messages =
+          conversation.retained().stream().filter(message -> !message.isRecalled()).toList();
+      if (!messages.isEmpty()) {
+        step.take(run, conversation, run.oneIn(3) ? messages.getLast() : run.any(messages));
+      }
+    };
+  }
+
+  static void send(Simulation run) {
+    send(run, run.anyConversation());
+  }
+
+  /** Empty if the drawn sender is no member. */
+  static Optional<MessageModel> send(Simulation run, ConversationModel conversation) {
+    if (conversation.members.isEmpty()) {
+      MemberSteps.join(run, conversation, run.anyUser());
+    }
+    String sender = run.likelyMember(conversation);
+    String text = run.newText();
+    AppendRequest request =
+        AppendRequest.newBuilder()
+            .setStore(CONVERSATIONS)
+            .setTimeline(timeline(conversation.name))
+            .setMemberMessage(
+                MemberMessage.newBuilder()
+                    .setSender(userId(sender))
+                    .setMessage(TestNode.message(text)))
+            .build();
+    if (!conversation.members.contains(sender)) {
+      run.transcript.add("send", conversation, "by", sender, "who is no member");
+      Refusals.assertRefused(
+          ErrorReason.ERROR_REASON_NOT_A_MEMBER, () -> run.application.timelines().append(request));
+      return Optional.empty();
+    }
+    long id = run.application.timelines().append(request).getSequenceId();
+    run.transcript.add("send", conversation, id, "by", sender, text);
+    MessageModel message = new MessageModel(id, sender, run.node.millis(), text);
+    conversation.add(message);
+    return Optional.of(message);
+  }
+
+  /** Returns the id of the CHANGE entry. */
+  static long edit(Simulation run, ConversationModel conversation, MessageModel message) {
+    String text = run.newText();
+    run.transcript.add("edit", conversation, message.id, text);
+    UpdateRequest.Builder request = update(conversation, message);
+    if (run.oneIn(2)) {
+      request.putSetFields(Content.TEXT, text(text));
+    } else {
+      request.putOperations(Content.TEXT, FieldOperation.newBuilder().setSet(text(text)).build());
+    }
+    message.edit(text);
+    return run.application.timelines().update(request.build()).getChangeSequenceId();
+  }
+
+  /** Adds a like, or takes it back. */
+  static void react(Simulation run, ConversationModel conversation, MessageModel message) {
+    String user = run.anyUser();
+    run.transcript.add("react", conversation, message.id, user);
+    FieldOperation.Builder operation = FieldOperation.newBuilder();
+    (message.content().likes().contains(user)
+            ? operation.getRemoveFromSetBuilder()
+            : operation.getAddToSetBuilder())
+        .addValues(user);
+    var _ =
+        run.application
+            .timelines()
+            .update(
+                update(conversation, message)
+                    .putOperations(Content.LIKES, operation.build())
+                    .build());
+    message.toggleLike(user);
+  }
+
+  private static UpdateRequest.Builder update(
+      ConversationModel conversation, MessageModel message) {
+    return UpdateRequest.newBuilder()
+        .setStore(CONVERSATIONS)
+        .setTimeline(timeline(conversation.name))
+        .setSequenceId(message.id);
+  }
+
+  static void recall(Simulation run, ConversationModel conversation, MessageModel message) {
+    run.transcript.add("recall", conversation, message.id);
+    RecallRequest request =
+        RecallRequest.newBuilder()
+            .setStore(CONVERSATIONS)
+            .setTimeline(timeline(conversation.name))
+            .setSequenceId(message.id)
+            .build();
+    message.recall(run.application.timelines().recall(request).getChangeSequenceId());
+  }
+
+  static void delete(Simulation run, ConversationModel conversation, MessageModel message) {
+    run.transcript.add("delete", conversation, message.id);
+    DeleteRequest request =
+        DeleteRequest.newBuilder()
+            .setStore(CONVERSATIONS)
+            .setTimeline(timeline(conversation.name))
+            .setSequenceId(message.id)
+            .build();
+    message.removalId = run.application.timelines().delete(request).getChangeSequenceId();
+    message.isDeleted = true;
+  }
+
+  static void trim(Simulation run) {
+    ConversationModel conversation = run.anyConversation();
+    if (conversation.retained().isEmpty()) {
+      return;
+    }
+    conversation.trimmedThrough = run.any(conversation.retained()).id;
+    run.transcript.add("trim", conversation, conversation.trimmedThrough);
+    TrimRequest request =
+        TrimRequest.newBuilder()
+            .setStore(CONVERSATIONS)
+            .setTimeline(timeline(conversation.name))
+            .setThroughSequenceId(conversation.trimmedThrough)
+            .build();
+    var _ = run.application.timelines().trim(request);
+  }
+
+  static void markRead(Simulation run, ConversationModel conversation, MessageModel message) {
+    if (message.readers.isEmpty()) {
+      return;
+    }
+    String user = run.any(message.readers);
+    run.transcript.add("mark read", conversation, message.id, user);
+    CommitCursorsRequest.Builder request =
+        CommitCursorsRequest.newBuilder().setStore(CONVERSATIONS);
+    request
+        .addCursorsBuilder()
+        .setTimeline(timeline(conversation.name))
+        .setReader(user)
+        .setSequenceId(message.id);
+    CursorResult result =
+        CursorServiceGrpc.newBlockingStub(run.node.as(user))
+            .commitCursors(request.build())
+            .getResults(0);
+    assertThat(result.getCursor().getSequenceId())
+        .as("%s", result)
+        .isEqualTo(conversation.cursors.merge(user, message.id, Math::max));
+  }
+}

@@ -1,0 +1,84 @@
+package io.tideline.server.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tideline.server.failpoint.SeededBug;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs the {@link Simulation}, and proves that it sees. */
+@Tag("slow")
+final class MessengerModelTest {
+
+  /** Together they reach every {@link Rare} case, and find every {@link SeededBug}. */
+  private static final List<Long> GATE_SEEDS = List.of(2L, 3L, 4L);
+
+  @AfterEach
+  void removeTheBug() {
+    SeededBug.plant(null);
+  }
+
+  @Test
+  void everyReadOfEveryUserAgreesWithTheModel(@TempDir Path directory) throws Exception {
+    Long given = Long.getLong("seed");
+    if (given == null) {
+      assertThat(run(GATE_SEEDS, directory)).containsExactlyInAnyOrder(Rare.values());
+    } else {
+      run(seedsFrom(given), directory);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void itDoesWithMoreSeeds(@TempDir Path directory) throws Exception {
+    run(seedsFrom(100), directory);
+  }
+
+  @Test
+  @Tag("long")
+  void aSeedRepeatsItsRun(@TempDir Path directory) throws Exception {
+    long seed = GATE_SEEDS.getFirst();
+    assertThat(Simulation.run(seed, directory).lines())
+        .containsExactlyElementsOf(Simulation.run(seed, directory).lines());
+  }
+
+  @ParameterizedTest
+  @EnumSource(SeededBug.class)
+  @Tag("long")
+  void theGateFindsASeededBug(SeededBug bug, @TempDir Path directory) {
+    String symptom =
+        switch (bug) {
+          case UNFINISHED_SEARCH_DROPPED, WITHDRAWAL_BEFORE_APPEND -> "INBOX of ";
+          case LATER_EDIT_SHOWN -> Content.WITHHELD.text();
+          case SWEPT_CHANGE_MISSED -> "SYNC of ";
+          case ERASURE_KEEPS_REACTIONS -> "HISTORY of ";
+          case RESUMED_CHANGES_SKIP_ONE -> "the change stream's copy";
+        };
+    SeededBug.plant(bug);
+    assertThatThrownBy(() -> run(GATE_SEEDS, directory)).cause().hasMessageContaining(symptom);
+  }
+
+  private static List<Long> seedsFrom(long first) {
+    return LongStream.range(first, first + Integer.getInteger("tideline.simulation.seeds", 15))
+        .boxed()
+        .toList();
+  }
+
+  private static Set<Rare> run(List<Long> seeds, Path directory) throws Exception {
+    Set<Rare> reached = EnumSet.noneOf(Rare.class);
+    for (long seed : seeds) {
+      reached.addAll(Simulation.run(seed, directory).reached());
+    }
+    return reached;
+  }
+}

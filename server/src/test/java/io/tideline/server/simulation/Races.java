@@ -1,0 +1,81 @@
+package io.tideline.server.simulation;
+
+import static io.tideline.server.simulation.SimulatedNode.CONVERSATIONS;
+
+import java.util.List;
+
+/** Sequences of steps that chance alone would seldom draw. */
+final class Races {
+
+  private Races() {}
+
+  /** The former leader's copy is still on its way when the new leader withdraws it. */
+  static void recallAcrossLeaders(Simulation run) {
+    ConversationModel conversation = run.anyConversation();
+    ClusterSteps.rest(run);
+    MessageModel message = MessageSteps.send(run, conversation).orElse(null);
+    if (message == null) {
+      return;
+    }
+    run.courier.step();
+    ClusterSteps.changeLeader(run);
+    MessageSteps.recall(run, conversation, message);
+    run.awaitDelivery(conversation);
+    message.receivers.forEach(user -> run.check(user, Check.INBOX));
+  }
+
+  /** Sends and pulls go on while the membership records are not written yet. */
+  static void sendDuringMemberChanges(Simulation run) {
+    ConversationModel conversation = run.anyConversation();
+    run.transcript.add("without waiting for the records:");
+    run.courier.skipWaits(true);
+    for (int i = 0; i < 3; i++) {
+      String user = run.anyUser();
+      if (conversation.members.contains(user)) {
+        MemberSteps.leave(run, conversation, user);
+      } else {
+        MemberSteps.join(run, conversation, user);
+      }
+      MessageSteps.send(run, conversation);
+      run.courier.step();
+      run.any(run.devicesOf(user)).pullPage(run);
+    }
+    run.courier.skipWaits(false);
+    run.transcript.add("await", conversation);
+    run.awaitDelivery(conversation);
+  }
+
+  /**
+   * A device is offline while a message is edited, its user leaves, and reactions follow. Then the
+   * user returns.
+   */
+  static void editAroundAnAbsence(Simulation run) {
+    ConversationModel conversation = run.anyConversation();
+    MessageModel message = MessageSteps.send(run, conversation).orElse(null);
+    if (message == null) {
+      return;
+    }
+    String user = run.any(message.receivers);
+    run.awaitDelivery(conversation);
+    run.devicesOf(user).forEach(device -> device.pullAll(run));
+    MessageSteps.react(run, conversation, message);
+    long editId = MessageSteps.edit(run, conversation, message);
+    MemberSteps.leave(run, conversation, user);
+    for (int i = run.random.nextInt(12); i > 0; i--) {
+      MessageSteps.react(run, conversation, message);
+      run.courier.drain(); // Only settled entries are swept.
+    }
+    run.transcript.reached(
+        Rare.SWEPT_EDIT,
+        MessageChecks.scanAll(run.application.channel(), CONVERSATIONS, conversation.name, 1_000)
+            .stream()
+            .noneMatch(entry -> entry.getSequenceId() == editId));
+    run.checkDelivered(List.of(user));
+    if (run.oneIn(3)) {
+      return;
+    }
+    MessageSteps.edit(run, conversation, message);
+    MemberSteps.join(run, conversation, user);
+    run.checkDelivered(List.of(user));
+  }
+}

@@ -1,0 +1,22 @@
+package io.tideline.server.simulation;
+
+/** Cases that a run may miss. The gate's seeds must reach them all. */
+public enum Rare {
+  /** A search for copies has used up the budget of its log entry. */
+  UNFINISHED_SEARCH,
+  /** An inbox has refused an append, because it lacks earlier entries. */
+  INBOX_BEHIND,
+  /** A write that the courier had given up has added rows. */
+  LATE_APPEND,
+  LARGE_GROUP,
+  REJOIN,
+  HISTORY_FOR_A_MEMBER,
+  RECORD_OF_A_STRANGER,
+  RECORD_OF_A_FORMER_MEMBER,
+  WITHHELD_MESSAGE,
+  /** A device that had a position has read the conversations instead of its inbox. */
+  FALL_BACK,
+  /** A former member's device has missed an edit of their own time, whose CHANGE entry is swept. */
+  SWEPT_EDIT,
+  ERASED_REACTION
+}

@@ -1,0 +1,231 @@
+package io.tideline.server.simulation;
+
+import static io.tideline.server.node.TestNode.timeline;
+import static io.tideline.server.simulation.SimulatedNode.CONVERSATIONS;
+
+import io.tideline.lsm.testing.Seeds;
+import io.tideline.proto.v1.AwaitDeliveryRequest;
+import io.tideline.proto.v1.DeliveryServiceGrpc;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.courier.SimulatedCourier;
+import io.tideline.server.failpoint.SmallLimit;
+import io.tideline.server.node.TestNode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/**
+ * One run: a seed draws limits, {@link Step}s and the courier's faults, and {@link Check}s compare
+ * what users see with the model.
+ *
+ * <p>The node is real, but gets one call at a time, and its clock and courier move only between or
+ * within those calls. So a seed repeats its run. Raft, splits, erasures and repair keep their own
+ * threads, and a step waits until they are done.
+ */
+final class Simulation {
+
+  static final List<String> USERS = List.of("ana", "bob", "cy", "dora", "eve");
+
+  /** Names of steps and checks to leave out, with commas, to narrow a failure down. */
+  private static final List<String> WITHOUT =
+      List.of(System.getProperty("tideline.simulation.without", "").split(",", -1));
+
+  private static final int SHOWN_LINES = 30;
+
+  final long seed;
+  final Path directory;
+  final SimulatedNode node;
+  final TestNode application;
+  final SimulatedCourier courier;
+  final RandomGenerator random;
+  final Transcript transcript;
+
+  /** The model, by name. */
+  final Map<String, ConversationModel> conversations = new TreeMap<>();
+
+  final List<Device> devices = new ArrayList<>();
+  final ChangeCopy changes = new ChangeCopy();
+
+  /** The model at the last backup; empty if none may be restored. */
+  final List<ConversationModel> backup = new ArrayList<>();
+
+  private int textCount;
+
+  private Simulation(
+      long seed,
+      Path directory,
+      SimulatedNode node,
+      RandomGenerator random,
+      Transcript transcript) {
+    this.seed = seed;
+    this.directory = directory;
+    this.node = node;
+    this.application = node.application();
+    this.courier = node.courier();
+    this.random = random;
+    this.transcript = transcript;
+    List.of("club", "home", "team")
+        .forEach(name -> conversations.put(name, new ConversationModel(name)));
+    USERS.forEach(this::replaceDevices);
+  }
+
+  /** Runs in a new folder of {@code parent}. A failure prints the whole transcript. */
+  static Transcript run(long seed, Path parent) throws Exception {
+    SplittableRandom random = new SplittableRandom(seed);
+    Transcript transcript = new Transcript();
+    Path directory = Files.createTempDirectory(parent, "run");
+    Map<SmallLimit, Integer> limits = drawLimits(random.split());
+    transcript.add("limits", limits);
+    SmallLimit.lower(limits);
+    try (SimulatedNode node = new SimulatedNode(directory, random.split(), transcript)) {
+      new Simulation(seed, directory, node, random, transcript).play();
+      return transcript;
+    } catch (RuntimeException | AssertionError e) {
+      List<String> lines = transcript.lines();
+      lines.forEach(System.out::println);
+      List<String> last = lines.subList(Math.max(0, lines.size() - SHOWN_LINES), lines.size());
+      throw new AssertionError(
+          "%s%n%s; it ended with:%n%s"
+              .formatted(e.getMessage(), Seeds.describe(seed), String.join("\n", last)),
+          e);
+    } finally {
+      SmallLimit.lower(Map.of());
+    }
+  }
+
+  private static Map<SmallLimit, Integer> drawLimits(RandomGenerator random) {
+    Map<SmallLimit, Integer> limits = new EnumMap<>(SmallLimit.class);
+    for (SmallLimit limit : SmallLimit.values()) {
+      if (random.nextInt(4) > 0) {
+        limits.put(limit, random.nextBoolean() ? 1 : random.nextInt(2, 6));
+      }
+    }
+    return limits;
+  }
+
+  private void play() {
+    List<Step> deck = new ArrayList<>();
+    for (Step step : Step.values()) {
+      deck.addAll(Collections.nCopies(step.count, step));
+    }
+    Collections.shuffle(deck, random);
+    deck.addAll(0, Collections.nCopies(6, Step.JOIN));
+    deck.addAll(List.of(Step.CHECK_ALL, Step.CHECK_CHANGES));
+    deck.removeIf(step -> WITHOUT.contains(step.name()));
+    for (Step step : deck) {
+      node.advance(random.nextInt(1, 50));
+      step.take(this);
+
+      for (int i = random.nextInt(3); i > 0; i--) {
+        courier.step();
+      }
+    }
+  }
+
+  /** Runs the checks that hold however far delivery has come. */
+  void check(String user) {
+    check(user, Check.When.ALWAYS);
+  }
+
+  private void check(String user, Check.When when) {
+    Stream.of(Check.values())
+        .filter(check -> check.when == when)
+        .forEach(check -> check(user, check));
+  }
+
+  void check(String user, Check check) {
+    if (WITHOUT.contains(check.name())) {
+      return;
+    }
+    try {
+      check.run(this, user);
+    } catch (AssertionError e) {
+      throw new AssertionError(check + " of " + user + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** Runs all checks, once AwaitDelivery has said that delivery is complete. */
+  void checkDelivered(List<String> users) {
+    conversations.values().forEach(this::awaitDelivery);
+    if (oneIn(2)) {
+      courier.applyLateWrites();
+    }
+    transcript.add("check", users);
+    for (String user : users) {
+      check(user);
+      check(user, Check.When.DELIVERED);
+    }
+  }
+
+  void awaitDelivery(ConversationModel conversation) {
+    var _ =
+        DeliveryServiceGrpc.newBlockingStub(application.channel())
+            .awaitDelivery(
+                AwaitDeliveryRequest.newBuilder()
+                    .setStore(CONVERSATIONS)
+                    .setTimeline(timeline(conversation.name))
+                    .build());
+  }
+
+  void replaceDevices(String user) {
+    devices.removeIf(device -> device.user.equals(user));
+    devices.addAll(List.of(new Device(user, "phone"), new Device(user, "laptop")));
+  }
+
+  List<Device> devicesOf(String user) {
+    return devices.stream().filter(device -> device.user.equals(user)).toList();
+  }
+
+  /** The user's inbox may lack any row that was due so far. */
+  void inboxHasLostRows(String user) {
+    conversations
+        .values()
+        .forEach(
+            conversation ->
+                conversation.messages.values().forEach(message -> message.inboxes.remove(user)));
+  }
+
+  ConversationModel conversation(TimelineId timeline) {
+    return Objects.requireNonNull(conversations.get(timeline.getFields(0).getStringValue()));
+  }
+
+  ConversationModel anyConversation() {
+    return any(conversations.values());
+  }
+
+  String anyUser() {
+    return any(USERS);
+  }
+
+  /** Mostly a member, but sometimes anybody. */
+  String likelyMember(ConversationModel conversation) {
+    return conversation.members.isEmpty() || oneIn(8) ? anyUser() : any(conversation.members);
+  }
+
+  <T> T any(Collection<T> choices) {
+    return List.copyOf(choices).get(random.nextInt(choices.size()));
+  }
+
+  boolean oneIn(int count) {
+    return random.nextInt(count) == 0;
+  }
+
+  int pageSize() {
+    return oneIn(4) ? random.nextInt(1, 8) : 100;
+  }
+
+  /** Each is different, and has the word "text". */
+  String newText() {
+    return "text " + ++textCount;
+  }
+}

@@ -1,0 +1,65 @@
+package io.tideline.server.simulation;
+
+import java.util.List;
+import java.util.function.Consumer;
+
+/** What a run does, and how often. The seed shuffles the steps, and draws their arguments. */
+enum Step {
+  SEND(70, MessageSteps::send),
+  EDIT(16, MessageSteps.onAny(MessageSteps::edit)),
+  REACT(20, MessageSteps.onAny(MessageSteps::react)),
+  RECALL(8, MessageSteps.onAny(MessageSteps::recall)),
+  DELETE(5, MessageSteps.onAny(MessageSteps::delete)),
+  TRIM(3, MessageSteps::trim),
+  MARK_READ(10, MessageSteps.onAny(MessageSteps::markRead)),
+
+  JOIN(16, MemberSteps::join),
+  GRANT_HISTORY(3, MemberSteps::grantHistory),
+  LEAVE(10, MemberSteps::leave),
+  UPDATE_MEMBER(6, MemberFields::toggleMute),
+  RENAME(6, MemberSteps::rename),
+
+  MUTE_BY_META(5, DirectWrites::mute),
+  PUT_MEMBERSHIP(3, DirectWrites::putMembership),
+  DELETE_MEMBERSHIP(3, DirectWrites::deleteMembership),
+  FORGE_RANGES(4, DirectWrites::forgeRanges),
+  APPEND_TO_INBOX(3, DirectWrites::appendToInbox),
+  FORGE_COPY(3, DirectWrites::forgeCopy),
+  DELETE_COPY(2, DirectWrites::deleteCopy),
+  CUT_INBOX(3, DirectWrites::cutInbox),
+
+  CHANGE_LEADER(5, ClusterSteps::changeLeader),
+  FILL_DISK(2, ClusterSteps::fillDisk),
+  REST(3, ClusterSteps::rest),
+  EXPIRE_INBOXES(1, ClusterSteps::expireInboxes),
+  SPLIT(4, ClusterSteps::split),
+  BACK_UP_OR_RESTORE(2, Restores::backUpOrRestore),
+  ERASE_USER(1, Erasures::eraseUser),
+  ERASE_CONVERSATION(1, Erasures::eraseConversation),
+
+  RECALL_ACROSS_LEADERS(8, Races::recallAcrossLeaders),
+  SEND_DURING_MEMBER_CHANGES(3, Races::sendDuringMemberChanges),
+  EDIT_AROUND_AN_ABSENCE(3, Races::editAroundAnAbsence),
+
+  PULL(30, run -> run.any(run.devices).pullPage(run)),
+  READ_CHANGES(10, run -> run.changes.readPage(run)),
+  CHECK_CHANGES(3, run -> run.changes.check(run)),
+  CHECK_ROSTER(6, MemberFields::checkRoster),
+  CHECK_USER(10, run -> run.check(run.anyUser())),
+  CHECK_DELIVERED(8, run -> run.checkDelivered(List.of(run.anyUser()))),
+  CHECK_ALL(1, run -> run.checkDelivered(Simulation.USERS));
+
+  final int count;
+
+  @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
+  private final Consumer<Simulation> action;
+
+  Step(int count, Consumer<Simulation> action) {
+    this.count = count;
+    this.action = action;
+  }
+
+  void take(Simulation run) {
+    action.accept(run);
+  }
+}

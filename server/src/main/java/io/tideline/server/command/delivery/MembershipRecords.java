@@ -48,8 +48,10 @@ public final class MembershipRecords {
 
   /** Whether a record only holds an application's fields for a {@link #STRANGER}. */
   public static boolean isOfAStranger(Message record) {
-    Value version = record.getFieldsMap().get(MemberIds.VERSION_FIELD);
-    return version != null && version.getInt64Value() == 0;
+    Value zero = Value.newBuilder().setInt64Value(0).build();
+    // An update of its ranges, where that is allowed, makes it the application's own record.
+    return zero.equals(record.getFieldsMap().get(MemberIds.VERSION_FIELD))
+        && zero.equals(record.getFieldsMap().get("through"));
   }
 
   public static boolean namesRanges(Collection<String> fieldNames) {
@@ -77,7 +79,10 @@ public final class MembershipRecords {
 
   /** What an application's delete leaves of a record; empty unless it is a member's. */
   public static Optional<Message> deleted(Message present) {
-    return present.containsFields(MemberIds.VERSION_FIELD) && !isOfAStranger(present)
+    return present
+                .getFieldsOrDefault(MemberIds.VERSION_FIELD, Value.getDefaultInstance())
+                .getInt64Value()
+            != 0
         ? Optional.of(written(present, Message.getDefaultInstance()))
         : Optional.empty();
   }

@@ -27,6 +27,12 @@ public final class SimulatedCourier extends Courier {
   /** A wait that needs more steps counts as stuck. */
   private static final int WAIT_STEPS_MAX = 20_000;
 
+  /**
+   * Then a wait loses no more writes. Each loss restarts a turn, which under small limits may need
+   * hundreds.
+   */
+  private static final int LOSSY_STEPS_MAX = 1_000;
+
   private static final int LATE_WRITES_MAX = 12;
 
   private final SteeredNetwork network;
@@ -81,7 +87,7 @@ public final class SimulatedCourier extends Courier {
         throw new IllegalStateException(
             "delivery is stuck before " + wanted + ": " + problem(partitionId));
       }
-      step();
+      step(steps < LOSSY_STEPS_MAX);
     }
     return done;
   }
@@ -93,15 +99,19 @@ public final class SimulatedCourier extends Courier {
 
   /** Moves some writes, and lets the courier answer that. */
   public synchronized void step() {
+    step(true);
+  }
+
+  private void step(boolean isLossy) {
     while (!network.flights.isEmpty() && random.nextInt(4) > 0) {
-      move(network.flights.remove(random.nextInt(network.flights.size())));
+      move(network.flights.remove(random.nextInt(network.flights.size())), isLossy);
     }
     scheduler.advance(random.nextInt(80));
     dispatcher().step();
   }
 
-  private void move(SteeredNetwork.Flight flight) {
-    boolean isLost = random.nextInt(12) == 0;
+  private void move(SteeredNetwork.Flight flight, boolean isLossy) {
+    boolean isLost = isLossy && random.nextInt(12) == 0;
     (isLost ? flight.fail() : flight.apply()).run();
     // A late write does most harm between two others of its partition.
     for (SteeredNetwork.Flight late : List.copyOf(lateWrites)) {

@@ -84,7 +84,7 @@ public final class ChangeIndex {
   }
 
   /** The end of the last stretch. */
-  public long through() {
+  long through() {
     return lastPage.through();
   }
 
@@ -126,6 +126,18 @@ public final class ChangeIndex {
       }
     }
     return null;
+  }
+
+  /** The id of the last CHANGE entry up to this id; 0 for none. */
+  public long lastThrough(long id) throws IOException {
+    ChangePage page = pageOf(id);
+    long last = page.after() < id ? Math.max(0, page.after()) : 0;
+    for (Stretch stretch : page.stretches()) {
+      if (stretch.after() < id) {
+        last = Math.min(id, stretch.through());
+      }
+    }
+    return last;
   }
 
   /** The smallest id from this one on that is in no stretch. */

@@ -290,9 +290,7 @@ final class InboxLeg extends Leg {
       return new Check(mark, follows, 0);
     }
     long changed =
-        Math.min(
-            joinedAfter,
-            ChangeIndex.read(step.view(conversation.source), conversation.key).through());
+        ChangeIndex.read(step.view(conversation.source), conversation.key).lastThrough(joinedAfter);
     return new Check(mark, false, changed > mark ? changed : 0);
   }
 

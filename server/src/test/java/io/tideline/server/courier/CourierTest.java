@@ -324,6 +324,22 @@ final class CourierTest {
   }
 
   @Test
+  void theRowForMissedChangesNamesTheLastOfThem() throws IOException {
+    try (Chat chat = new Chat()) {
+      chat.join("team", "ana");
+      chat.send("team", "hi");
+      chat.leave("team", "ana");
+      chat.react("team", 1);
+      chat.send("team", "not hers");
+      chat.join("team", "ana");
+      chat.leave("team", "ana");
+      chat.react("team", 1);
+      chat.settle();
+      assertThat(chat.inbox("ana")).containsExactly("COPY 1", "CHANGES 2");
+    }
+  }
+
+  @Test
   void expiryWithdrawsCopiesAndClosingDeletesThem() throws IOException {
     try (Chat chat = new Chat()) {
       chat.join("team", "ana", "zoe");

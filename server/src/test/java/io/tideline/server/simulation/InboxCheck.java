@@ -37,6 +37,10 @@ final class InboxCheck {
             || origin.getKind() == OriginKind.ORIGIN_KIND_REFERENCE) {
           checkRow(conversation, user, row);
           delivered.add(origin.getSequenceId());
+        } else if (origin.getKind() == OriginKind.ORIGIN_KIND_CHANGES) {
+          assertThat(conversation.messages.keySet())
+              .as("the messages of %s, beside a CHANGES row", conversation)
+              .doesNotContain(origin.getSequenceId());
         }
       }
       List<Long> owed =

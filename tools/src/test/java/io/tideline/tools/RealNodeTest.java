@@ -165,6 +165,7 @@ class RealNodeTest {
         .containsPattern("eve +no +0")
         .doesNotContain("ana", "bob");
     typed(ExitCode.USAGE, "messenger roster chat team --at=0");
+    typed(ExitCode.FAILED, "messenger roster chat team --at=99");
     typed(ExitCode.USAGE, "messenger roster chat team --where=muted");
     String page = typed(ExitCode.OK, "messenger sync chat bob -o=json");
     assertThat(page).contains("bye", "lunch");

@@ -116,8 +116,8 @@ public final class SplitCalls {
                           FieldPath.of("partition_id"),
                           id,
                           "a partition with enough data to find its middle",
-                          "names a partition with too little data, or with a single timeline, which is"
-                              + " never divided, or with a table's single partition key; name a split point"));
+                          "names a partition with too little data, a table's single partition key, or"
+                              + " a single timeline, which is never divided; name a split point"));
     }
     requireInside(store, id, request, point);
     byte[] start = store.partition(id).orElseThrow().start();

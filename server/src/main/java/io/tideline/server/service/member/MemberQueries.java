@@ -18,7 +18,9 @@ import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.FilterEvaluator;
 import io.tideline.server.service.records.MetaBatches;
@@ -57,6 +59,12 @@ public record MemberQueries(
                 .setWithCursors(true)
                 .build(),
             context);
+    Check.range(
+        FieldPath.of("at_sequence_id"),
+        request.getAtSequenceId(),
+        0,
+        roster.getLastSequenceId(),
+        "name an entry of the conversation, or 0 for the present members");
     List<Candidate> candidates = candidates(request, roster);
     List<Message> fields = fields(conversation, candidates, context);
     QueryMembersResponse.Builder reply = QueryMembersResponse.newBuilder();

@@ -119,6 +119,7 @@ public final class Rosters {
   private static void addCursors(
       ReadView view, byte[] conversation, ReadRosterResponse.Builder page, CallContext context)
       throws IOException, InterruptedException {
+    page.setLastSequenceId(view.head(conversation).map(head -> head.lastSequenceId()).orElse(0L));
     long epoch = view.head(conversation).map(head -> head.epoch()).orElse(0L);
     try (Pace pace = new Pace(context);
         RowCursor newest =

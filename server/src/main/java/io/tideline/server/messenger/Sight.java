@@ -74,6 +74,9 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
    * and nothing is once they have left.
    */
   public static Sight of(MemberState member) {
+    if (member.getPeriodsCount() == 0) {
+      return NONE;
+    }
     List<Range> periods = new ArrayList<>(member.getPeriodsCount());
     for (MemberPeriod period : member.getPeriodsList()) {
       periods.add(new Range(period.getAfter(), period.hasThrough() ? period.getThrough() : OPEN));

@@ -87,7 +87,11 @@ public final class Recorder implements TestExecutionListener {
   }
 
   private static String segment(TestIdentifier test, int index) {
-    var segments = test.getUniqueIdObject().getSegments();
+    // A parameterized class has a segment for each set of arguments, before that of the method.
+    var segments =
+        test.getUniqueIdObject().getSegments().stream()
+            .filter(one -> !one.getType().equals("class-template-invocation"))
+            .toList();
     return index < segments.size() ? segments.get(index).getValue() : "";
   }
 

@@ -211,7 +211,9 @@ final class DayCheck {
                   .filter(entry -> entry.kind() == EntryKind.MESSAGE && !entry.recalled())
                   .filter(entry -> !Timeline.senderOf(entry).equals(user))
                   .count();
-          expected.put(conversation, badge(unread) + " unread of " + last);
+          expected.put(
+              conversation,
+              badge(membership.leave().isPresent() ? 0 : unread) + " unread of " + last);
         });
     Map<String, String> found = new HashMap<>();
     for (ConversationSummary summary : readers.apply(user).conversations()) {

@@ -1,10 +1,12 @@
 """The input and output of the asyncio client. `_io_sync` has the same names."""
 
 import asyncio
+import functools
 import inspect
 import socket
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Coroutine
 from typing import Any, TypeAlias, TypeVar
+from weakref import WeakSet
 
 import grpc
 
@@ -180,6 +182,7 @@ class Channel:
         self._target = f"dns:///{address}"
         self._credentials = credentials
         self._channel: grpc.aio.Channel | None = None
+        self._streams: WeakSet[object] = WeakSet()
 
     async def unary(
         self, method: str, request: bytes, headers: Headers, seconds: float
@@ -194,7 +197,11 @@ class Channel:
             raise _errors.rpc_error(grpc.StatusCode.CANCELLED, "closed") from None
 
     def stream(self, method: str, request: bytes, headers: Headers) -> Replies:
-        return Replies(self._open().unary_stream(method)(request, metadata=headers))
+        call: Any = self._open().unary_stream(method)(request, metadata=headers)
+        self._streams.add(call)
+        if len(self._streams) > _FEW_STREAMS:
+            _keep_poller()
+        return Replies(call)
 
     def duplex(self, method: str, requests: AsyncIterator[bytes], headers: Headers) -> Replies:
         return Replies(self._open().stream_stream(method)(requests, metadata=headers))
@@ -211,6 +218,20 @@ class Channel:
                 else grpc.aio.secure_channel(self._target, self._credentials, CHANNEL_OPTIONS)
             )
         return self._channel
+
+
+_FEW_STREAMS = 50
+
+
+@functools.cache
+def _keep_poller() -> None:
+    """Keeps grpcio's polling thread for the life of the process.
+
+    When the last channel goes, the event loop joins that thread. If hundreds of streams have just
+    ended, the thread waits for the event loop to read their events, and both wait for ever.
+    """
+    aio: Any = grpc.aio
+    aio.init_grpc_aio()
 
 
 def _is_task_cancelled() -> bool:

@@ -49,6 +49,14 @@ public final class NodeFigures {
     return of(cluster.httpEndpoint(node)).sum("jvm_memory_used_bytes", "area=\"heap\"");
   }
 
+  public boolean has(String name) {
+    return lines.stream().anyMatch(line -> isOf(name, line));
+  }
+
+  private static boolean isOf(String name, String line) {
+    return line.startsWith(name + " ") || line.startsWith(name + "{");
+  }
+
   /**
    * The sum of the values of a metric that have all these labels.
    *
@@ -58,7 +66,7 @@ public final class NodeFigures {
   public long sum(String name, String... labels) throws IOException {
     List<String> found =
         lines.stream()
-            .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
+            .filter(line -> isOf(name, line))
             .filter(line -> List.of(labels).stream().allMatch(line::contains))
             .toList();
     if (found.isEmpty()) {

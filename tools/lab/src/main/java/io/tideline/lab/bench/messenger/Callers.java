@@ -22,12 +22,19 @@ public final class Callers implements AutoCloseable {
 
   private static final Turn.Call DONE = new Turn.Call(1, CompletableFuture.completedFuture(true));
 
-  private final ExecutorService threads =
-      Executors.newFixedThreadPool(
-          COUNT, Thread.ofPlatform().name("caller-", 0).daemon().factory());
+  private final int threadCount;
+  private final ExecutorService threads;
   private final LongSupplier nanoClock;
 
   public Callers(LongSupplier nanoClock) {
+    this(COUNT, nanoClock);
+  }
+
+  Callers(int threadCount, LongSupplier nanoClock) {
+    this.threadCount = threadCount;
+    this.threads =
+        Executors.newFixedThreadPool(
+            threadCount, Thread.ofPlatform().name("caller-", 0).daemon().factory());
     this.nanoClock = nanoClock;
   }
 
@@ -45,7 +52,7 @@ public final class Callers implements AutoCloseable {
           return DONE;
         };
     try {
-      return Turn.run(Collections.nCopies(COUNT, caller), length, nanoClock, threads);
+      return Turn.run(Collections.nCopies(threadCount, caller), length, nanoClock, threads);
     } catch (ExecutionException failed) {
       throw new ToolException(
           ExitCode.FAILED,

@@ -63,7 +63,7 @@ final class Contest {
     for (Server server : servers) {
       progress.accept("starting " + server.name() + " ...");
       server.start();
-      server.reins().halt();
+      server.halt();
     }
     load(servers, asked(workload -> workload != Workload.THREE_CALLS));
     if (plan.workloads.contains(Workload.FIRST_MINUTE)) {
@@ -89,7 +89,7 @@ final class Contest {
     sides.clear();
     for (Server server : servers) {
       progress.accept("loading " + server.name() + " ...");
-      server.reins().resume();
+      server.resume();
       Application application =
           new Application(server.backend(byThreeCalls), plan.people, plan.questions, nanoClock);
       application.load(workloads, callers);
@@ -98,7 +98,7 @@ final class Contest {
       if (!byThreeCalls) {
         report.loaded(server.name(), application.messages(), server.diskBytes());
       }
-      server.reins().halt();
+      server.halt();
       sides.add(new Side(server, application, callers, nanoClock));
     }
   }
@@ -117,9 +117,9 @@ final class Contest {
   }
 
   private static long cpuMillis(Server server) throws IOException {
-    server.reins().halt();
+    server.halt();
     long millis = server.sample().cpuMillis();
-    server.reins().resume();
+    server.resume();
     return millis;
   }
 
@@ -130,7 +130,7 @@ final class Contest {
     node.stop();
     long start = nanoClock.getAsLong();
     node.start();
-    node.reins().halt();
+    node.halt();
     int rounds = 0;
     do {
       round(Workload.FIRST_MINUTE, ++rounds);

@@ -8,10 +8,12 @@ import io.tideline.client.Message;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.Value;
+import io.tideline.client.search.IndexSchema;
 import io.tideline.client.search.MessageHit;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchResult;
 import io.tideline.client.search.SearchSpec;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -22,6 +24,10 @@ import java.util.stream.Stream;
 record Conversations(TidelineClient client, String store) {
   static final String SENDER = "sender";
   static final String TEXT = "text";
+
+  // As a messenger's stores have by default.
+  static final Duration INBOX_TTL = Duration.ofDays(14);
+  static final IndexSchema INDEX = IndexSchema.builder().keyword(SENDER).text(TEXT).build();
 
   /** The most that one call takes. */
   static final int BATCH = 1_000;

@@ -6,7 +6,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.bench.ProcessSample;
 import io.tideline.lab.bench.peers.Tally;
 import io.tideline.lab.bench.peers.Turn;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /** The turns of one system under one workload, added up. */
@@ -24,15 +26,21 @@ final class Figures {
       ProcessSample after,
       long clientNanos,
       long messages,
-      Histogram toDeviceMicros) {}
+      Histogram toDeviceMicros,
+      Map<RaftWork, Double> workBefore,
+      Map<RaftWork, Double> workAfter) {}
 
   private final Tally tally = new Tally();
   private final Histogram toDeviceMicros = new Histogram(3);
+  private final Map<RaftWork, Double> work = new EnumMap<>(RaftWork.class);
 
   Figures(List<Measured> turns) {
     for (Measured turn : turns) {
       tally.add(turn.calls, turn.before, turn.after, turn.clientNanos, turn.messages);
       toDeviceMicros.add(turn.toDeviceMicros);
+      turn.workAfter.forEach(
+          (kind, total) ->
+              work.merge(kind, total - turn.workBefore.getOrDefault(kind, 0.0), Double::sum));
     }
   }
 
@@ -51,6 +59,8 @@ final class Figures {
           .put("to_device_p99_ms", rounded(toDeviceMicros.getValueAtPercentile(99) / 1e3))
           .put("to_device_samples", toDeviceMicros.getTotalCount());
     }
+    long operations = json.path("operations").asLong();
+    work.forEach((kind, total) -> json.put(kind.field(), rounded(total / operations)));
     return json.set("thread_cpu_us", tally.threadsJson());
   }
 

@@ -2,7 +2,9 @@ package io.tideline.lab.bench.messenger;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.NodeLaunch;
 import io.tideline.lab.bench.TextsOption;
+import io.tideline.lab.bench.ToolsJar;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
@@ -10,12 +12,15 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.node.LocalCluster;
+import io.tideline.tools.node.NodePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -28,13 +33,14 @@ import picocli.CommandLine.Option;
     description = "Measure a whole messenger on Tideline and on PostgreSQL.",
     footer = {
       "",
-      "Starts one server of each on this machine and loads them alike. They take turns at the same",
-      "operations from 32 blocking callers, while the other is halted. A turn ends when all is",
+      "Starts both systems on this machine and loads them alike. They take turns at the same",
+      "operations from blocking callers. A failed call ends the run. A turn ends when all is",
       "delivered and indexed. Every answer is checked. A ratio is Tideline's rate divided by",
       "PostgreSQL's. Takes seven minutes. Linux only.",
       "",
       "Examples:",
       "  tideline bench messenger --peers postgres",
+      "  tideline bench messenger --nodes 3 --partitions 16 --callers 256",
       "  tideline bench messenger --scale 10 --output json",
       "  tideline bench messenger --peers none --workloads mixed --jvm-option=-XX:+UseParallelGC",
     })
@@ -46,6 +52,9 @@ public final class MessengerBenchCommand extends LabCommand {
 
   /** The history is in the client's heap. */
   private static final int SCALE_MAX = 100;
+
+  /** PostgreSQL takes 100 by default. */
+  private static final int CONNECTIONS_MAX = 96;
 
   private static final int GENERATED_TEXTS_PER_USER = 100;
 
@@ -61,6 +70,14 @@ public final class MessengerBenchCommand extends LabCommand {
           decimal("CLIENT CPU US", "client_cpu_us"),
           decimal("TO DEVICE P50 MS", "to_device_p50_ms"),
           Column.number("RSS MIB", "rss_mib"));
+
+  private static final List<Column> RAFT_WORK =
+      List.of(
+          Column.text("PER OPERATION", "workload"),
+          decimal("LOG ENTRIES", RaftWork.LOG_ENTRIES.field()),
+          decimal("NODE MESSAGES", RaftWork.NODE_MESSAGES.field()),
+          decimal("READ BARRIERS", RaftWork.READ_BARRIERS.field()),
+          decimal("READ FALLBACKS", RaftWork.READ_FALLBACKS.field()));
 
   private static final List<Column> LOADED =
       List.of(
@@ -110,6 +127,34 @@ public final class MessengerBenchCommand extends LabCommand {
       description = "Times 1,000 users and 60,000 messages of history (default: ${DEFAULT-VALUE}).")
   private double scale;
 
+  @Option(
+      names = "--nodes",
+      paramLabel = "N",
+      defaultValue = "1",
+      description =
+          "Tideline's nodes; from 3 on, PostgreSQL gets two standbys (default: ${DEFAULT-VALUE}).")
+  private int nodes;
+
+  @Option(
+      names = "--partitions",
+      paramLabel = "N",
+      defaultValue = "1",
+      description = "Partitions of each store (default: ${DEFAULT-VALUE}).")
+  private int partitions;
+
+  @Option(
+      names = "--callers",
+      paramLabel = "N",
+      defaultValue = "" + Callers.COUNT,
+      description = "Blocking callers (default: ${DEFAULT-VALUE}).")
+  private int callerCount;
+
+  @Option(
+      names = "--jars",
+      paramLabel = "DIR",
+      description = "The jars of another build, to measure its nodes instead.")
+  private @Nullable Path jars;
+
   @Mixin private TextsOption textsOption;
 
   @Option(
@@ -122,13 +167,13 @@ public final class MessengerBenchCommand extends LabCommand {
   @Option(
       names = "--set",
       paramLabel = "KEY=VALUE",
-      description = "A key of the configuration of Tideline's node; repeat.")
+      description = "A key of the configuration of Tideline's nodes; repeat.")
   private List<String> settings = new ArrayList<>();
 
   @Option(
       names = "--jvm-option",
       paramLabel = "OPTION",
-      description = "Further option for the JVM of Tideline's node, as of a profiler; repeat.")
+      description = "Further option for the JVMs of Tideline's nodes, as of a profiler; repeat.")
   private List<String> jvmOptions = new ArrayList<>();
 
   @Option(
@@ -153,6 +198,12 @@ public final class MessengerBenchCommand extends LabCommand {
       } else {
         output.list(RESULTS, Json.objects(json, "results"), "");
         output.gap();
+        output.list(
+            RAFT_WORK,
+            Json.objects(json, "results")
+                .filter(row -> row.path("system").asText().equals(TidelineServer.NAME)),
+            "");
+        output.gap();
         output.list(LOADED, Json.objects(json, "loaded"), "");
       }
     }
@@ -170,7 +221,10 @@ public final class MessengerBenchCommand extends LabCommand {
     require(
         scale >= SCALE_MIN && scale <= SCALE_MAX,
         "--scale " + scale + " is outside " + SCALE_MIN + ".." + SCALE_MAX);
-    requireInRange("--connections", connections, 1, Callers.COUNT);
+    requireInRange("--connections", connections, 1, CONNECTIONS_MAX);
+    require(nodes >= 1, "--nodes " + nodes + " is below 1");
+    require(callerCount >= 1, "--callers " + callerCount + " is below 1");
+    requireInRange("--partitions", partitions, 1, users());
   }
 
   private Report measure(Path where) throws IOException, InterruptedException {
@@ -178,13 +232,34 @@ public final class MessengerBenchCommand extends LabCommand {
     Contest.Plan plan = plan();
     Report report =
         new Report(asked().put("postgres_version", programs == null ? null : programs.version()));
-    try (Callers callers = new Callers(context.nanoClock());
-        TidelineServer node = new TidelineServer(where, settings, jvmOptions, context.nanoClock());
+    try (Callers callers = new Callers(callerCount, context.nanoClock());
+        TidelineServer node = new TidelineServer(cluster(where), partitions);
         Server postgres =
-            programs == null ? null : new PostgresServer(programs, where, connections)) {
+            programs == null
+                ? null
+                : new PostgresServer(programs, where, connections, node.replicas() - 1)) {
       new Contest(plan, callers, report, context.nanoClock(), this::tell).run(node, postgres);
     }
     return report;
+  }
+
+  private LocalCluster cluster(Path where) throws IOException {
+    return new LocalCluster(
+        NodeLaunch.of(classPath(), /* withCache= */ jars == null, jvmOptions),
+        where,
+        LocalCluster.Hosts.loopback(nodes),
+        NodePorts.free(nodes),
+        settings,
+        context.nanoClock());
+  }
+
+  private String classPath() throws IOException {
+    if (jars == null) {
+      return NodeLaunch.ownClassPath();
+    }
+    Optional<Path> jar = ToolsJar.in(jars);
+    require(jar.isPresent(), "--jars " + jars + " has no " + ToolsJar.PATTERN);
+    return jar.orElseThrow().toString();
   }
 
   private PostgresPrograms findPostgres() {
@@ -222,7 +297,9 @@ public final class MessengerBenchCommand extends LabCommand {
         .put("processors", Runtime.getRuntime().availableProcessors())
         .put("users", users())
         .put("texts", textsOption.source(context))
-        .put("callers", Callers.COUNT)
+        .put("nodes", nodes)
+        .put("partitions", partitions)
+        .put("callers", callerCount)
         .put("connections", connections)
         .put("seconds", seconds)
         .put("rounds", rounds)

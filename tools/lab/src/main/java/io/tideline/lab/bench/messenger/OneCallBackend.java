@@ -2,13 +2,17 @@ package io.tideline.lab.bench.messenger;
 
 import static io.tideline.lab.bench.messenger.Conversations.name;
 import static io.tideline.lab.bench.messenger.Conversations.userName;
+import static io.tideline.lab.bench.messenger.Partitioning.CONVERSATION;
+import static io.tideline.lab.bench.messenger.Partitioning.USER;
 
+import io.tideline.client.DeliverySettings;
 import io.tideline.client.DeviceEvent;
 import io.tideline.client.DevicePage;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.PartitionBacklog;
+import io.tideline.client.StoreClient;
 import io.tideline.client.TidelineClient;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,20 +21,34 @@ import java.util.List;
 
 /** Tideline through {@link Messenger}: the cluster delivers. */
 final class OneCallBackend implements Backend {
+  private static final String INBOXES = "chat_inboxes";
+  private static final String MEMBERSHIPS = "chat_memberships";
   private static final Duration POLL = Duration.ofMillis(10);
   private static final Duration LAG_MAX = Duration.ofMinutes(5);
 
   private final Messenger messenger;
   private final Conversations conversations;
+  private final int partitions;
 
-  OneCallBackend(TidelineClient client) {
+  OneCallBackend(TidelineClient client, int partitions) {
+    this.partitions = partitions;
     this.messenger = client.messenger("chat");
     this.conversations = new Conversations(client, messenger.store());
   }
 
   @Override
   public void create(Population people, Callers callers) throws InterruptedException {
-    messenger.createStores();
+    Partitioning split = new Partitioning(people, partitions);
+    StoreClient stores = conversations.client().stores();
+    stores.create(split.store(INBOXES, USER).ttl(Conversations.INBOX_TTL).build());
+    stores.create(split.store(MEMBERSHIPS, USER, CONVERSATION).build());
+    stores.create(
+        split
+            .store(messenger.store(), CONVERSATION)
+            .delivery(DeliverySettings.of(INBOXES, MEMBERSHIPS))
+            .messageIndex(Conversations.INDEX)
+            .build());
+    Leaders.spread(conversations.client());
     callers.forEach(
         people.conversations(),
         conversation ->

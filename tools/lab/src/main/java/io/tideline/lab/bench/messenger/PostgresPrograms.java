@@ -63,14 +63,15 @@ record PostgresPrograms(Path directory) {
     return home;
   }
 
-  List<String> command(String program, String... arguments) {
+  List<String> command(String program, String... arguments) throws IOException {
     List<String> command = new ArrayList<>();
     if (Shell.isRoot()) {
       command.addAll(
           List.of(
               "setpriv", "--reuid=" + UNPRIVILEGED, "--regid=" + UNPRIVILEGED, "--clear-groups"));
     }
-    command.add(directory.resolve(program).toString());
+    // The PATH may have links to only some of the programs.
+    command.add(directory.resolve("postgres").toRealPath().resolveSibling(program).toString());
     command.addAll(List.of(arguments));
     return command;
   }

@@ -2,23 +2,25 @@ package io.tideline.lab.bench.messenger;
 
 import io.tideline.lab.bench.ProcessSample;
 import io.tideline.lab.bench.Shell;
-import io.tideline.lab.bench.peers.Reins;
-import io.tideline.tools.node.NodePorts;
 import io.tideline.tools.node.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
-/** A new PostgreSQL cluster on loopback, with the settings of {@code postgresql.conf}. */
+/**
+ * A new PostgreSQL primary and its standbys on loopback, with the settings of {@code
+ * postgresql.conf}.
+ */
 final class PostgresServer implements Server {
   static final String NAME = "postgres";
 
@@ -30,10 +32,14 @@ final class PostgresServer implements Server {
   private final int connections;
   private final String password = UUID.randomUUID().toString();
   private final Database database;
-  private @Nullable NodeProcess process;
-  private @Nullable Reins reins;
+  private final int standbys;
 
-  PostgresServer(PostgresPrograms programs, Path directory, int connections) throws IOException {
+  /** The primary is the first. */
+  private final List<PostgresProcess> running = new ArrayList<>();
+
+  PostgresServer(PostgresPrograms programs, Path directory, int connections, int standbys)
+      throws IOException {
+    this.standbys = standbys;
     this.programs = programs;
     this.directory = directory;
     this.connections = connections;
@@ -48,17 +54,55 @@ final class PostgresServer implements Server {
   @Override
   public void start() throws IOException, InterruptedException {
     Path data = initialize();
-    String port = Integer.toString(NodePorts.free(1).getFirst().grpc());
-    process =
-        NodeProcess.start(
-            programs.command("postgres", "-D", data.toString(), "-p", port),
-            directory.resolve("postgres.log"));
-    // The reins end it after Ctrl-C. If it were killed, its shared memory would stay.
-    reins = new Reins(process.pid(), "QUIT");
-    process.release();
+    PostgresProcess primary =
+        PostgresProcess.start(programs, data, directory.resolve("postgres.log"));
+    running.add(primary);
+    String url = "jdbc:postgresql://127.0.0.1:" + primary.port() + "/postgres?prepareThreshold=1";
     for (int i = 0; i < connections; i++) {
-      database.add(
-          connect(process, "jdbc:postgresql://127.0.0.1:" + port + "/postgres?prepareThreshold=1"));
+      database.add(connect(primary.process(), url));
+    }
+    for (int i = 1; i <= standbys; i++) {
+      startStandby(primary, data, "standby" + i);
+    }
+    awaitStandbys();
+  }
+
+  private void startStandby(PostgresProcess primary, Path primaryData, String name)
+      throws IOException, InterruptedException {
+    Path data = primaryData.resolveSibling(name);
+    Path passFile = Files.writeString(data.resolveSibling("pgpass"), "*:*:*:*:" + password);
+    Files.setPosixFilePermissions(passFile, PosixFilePermissions.fromString("rw-------"));
+    Files.setOwner(passFile, Files.getOwner(primaryData));
+    List<String> backup =
+        programs.command(
+            "pg_basebackup",
+            "--pgdata=" + data,
+            "--dbname=host=127.0.0.1 port="
+                + primary.port()
+                + " passfile='"
+                + passFile.toAbsolutePath()
+                + "'",
+            "--username=" + NAME,
+            "--no-password",
+            "--write-recovery-conf",
+            "--create-slot",
+            "--slot=" + name,
+            "--checkpoint=fast",
+            "--no-sync");
+    Shell.run(backup.toArray(String[]::new));
+    running.add(PostgresProcess.start(programs, data, directory.resolve(name + ".log")));
+  }
+
+  private void awaitStandbys() throws IOException, InterruptedException {
+    for (long polls = WAIT_MAX.dividedBy(POLL); database.number("quorum") < standbys; polls--) {
+      if (polls == 0) {
+        throw new IOException(
+            "PostgreSQL's standbys do not stream within "
+                + WAIT_MAX.toSeconds()
+                + " s"
+                + running.getLast().process().endOfLog());
+      }
+      Thread.sleep(POLL);
     }
   }
 
@@ -80,7 +124,8 @@ final class PostgresServer implements Server {
     Shell.run(initdb.toArray(String[]::new));
     Files.writeString(
         data.resolve("postgresql.conf"),
-        Database.resource("postgresql.conf"),
+        Database.resource("postgresql.conf")
+            + (standbys == 0 ? "" : Database.resource("standbys.conf")),
         StandardOpenOption.APPEND);
     return data;
   }
@@ -102,8 +147,22 @@ final class PostgresServer implements Server {
   }
 
   @Override
-  public Reins reins() {
-    return Objects.requireNonNull(reins);
+  public void halt() throws IOException {
+    for (PostgresProcess server : running) {
+      server.reins().halt();
+    }
+  }
+
+  @Override
+  public void resume() throws IOException {
+    for (PostgresProcess server : running) {
+      server.reins().resume();
+    }
+  }
+
+  @Override
+  public Map<RaftWork, Double> raftWork() {
+    return Map.of();
   }
 
   /** It sends by one call in either case. */
@@ -125,23 +184,22 @@ final class PostgresServer implements Server {
 
   @Override
   public ProcessSample sample() throws IOException {
-    return ProcessSample.withChildren(Objects.requireNonNull(process).pid());
+    ProcessSample sum = new ProcessSample(0, 0, 0, Map.of());
+    for (PostgresProcess server : running) {
+      sum = sum.plus(ProcessSample.withChildren(server.process().pid()));
+    }
+    return sum;
   }
 
-  /** An orderly end releases its shared memory. */
+  /** Closes the connections, then the standbys, then the primary, each also after a failure. */
   @Override
   public void close() throws IOException {
-    if (process == null) {
+    if (running.isEmpty()) {
+      database.close();
       return;
     }
-    try (Reins held = reins()) {
-      try (database) {
-        held.resume();
-      } finally {
-        process.stop(WAIT_MAX);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    try (var _ = running.removeFirst()) {
+      close();
     }
   }
 }

@@ -1,9 +1,9 @@
 package io.tideline.lab.bench.messenger;
 
 import io.tideline.lab.bench.ProcessSample;
-import io.tideline.lab.bench.peers.Reins;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.Map;
 
 /**
  * The processes of one system, and a client of them.
@@ -17,8 +17,13 @@ interface Server extends Closeable {
 
   void start() throws IOException, InterruptedException;
 
-  /** Of the running server. */
-  Reins reins();
+  /** Keeps it from using processors during another's turn, if it can bear that. */
+  void halt() throws IOException;
+
+  void resume() throws IOException;
+
+  /** Of the halted server, since its start; empty if it counts none. */
+  Map<RaftWork, Double> raftWork() throws IOException, InterruptedException;
 
   /** An empty messenger, which replaces the previous one. */
   Backend backend(boolean byThreeCalls);
@@ -26,7 +31,7 @@ interface Server extends Closeable {
   /** Writes what is in memory to disk. */
   void flush();
 
-  /** Of tables and indexes, without the log. */
+  /** Of tables and indexes, without the log, for one replica. */
   long diskBytes();
 
   /** Of the halted server. */

@@ -32,17 +32,18 @@ final class Side {
   }
 
   void connectDevices(List<Workload> workloads) throws IOException, InterruptedException {
-    server.reins().resume();
+    server.resume();
     application.connectDevices(workloads, callers);
-    server.reins().halt();
+    server.halt();
   }
 
   /** Makes the next operations until the count or the time is reached, and returns how many. */
   long takeTurn(Workload workload, long count, Duration length)
       throws IOException, InterruptedException {
     long first = operations;
+    Map<RaftWork, Double> workBefore = raftWork(workload);
     ProcessSample before = server.sample();
-    server.reins().resume();
+    server.resume();
     long clientBefore = ProcessUse.ownCpuNanos();
     long start = nanoClock.getAsLong();
     Turn.Result calls =
@@ -53,7 +54,7 @@ final class Side {
     Turn.Result settled =
         new Turn.Result(calls.operations(), nanoClock.getAsLong() - start, calls.latencyMicros());
     long clientNanos = ProcessUse.ownCpuNanos() - clientBefore;
-    server.reins().halt();
+    server.halt();
     turns(workload)
         .add(
             new Figures.Measured(
@@ -62,15 +63,23 @@ final class Side {
                 server.sample(),
                 clientNanos,
                 application.messages(),
-                application.takeToDeviceMicros()));
+                application.takeToDeviceMicros(),
+                workBefore,
+                raftWork(workload)));
     operations += calls.operations();
     return calls.operations();
   }
 
+  /** A node's first answer about metrics takes seconds, which would spoil its first minute. */
+  private Map<RaftWork, Double> raftWork(Workload workload)
+      throws IOException, InterruptedException {
+    return workload == Workload.FIRST_MINUTE ? Map.of() : server.raftWork();
+  }
+
   void audit() throws IOException, InterruptedException {
-    server.reins().resume();
+    server.resume();
     application.audit(callers);
-    server.reins().halt();
+    server.halt();
   }
 
   /** 0 before the first. */

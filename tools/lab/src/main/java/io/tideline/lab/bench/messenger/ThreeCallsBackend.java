@@ -2,27 +2,25 @@ package io.tideline.lab.bench.messenger;
 
 import static io.tideline.lab.bench.messenger.Conversations.name;
 import static io.tideline.lab.bench.messenger.Conversations.userName;
+import static io.tideline.lab.bench.messenger.Partitioning.CONVERSATION;
+import static io.tideline.lab.bench.messenger.Partitioning.USER;
 
 import io.tideline.client.AppendItem;
 import io.tideline.client.ConversationListSpec;
 import io.tideline.client.Entry;
 import io.tideline.client.FanOut;
 import io.tideline.client.Identifier;
-import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
 import io.tideline.client.Meta;
 import io.tideline.client.MetaBatch;
 import io.tideline.client.MetaListSpec;
 import io.tideline.client.MetaPutResult;
-import io.tideline.client.StoreSpec;
 import io.tideline.client.SyncSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
-import io.tideline.client.search.IndexSchema;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchScope;
 import io.tideline.client.search.SearchSpec;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -34,38 +32,29 @@ final class ThreeCallsBackend implements Backend {
   private static final String INBOXES = "three_inboxes";
   private static final String MEMBERS = "three_members";
   private static final String MEMBERSHIPS = "three_memberships";
-  private static final String CONVERSATION = "conversation";
-  private static final String USER = "user";
   private static final String ID = "conversation_sequence_id";
-
-  /** As a messenger's stores have by default. */
-  private static final Duration INBOX_TTL = Duration.ofDays(14);
 
   private final TidelineClient client;
   private final Conversations conversations;
+  private final int partitions;
 
-  ThreeCallsBackend(TidelineClient client) {
+  ThreeCallsBackend(TidelineClient client, int partitions) {
+    this.partitions = partitions;
     this.client = client;
     this.conversations = new Conversations(client, CONVERSATIONS);
   }
 
   @Override
   public void create(Population people, Callers callers) throws InterruptedException {
-    IndexSchema index =
-        IndexSchema.builder().keyword(Conversations.SENDER).text(Conversations.TEXT).build();
-    client.stores().create(store(CONVERSATIONS, CONVERSATION).messageIndex(index).build());
-    client.stores().create(store(INBOXES, USER).ttl(INBOX_TTL).build());
-    client.stores().create(store(MEMBERS, CONVERSATION, USER).build());
-    client.stores().create(store(MEMBERSHIPS, USER, CONVERSATION).build());
+    Partitioning split = new Partitioning(people, partitions);
+    client
+        .stores()
+        .create(split.store(CONVERSATIONS, CONVERSATION).messageIndex(Conversations.INDEX).build());
+    client.stores().create(split.store(INBOXES, USER).ttl(Conversations.INBOX_TTL).build());
+    client.stores().create(split.store(MEMBERS, CONVERSATION, USER).build());
+    client.stores().create(split.store(MEMBERSHIPS, USER, CONVERSATION).build());
+    Leaders.spread(client);
     callers.forEach(people.users(), user -> join(userName(user), people.conversationsOf(user)));
-  }
-
-  private static StoreSpec.Builder store(String name, String... fields) {
-    StoreSpec.Builder spec = StoreSpec.builder(name);
-    for (String field : fields) {
-      spec.identifierField(field, IdentifierType.STRING);
-    }
-    return spec;
   }
 
   private void join(String user, int[] joined) {

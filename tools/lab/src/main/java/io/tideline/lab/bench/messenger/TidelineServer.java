@@ -1,43 +1,47 @@
 package io.tideline.lab.bench.messenger;
 
 import io.tideline.client.TidelineClient;
-import io.tideline.lab.bench.NodeLaunch;
+import io.tideline.lab.bench.NodeFigures;
 import io.tideline.lab.bench.ProcessSample;
 import io.tideline.lab.bench.peers.Reins;
 import io.tideline.lab.bench.peers.Turn;
 import io.tideline.tools.node.LocalCluster;
-import io.tideline.tools.node.NodePorts;
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One node, started as the launcher would. */
+/**
+ * Nodes, started as the launcher would. Only a single node is halted between its turns: a cluster
+ * would begin each turn with elections.
+ */
 final class TidelineServer implements Server {
   static final String NAME = "tideline";
 
   private static final Duration STOP_MAX = Duration.ofSeconds(30);
 
-  private final LocalCluster node;
+  /** The default of a store. */
+  private static final int REPLICAS = 3;
+
+  private final LocalCluster cluster;
+  private final int partitions;
   private @Nullable TidelineClient client;
   private @Nullable Reins reins;
 
-  TidelineServer(
-      Path directory, List<String> settings, List<String> jvmOptions, LongSupplier nanoClock)
-      throws IOException {
-    this.node =
-        new LocalCluster(
-            NodeLaunch.of(NodeLaunch.ownClassPath(), true, jvmOptions),
-            directory,
-            LocalCluster.Hosts.loopback(1),
-            NodePorts.free(1),
-            settings,
-            nanoClock);
+  /** Takes over a cluster that has not started. Each store gets so many partitions. */
+  TidelineServer(LocalCluster cluster, int partitions) {
+    this.cluster = cluster;
+    this.partitions = partitions;
+  }
+
+  int replicas() {
+    return cluster.size() < REPLICAS ? 1 : REPLICAS;
   }
 
   @Override
@@ -48,26 +52,48 @@ final class TidelineServer implements Server {
   /** Also after {@link #stop}, with the same data and the same client. */
   @Override
   public void start() throws IOException {
-    node.startAll();
-    reins = new Reins(node.pid(0));
+    cluster.startAll();
+    reins = cluster.size() == 1 ? new Reins(cluster.pid(0)) : null;
     if (client == null) {
-      client = node.connect(Turn.CALL_MAX);
+      client = cluster.connect(Turn.CALL_MAX);
     }
-    var _ = client.stores().list();
+    Leaders.spread(client);
   }
 
-  /** Lets the node end by itself, so that a profiler in it writes its file. */
+  /** Lets each node end by itself, so that a profiler in it writes its file. */
   void stop() throws IOException, InterruptedException {
-    try (Reins held = reins()) {
+    try (var _ = reins) {
+      resume();
       reins = null;
-      held.resume();
     }
-    node.stop(0, STOP_MAX);
+    for (int node = 0; node < cluster.size(); node++) {
+      cluster.stop(node, STOP_MAX);
+    }
   }
 
   @Override
-  public Reins reins() {
-    return Objects.requireNonNull(reins);
+  public void halt() throws IOException {
+    if (reins != null) {
+      reins.halt();
+    }
+  }
+
+  @Override
+  public void resume() throws IOException {
+    if (reins != null) {
+      reins.resume();
+    }
+  }
+
+  @Override
+  public Map<RaftWork, Double> raftWork() throws IOException, InterruptedException {
+    resume();
+    List<NodeFigures> nodes = new ArrayList<>();
+    for (int node = 0; node < cluster.size(); node++) {
+      nodes.add(NodeFigures.of(cluster.httpEndpoint(node)));
+    }
+    halt();
+    return RaftWork.of(nodes, replicas());
   }
 
   private TidelineClient client() {
@@ -76,17 +102,27 @@ final class TidelineServer implements Server {
 
   @Override
   public Backend backend(boolean byThreeCalls) {
-    return byThreeCalls ? new ThreeCallsBackend(client()) : new OneCallBackend(client());
+    return byThreeCalls
+        ? new ThreeCallsBackend(client(), partitions)
+        : new OneCallBackend(client(), partitions);
   }
 
   @Override
   public void flush() {
-    var _ = client().admin().flushPartitions();
+    for (String endpoint : cluster.endpoints()) {
+      try (TidelineClient node =
+          TidelineClient.builder().addresses(endpoint).deadline(Turn.CALL_MAX).build()) {
+        var _ = node.admin().flushPartitions();
+      }
+    }
   }
 
   @Override
   public long diskBytes() {
-    return size(node.data(0).resolve("partitions").toFile());
+    return IntStream.range(0, cluster.size())
+            .mapToLong(node -> size(cluster.data(node).resolve("partitions").toFile()))
+            .sum()
+        / replicas();
   }
 
   /** A file that a merge removes meanwhile counts as empty. */
@@ -99,13 +135,13 @@ final class TidelineServer implements Server {
 
   @Override
   public ProcessSample sample() throws IOException {
-    return ProcessSample.of(ProcessSample.PROCESSES, node.pid(0));
+    return ProcessSample.ofNodes(cluster).stream().reduce(ProcessSample::plus).orElseThrow();
   }
 
   @Override
   public void close() throws IOException {
     try (var _ = client;
-        node) {
+        cluster) {
       if (reins != null) {
         reins.close();
       }

@@ -11,7 +11,8 @@ import io.tideline.tools.cli.TestSurroundings;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 @Tag("long")
@@ -21,8 +22,9 @@ class MessengerBenchCommandTest {
       "--scale 0.05 --seconds 0.02 --rounds 1 --first-minute 0 --connections 2"
           + " --jvm-option=-XX:TieredStopAtLevel=1 --output json";
 
-  @Test
-  void bothSystemsDoTheSameWorkAndAnswerRightly() {
+  @ParameterizedTest
+  @ValueSource(strings = {"", " --nodes 3 --partitions 4 --callers 8"})
+  void bothSystemsDoTheSameWorkAndAnswerRightly(String cluster) {
     String path = System.getenv("PATH");
     assumeTrue(PostgresPrograms.find(path).isPresent(), "no postgres; " + PostgresPrograms.INSTALL);
     TestSurroundings surroundings = new TestSurroundings(false, Map.of("PATH", path));
@@ -32,7 +34,7 @@ class MessengerBenchCommandTest {
         new CommandLine(new MessengerBenchCommand(surroundings.contextWithRunningClock()))
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setErr(surroundings.context().err())
-            .execute(TINY.split(" "));
+            .execute((TINY + cluster).split(" "));
 
     assertThat(exitCode).as(surroundings.err()).isEqualTo(ExitCode.OK);
     assertThat(ProcessHandle.current().children().toList()).isSubsetOf(before);

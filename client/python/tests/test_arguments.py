@@ -49,7 +49,7 @@ def test_conditions_refuse_the_keywords_that_would_drop_one_side():
         _ = query.exists("a") and query.exists("b")
 
 
-@pytest.mark.parametrize("address", ["", "http://localhost", "::1", "a:0", "a:65536", "a:1,b:2"])
+@pytest.mark.parametrize("address", ["", "http://localhost", "::1", "a:0", "a:65536", "a:1,"])
 def test_a_malformed_address_is_refused(address):
     with pytest.raises(ValueError, match="must be like host"):
         tideline.Client(address)

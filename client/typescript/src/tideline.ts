@@ -16,7 +16,8 @@ export class Tideline {
   /** @param addresses in Node.js, `host:port` of the nodes' gRPC ports; in a browser, the URLs of their HTTP ports */
   constructor(addresses: string | readonly string[], options: ClientOptions = {}) {
     checkOptions(options, names.CLIENT);
-    this.#caller = new Caller(typeof addresses === "string" ? addresses.split(",") : addresses, options);
+    const named = [addresses].flat().flatMap((address) => address.split(","));
+    this.#caller = new Caller(named, options);
   }
 
   /** Makes no call, so a missing store shows at the first one. */

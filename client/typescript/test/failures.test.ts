@@ -6,6 +6,7 @@ import { Readable } from "node:stream";
 import { test } from "node:test";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { BatchError, Tideline, TidelineError } from "@tideline/client";
+import { encodeTimeline } from "../dist/data/timelines.js";
 import { ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
 import { answeringProxy, connect, fakeNode, hang, refusal, resettingProxy } from "./fake-node.js";
 
@@ -387,3 +388,24 @@ test("arguments that would be changed or misread are refused before they are sen
   assert.throws(() => new Tideline("http://localhost:7422"), { reason: "INVALID_NAME", field: "address" });
   assert.throws(() => new Tideline("localhost", { token: "secret" }), { reason: "REQUIRED", field: "tls" });
 });
+
+for (const [failures, expected] of [
+  [2, [3, undefined]],
+  [9, [4, "PARTITION_UNAVAILABLE"]],
+] as const) {
+  test(`a list whose row is unavailable ${failures} times takes ${expected[0]} calls`, async (t) => {
+    t.mock.method(performance, "now", () => 0);
+    let calls = 0;
+    const team = { timeline: encodeTimeline("team"), coverage: {} };
+    const error = { code: Code.Unavailable, detail: { reason: ErrorReason.PARTITION_UNAVAILABLE } };
+    const node = await fakeNode(t, {
+      listConversations: () => ({ conversations: [++calls <= failures ? { ...team, error } : team] }),
+    });
+    const rooms = connect(t, [`${node}, ${node}`]).store("rooms");
+
+    const reasons = [];
+    for await (const row of rooms.conversations({})) reasons.push(row.error?.reason);
+
+    assert.deepEqual([calls, ...reasons], expected);
+  });
+}

@@ -95,7 +95,8 @@ class Nodes:
     """Stays with one node until it fails, and with the cluster that answered first. Thread-safe."""
 
     def __init__(self, addresses: Iterable[str], cluster_id: str | None) -> None:
-        self.addresses = list(dict.fromkeys(_with_port(address) for address in addresses))
+        named = (one for address in addresses for one in _split(address))
+        self.addresses = list(dict.fromkeys(map(_with_port, named)))
         self.current = self.addresses[0]
         self._cluster_id = cluster_id
         self._generation = 0
@@ -135,9 +136,13 @@ class Nodes:
                     self.current = self.addresses[following % len(self.addresses)]
 
 
-def _with_port(address: str) -> str:
+def _split(address: str) -> list[str]:
     if not isinstance(address, str):
         raise TypeError(f"each address is an argument of its own and a str, not {address!r}")
+    return address.split(",")
+
+
+def _with_port(address: str) -> str:
     parts = _ADDRESS.fullmatch(address.strip())
     if parts is None or not 0 < int(parts[2] or _PORT_DEFAULT) < 2**16:
         raise ValueError(f"address {address!r} must be like host, host:7420 or [::1]:7420")

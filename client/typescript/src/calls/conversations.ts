@@ -4,10 +4,11 @@ import type { Filter } from "../data/filters.js";
 import { encodeText } from "../data/scalars.js";
 import { decodeTimeline, encodeTimeline, encodeTimelines, type Timeline } from "../data/timelines.js";
 import { decodeMessage, encodeProjection, type Fields, type Projection } from "../data/values.js";
-import { invalid, type TidelineError } from "../errors.js";
+import { invalid, TidelineError } from "../errors.js";
 import type * as wire from "../gen/tideline/v1/conversation_pb.js";
 import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
 import { decodePageToken, encodePageToken, type PageOptions, Pages } from "../pages.js";
+import type { Caller, CallOptions } from "../rpc/caller.js";
 import { ofItem } from "../rpc/failures.js";
 import type { Target } from "./target.js";
 
@@ -60,9 +61,48 @@ export function conversations<M>({ caller, store }: Target, options: Conversatio
   return new Pages(async (token) => {
     if (options.timelines?.length === 0) return { items: [], next: undefined };
     const page = { ...request, pageToken: encodePageToken(token) };
-    const reply = await caller.call("read", TimelineService.method.listConversations, page, options);
-    return { items: reply.conversations.map(decodeConversation<M>), next: decodePageToken(reply.nextPageToken) };
+    return conversationPage<M>(caller, options, (rest) =>
+      caller.call("read", TimelineService.method.listConversations, page, rest),
+    );
   });
+}
+
+/** Together they outlast a hand-over, but hardly delay a list whose partition is down. */
+const PAUSES_MS = [20, 60, 180];
+/** After so long the node has done the waiting, and would do it again. */
+const BRIEF_MS = 1000;
+
+/**
+ * Fetches a page, and again while some of its rows are unavailable, as during a hand-over or a split.
+ *
+ * @internal
+ */
+export async function conversationPage<M>(
+  caller: Caller,
+  options: CallOptions,
+  call: (options: CallOptions) => Promise<wire.ListConversationsResponse>,
+) {
+  const fetchPage = async (timeoutMs: number) => {
+    const reply = await call({ ...options, timeoutMs });
+    return { items: reply.conversations.map(decodeConversation<M>), next: decodePageToken(reply.nextPageToken) };
+  };
+  const timeoutMs = caller.timeoutOf(options);
+  const start = performance.now();
+  let page = await fetchPage(timeoutMs);
+  for (const pauseMs of PAUSES_MS) {
+    if (!page.items.some((row) => row.error?.reason === "PARTITION_UNAVAILABLE")) break;
+    const spentMs = Math.ceil(performance.now() - start) + pauseMs;
+    if (spentMs >= Math.min(timeoutMs, BRIEF_MS)) break;
+    // An abort is reported by the call that follows.
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    try {
+      page = await fetchPage(timeoutMs - spentMs);
+    } catch (error) {
+      if (options.signal?.aborted || !(error instanceof TidelineError)) throw error;
+      break; // The page that we have is still an answer, and names what it lacks.
+    }
+  }
+  return page;
 }
 
 type Selection = MessageInitShape<typeof wire.ListConversationsRequestSchema>["selection"];
@@ -82,7 +122,7 @@ function encodeWanted(fields: true | readonly string[] | undefined) {
   return fields === true ? {} : encodeProjection(fields);
 }
 
-export function decodeConversation<M>(conversation: wire.Conversation): Conversation<M> {
+function decodeConversation<M>(conversation: wire.Conversation): Conversation<M> {
   const timeline = decodeTimeline(conversation.timeline);
   return {
     timeline,

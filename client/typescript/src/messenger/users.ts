@@ -1,4 +1,4 @@
-import { type Conversation, decodeConversation } from "../calls/conversations.js";
+import { type Conversation, conversationPage } from "../calls/conversations.js";
 import type { Target } from "../calls/target.js";
 import { decodeEntry, type Entry } from "../data/entries.js";
 import type { Filter } from "../data/filters.js";
@@ -7,7 +7,7 @@ import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { promised, unless } from "../errors.js";
 import type { EraseResponse } from "../gen/tideline/v1/erasure_pb.js";
 import { UserService } from "../gen/tideline/v1/inbox_pb.js";
-import { decodePageToken, encodePageToken, invalidPageToken, type PageOptions, Pages } from "../pages.js";
+import { encodePageToken, invalidPageToken, type PageOptions, Pages } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { withKey } from "../rpc/keys.js";
 
@@ -73,8 +73,9 @@ export function conversations<M>(
   const request = { store, user: encodeUser(user), membershipFilter: options.where, limit: options.pageSize ?? 1000 };
   return new Pages(async (token) => {
     const page = { ...request, pageToken: encodePageToken(token) };
-    const reply = await caller.call("read", method.listUserConversations, page, options);
-    return { items: reply.conversations.map(decodeConversation<M>), next: decodePageToken(reply.nextPageToken) };
+    return conversationPage<M>(caller, options, (rest) =>
+      caller.call("read", method.listUserConversations, page, rest),
+    );
   });
 }
 

@@ -69,6 +69,11 @@ export class Caller {
     return this.#closing.signal.aborted;
   }
 
+  /** @internal */
+  timeoutOf(options: CallOptions): number {
+    return checkTimeout(options.timeoutMs ?? this.#timeoutMs);
+  }
+
   /** @internal The options of a call whose node may wait for so long before it answers. */
   ofLongPoll({ signal, traceparent, timeoutMs = this.#timeoutMs }: CallOptions, waitMs: number): CallOptions {
     return { signal, traceparent, timeoutMs: Math.min(checkTimeout(timeoutMs) + waitMs, TIMEOUT_MS_MAX) };
@@ -90,7 +95,7 @@ export class Caller {
    * @internal
    */
   async retry<T>(kind: CallKind, options: CallOptions, work: (attempt: Attempt) => Promise<T>): Promise<T> {
-    const timeoutMs = checkTimeout(options.timeoutMs ?? this.#timeoutMs);
+    const timeoutMs = this.timeoutOf(options);
     const deadline = performance.now() + timeoutMs;
     const traceparent = this.#traceOf(options);
     const { signal, end } = this.#begin(options.signal);

@@ -1,12 +1,18 @@
 """The conversation list."""
 
-from collections.abc import Iterable, Sequence
+import time
+from collections.abc import Callable, Iterable, Sequence
+
+from google.protobuf.message import Message
 
 from tideline import _replies
+from tideline._async.caller import Caller
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
+from tideline._errors import TidelineError
 from tideline._filters import Where, encode_filter
-from tideline._model import Conversation
+from tideline._io_async import sleep
+from tideline._model import Conversation, Page
 from tideline._values import (
     Name,
     TimelineLike,
@@ -17,6 +23,41 @@ from tideline._values import (
 )
 from tideline.v1 import conversation_pb2 as wire
 from tideline.v1 import types_pb2
+
+# In seconds. Together they outlast a hand-over, but hardly delay a list whose partition is down.
+_PAUSES = (0.02, 0.06, 0.18)
+# After so long the node has done the waiting, and would do it again.
+_BRIEF_SECONDS = 1
+
+
+class ConversationListing(Listing[Conversation]):
+    """Repeats a page while some of its rows are unavailable, as during a hand-over or a split."""
+
+    def __init__(self, caller: Caller, request: Callable[[bytes], Message | None]) -> None:
+        super().__init__(
+            caller,
+            request,
+            wire.ListConversationsResponse,
+            lambda reply: map(_replies.conversation, reply.conversations),
+        )
+
+    async def page(self, token: bytes = b"") -> Page[Conversation]:
+        start = time.monotonic()
+        page = await super().page(token)
+        for pause in _PAUSES:
+            is_late = time.monotonic() - start + pause >= min(self._caller.timeout, _BRIEF_SECONDS)
+            if is_late or not any(map(_is_unavailable, page.items)):
+                break
+            await sleep(pause)
+            try:
+                page = await super().page(token)
+            except TidelineError:
+                break  # The page that we have is still an answer, and names what it lacks.
+        return page
+
+
+def _is_unavailable(row: Conversation) -> bool:
+    return row.error is not None and row.error.reason == "PARTITION_UNAVAILABLE"
 
 
 class Conversations(StoreCalls):
@@ -79,12 +120,7 @@ class Conversations(StoreCalls):
             paged.MergeFrom(request)
             return paged
 
-        return Listing(
-            self._caller,
-            with_token,
-            wire.ListConversationsResponse,
-            lambda reply: map(_replies.conversation, reply.conversations),
-        )
+        return ConversationListing(self._caller, with_token)
 
 
 def _wanted(fields: Sequence[str] | bool) -> types_pb2.Projection | None:

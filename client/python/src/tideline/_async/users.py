@@ -5,13 +5,14 @@ from collections.abc import AsyncIterator
 from tideline import _replies
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
+from tideline._async.conversations import ConversationListing
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
 from tideline._errors import Kind, TidelineError
 from tideline._filters import Where, encode_filter
 from tideline._model import Conversation, Entry
 from tideline._values import Name, canonical, decode_time, encode_id, encode_user
 from tideline.messenger import ErasureReport, UnreadTotal
-from tideline.v1 import conversation_pb2, erasure_pb2
+from tideline.v1 import erasure_pb2
 from tideline.v1 import inbox_pb2 as wire
 
 
@@ -47,7 +48,7 @@ class Users(StoreCalls):
         self, user: Name, *, where: Where | None = None, page_size: int = PAGE_SIZE_MAX
     ) -> Listing[Conversation]:
         """Those that the user is or was in, newest first. `where` tests the membership record."""
-        return Listing(
+        return ConversationListing(
             self._caller,
             lambda token: wire.ListUserConversationsRequest(
                 store=self._store,
@@ -56,8 +57,6 @@ class Users(StoreCalls):
                 limit=page_size,
                 page_token=token,
             ),
-            conversation_pb2.ListConversationsResponse,
-            lambda reply: map(_replies.conversation, reply.conversations),
         )
 
     async def unread(self, user: Name, *, where: Where | None = None) -> UnreadTotal:

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  *     Peers}; {@link #FOR_EVER} if there is no other
  * @param token shown in place of the client's own; null for none
  * @param traces the application's supplier, or the {@link Traceparent} of a call that has begun
+ * @param preferred where the first attempt of a read goes, see {@link UserRoutes}; null for any
+ *     node
  */
 record CallSettings(
     long deadlineNanos,
@@ -26,7 +28,8 @@ record CallSettings(
     @Nullable Session session,
     long patienceNanos,
     @Nullable BearerToken token,
-    Supplier<@Nullable String> traces) {
+    Supplier<@Nullable String> traces,
+    @Nullable ServerAddress preferred) {
 
   /** Until the deadline. */
   static final long FOR_EVER = Long.MAX_VALUE;
@@ -45,11 +48,13 @@ record CallSettings(
         null,
         FOR_EVER,
         null,
-        Traceparent.NONE);
+        Traceparent.NONE,
+        null);
   }
 
   CallSettings withDeadlineNanos(long nanos) {
-    return new CallSettings(nanos, retryPolicy, consistency, session, patienceNanos, token, traces);
+    return new CallSettings(
+        nanos, retryPolicy, consistency, session, patienceNanos, token, traces, preferred);
   }
 
   /** For a call that a node may hold for so long without being taken for slow. */
@@ -60,7 +65,7 @@ record CallSettings(
 
   CallSettings withRetryPolicy(RetryPolicy policy) {
     return new CallSettings(
-        deadlineNanos, policy, consistency, session, patienceNanos, token, traces);
+        deadlineNanos, policy, consistency, session, patienceNanos, token, traces, preferred);
   }
 
   /** With SESSION, a new session. */
@@ -72,7 +77,8 @@ record CallSettings(
         newConsistency == ReadConsistency.SESSION ? new Session() : null,
         patienceNanos,
         token,
-        traces);
+        traces,
+        preferred);
   }
 
   /** Still in its session, if it has one. */
@@ -84,7 +90,8 @@ record CallSettings(
         session,
         patienceNanos,
         token,
-        traces);
+        traces,
+        preferred);
   }
 
   CallSettings withSession(Session newSession) {
@@ -95,17 +102,37 @@ record CallSettings(
         newSession,
         patienceNanos,
         token,
-        traces);
+        traces,
+        preferred);
   }
 
   CallSettings withToken(BearerToken newToken) {
     return new CallSettings(
-        deadlineNanos, retryPolicy, consistency, session, patienceNanos, newToken, traces);
+        deadlineNanos,
+        retryPolicy,
+        consistency,
+        session,
+        patienceNanos,
+        newToken,
+        traces,
+        preferred);
   }
 
   CallSettings withTraces(Supplier<@Nullable String> newTraces) {
     return new CallSettings(
-        deadlineNanos, retryPolicy, consistency, session, patienceNanos, token, newTraces);
+        deadlineNanos,
+        retryPolicy,
+        consistency,
+        session,
+        patienceNanos,
+        token,
+        newTraces,
+        preferred);
+  }
+
+  CallSettings preferring(ServerAddress node) {
+    return new CallSettings(
+        deadlineNanos, retryPolicy, consistency, session, patienceNanos, token, traces, node);
   }
 
   /** Of a call that begins in this thread: all its requests have the thread's present trace. */
@@ -144,7 +171,8 @@ record CallSettings(
         session,
         isPatient ? patienceNanos : deadlineNanos / ATTEMPTS_PER_DEADLINE,
         token,
-        traces);
+        traces,
+        preferred);
   }
 
   /** What a read is sent with. */

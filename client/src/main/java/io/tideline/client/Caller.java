@@ -26,6 +26,7 @@ final class Caller {
   private final ClientClock clock;
   private final Multiplexing multiplexing;
   private final Routes routes = new Routes(this);
+  private final UserRoutes userRoutes = new UserRoutes(this);
 
   private final AtomicInteger callCount = new AtomicInteger();
 
@@ -74,6 +75,9 @@ final class Caller {
     /** A place for a tail's stream, on any of the nodes. */
     TailConnections.Place forTail();
 
+    /** The same on one node. */
+    TailConnections.Place forTail(ServerAddress node);
+
     /** Closes connections of their own to all other nodes, when the calls on them have ended. */
     void keepOnly(Set<ServerAddress> nodes);
   }
@@ -92,6 +96,10 @@ final class Caller {
     return routes;
   }
 
+  UserRoutes userRoutes() {
+    return userRoutes;
+  }
+
   Channels channels() {
     return channels;
   }
@@ -106,10 +114,13 @@ final class Caller {
    * connected, else to any.
    *
    * @param timeline what is written or searched, null for what any node may serve
+   * @param preferred stands in for an unknown leader
    */
-  private UnaryAttempt.Way wayOf(@Nullable TimelineKey timeline) {
+  private UnaryAttempt.Way wayOf(
+      @Nullable TimelineKey timeline, @Nullable ServerAddress preferred) {
     ServerAddress leader = timeline == null ? null : routes.leaderOf(timeline);
-    UnaryAttempt.Way direct = leader == null ? null : channels.connected(leader);
+    ServerAddress node = leader == null ? preferred : leader;
+    UnaryAttempt.Way direct = node == null ? null : channels.connected(node);
     return direct == null ? channels.any() : direct;
   }
 
@@ -126,7 +137,7 @@ final class Caller {
       Q request,
       CallSettings settings,
       Attempt.Outcome<R> outcome) {
-    UnaryAttempt.Way way = wayOf(timeline);
+    UnaryAttempt.Way way = wayOf(timeline, isFirst ? settings.preferred() : null);
     Attempt streamed =
         isFirst ? multiplexing.start(this, way, method, request, settings, outcome) : null;
     return streamed == null

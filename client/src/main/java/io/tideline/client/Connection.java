@@ -74,7 +74,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
   private final String userAgent;
 
   /**
-   * Connections of their own to nodes that lead something and, while some node is avoided or the
+   * Connections of their own to nodes that routes lead to and, while some node is avoided or the
    * client is busy, to those that were named. Few: one per node of the cluster. Changed under the
    * lock of this.
    */
@@ -94,7 +94,10 @@ final class Connection implements Caller.Channels, AutoCloseable {
    * @param peer who is at its other end; null before it is there
    */
   private record Node(
-      ManagedChannel channel, NodeStreams streams, AtomicReference<Peers.@Nullable Peer> peer) {}
+      ManagedChannel channel,
+      NodeStreams streams,
+      TailConnections tails,
+      AtomicReference<Peers.@Nullable Peer> peer) {}
 
   Connection(
       List<ServerAddress> addresses,
@@ -117,10 +120,12 @@ final class Connection implements Caller.Channels, AutoCloseable {
             true,
             peers,
             addresses.size() > 1 ? null : new NodeStreams(channel, peers, executor));
-    this.tails =
-        new TailConnections(
-            () ->
-                watched(builder(this.addresses, peer -> {}).initialFlowControlWindow(TAIL_BYTES)));
+    this.tails = tailsTo(this.addresses);
+  }
+
+  private TailConnections tailsTo(List<ServerAddress> nodes) {
+    return new TailConnections(
+        () -> watched(builder(nodes, peer -> {}).initialFlowControlWindow(TAIL_BYTES)));
   }
 
   /**
@@ -249,13 +254,20 @@ final class Connection implements Caller.Channels, AutoCloseable {
             named -> {
               AtomicReference<Peers.@Nullable Peer> peer = new AtomicReference<>();
               ManagedChannel opened = open(List.of(named), peer::set);
-              return new Node(opened, new NodeStreams(opened, peers, executor), peer);
+              return new Node(
+                  opened, new NodeStreams(opened, peers, executor), tailsTo(List.of(named)), peer);
             });
   }
 
   @Override
   public TailConnections.Place forTail() {
     return tails.enter();
+  }
+
+  @Override
+  public synchronized TailConnections.Place forTail(ServerAddress address) {
+    Node node = closed ? null : direct.get(address);
+    return node == null ? forTail() : node.tails().enter();
   }
 
   @Override
@@ -269,6 +281,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
               if (gone) {
                 kept.getValue().streams().close();
                 retired.add(kept.getValue().channel().shutdown());
+                kept.getValue().tails().all().forEach(one -> retired.add(one.shutdown()));
               }
               return gone;
             });
@@ -326,6 +339,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
       closed = true;
       direct.values().forEach(node -> node.streams().close());
       direct.values().forEach(node -> all.add(node.channel()));
+      direct.values().forEach(node -> all.addAll(node.tails().all()));
       all.addAll(retired);
     }
     if (toAny.streams() != null) {

@@ -29,6 +29,10 @@ record ConversationPages(Caller caller, CallSettings settings, ConversationListS
   }
 
   private CompletableFuture<ConversationPage> fetch(ByteString pageToken) {
+    return new RepeatedPage(caller, settings, rest -> fetchOnce(pageToken, rest)).fetch();
+  }
+
+  private CompletableFuture<ConversationPage> fetchOnce(ByteString pageToken, CallSettings rest) {
     return Futures.map(
         caller.call(
             LIST,
@@ -38,7 +42,7 @@ record ConversationPages(Caller caller, CallSettings settings, ConversationListS
                 .build(),
             WriteKind.READ,
             spec.request().getStore(),
-            settings),
+            rest),
         reply -> WireConversations.read(spec.request().getStore(), reply, settings::saw));
   }
 }

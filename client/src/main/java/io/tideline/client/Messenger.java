@@ -255,12 +255,12 @@ public final class Messenger {
   }
 
   public CompletableFuture<DevicePage> syncAsync(String user, DevicePosition position, int limit) {
-    return of(user).sync(position, limit);
+    return atInbox(user).sync(position, limit);
   }
 
   /** The pages of {@link #sync} as they come. Close it. */
   public DeviceTail tail(String user, DevicePosition position) {
-    return of(user).tail(position, PAGE_LIMIT);
+    return atInbox(user).tail(position, PAGE_LIMIT);
   }
 
   /**
@@ -284,22 +284,22 @@ public final class Messenger {
 
   /** The conversations that the user is or was in, newest first, fetched in pages. */
   public Iterable<Conversation> conversations(String user) {
-    return of(user).conversations(null);
+    return atMemberships(user).conversations(null);
   }
 
   /** Those whose membership record matches. */
   public Iterable<Conversation> conversations(String user, Filter membershipFilter) {
-    return of(user).conversations(membershipFilter);
+    return atMemberships(user).conversations(membershipFilter);
   }
 
   /** The number for a badge. The user's own messages are not unread. */
   public UnreadTotal unread(String user) {
-    return of(user).unread(null);
+    return atMemberships(user).unread(null);
   }
 
   /** Counts only conversations whose membership record matches, such as those not muted. */
   public UnreadTotal unread(String user, Filter membershipFilter) {
-    return of(user).unread(membershipFilter);
+    return atMemberships(user).unread(membershipFilter);
   }
 
   /** Finds what was typed into a {@link Query#searchBox}, in the field "text". */
@@ -312,7 +312,8 @@ public final class Messenger {
     if (!spec.store().equals(store())) {
       throw new IllegalArgumentException("the search is in " + spec.store() + ", not " + store());
     }
-    return client.search().messagesOf(user, spec);
+    CallSettings routed = atMemberships(user).calls().settings();
+    return new SearchClient(core.caller(), routed).messagesOf(user, spec);
   }
 
   // --- Administration. ---
@@ -341,6 +342,14 @@ public final class Messenger {
         .stream()
         .map(PartitionBacklog::new)
         .toList();
+  }
+
+  private UserCalls atInbox(String user) {
+    return of(user).through(core.caller().userRoutes().toInbox(calls, user));
+  }
+
+  private UserCalls atMemberships(String user) {
+    return of(user).through(core.caller().userRoutes().toMemberships(calls, user));
   }
 
   private UserCalls of(String user) {

@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -121,9 +122,13 @@ final class ResumingStream<Q, R, E> implements ClientCore.Follower {
     if (closed || caller.isClosed()) {
       return;
     }
-    TailConnections.Place place = caller.channels().forTail();
+    // Only the first stream goes to the preferred node, and does not wait for it.
+    ServerAddress node = failedAttempts == 0 ? settings.preferred() : null;
+    TailConnections.Place place =
+        node == null ? caller.channels().forTail() : caller.channels().forTail(node);
+    CallOptions options = settings.callOptions();
     ClientCall<Q, R> opened =
-        place.channel().newCall(method, settings.callOptions().withWaitForReady());
+        place.channel().newCall(method, node == null ? options.withWaitForReady() : options);
     stream = new Stream(opened);
     opened.start(
         new ClientCall.Listener<>() {

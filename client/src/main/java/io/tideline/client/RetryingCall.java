@@ -226,6 +226,7 @@ final class RetryingCall<Q, R, T> implements Attempt.Outcome<R>, Caller.Call {
     if (kind != WriteKind.READ) {
       return false;
     }
+    demotePreferred();
     synchronized (this) {
       if (slow.equals(attempt) && attempts < policy.maxAttempts() && mayWait()) {
         overtaken = attempt;
@@ -249,6 +250,9 @@ final class RetryingCall<Q, R, T> implements Attempt.Outcome<R>, Caller.Call {
         && (status.getCode() == Status.Code.UNAVAILABLE
             || failure.code() == ErrorCode.WRONG_CLUSTER)) {
       caller.routes().suspect(timeline);
+    }
+    if (mayBeOfOneNode(failure)) {
+      demotePreferred();
     }
     boolean retry;
     long delay;
@@ -274,6 +278,12 @@ final class RetryingCall<Q, R, T> implements Attempt.Outcome<R>, Caller.Call {
     }
     if (!retry) {
       fail(failure);
+    }
+  }
+
+  private void demotePreferred() {
+    if (settings.preferred() != null) {
+      caller.userRoutes().demote(settings.preferred());
     }
   }
 

@@ -9,10 +9,12 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which node leads each partition of a store, by the newest that any node has said. Immutable.
+ * Which nodes hold and lead each partition of a store, by the newest that any node has said.
+ * Immutable.
  *
  * <p>Nodes hear of changes at different times, so what they say is ordered by its epoch: the
  * partition's id, then the version of its members. A partition that takes the place of others has a
@@ -24,7 +26,11 @@ final class RouteTable {
   static final RouteTable EMPTY = new RouteTable(unknown());
 
   /** A range of timelines up to the next one: a partition, or what is left of a former one. */
-  private record Piece(long partitionId, long membershipVersion, @Nullable ServerAddress leader) {
+  private record Piece(
+      long partitionId,
+      long membershipVersion,
+      @Nullable ServerAddress leader,
+      Set<ServerAddress> replicas) {
 
     static final Comparator<Piece> BY_EPOCH =
         Comparator.comparingLong(Piece::partitionId).thenComparingLong(Piece::membershipVersion);
@@ -40,7 +46,7 @@ final class RouteTable {
   private static NavigableMap<@Nullable Identifier, Piece> unknown() {
     NavigableMap<@Nullable Identifier, Piece> all =
         new TreeMap<>(Comparator.<Identifier>nullsFirst(Comparator.naturalOrder()));
-    all.put(null, new Piece(0, 0, null));
+    all.put(null, new Piece(0, 0, null, Set.of()));
     return all;
   }
 
@@ -82,7 +88,8 @@ final class RouteTable {
         new Piece(
             partition.getPartitionId(),
             partition.getMembershipVersion(),
-            keepsLeader ? before.leader() : leader);
+            keepsLeader ? before.leader() : leader,
+            voters(partition));
     boolean isOutdated =
         Piece.BY_EPOCH.compare(before, told) > 0
             || inside(known, start, end).values().stream()
@@ -116,10 +123,24 @@ final class RouteTable {
     return null;
   }
 
-  /** Where the leaders that are known listen. */
-  Set<ServerAddress> leaders() {
+  /** A learner may still lack the data. */
+  private static Set<ServerAddress> voters(PartitionDescriptor partition) {
+    return partition.getReplicasList().stream()
+        .filter(replica -> !replica.getLearner() && !replica.getGrpcAddress().isEmpty())
+        .map(replica -> ServerAddress.parse(replica.getGrpcAddress()))
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** Where the voting replicas of a timeline's partition listen; empty if that is not known. */
+  Set<ServerAddress> replicasOf(Identifier timeline) {
+    return at(pieces, timeline).replicas();
+  }
+
+  /** Where the known leaders and voting replicas listen. */
+  Set<ServerAddress> nodes() {
     Set<ServerAddress> all = new HashSet<>();
     for (Piece piece : pieces.values()) {
+      all.addAll(piece.replicas());
       if (piece.leader() != null) {
         all.add(piece.leader());
       }
@@ -140,7 +161,8 @@ final class RouteTable {
     }
     NavigableMap<@Nullable Identifier, Piece> all = new TreeMap<>(pieces);
     all.put(
-        all.floorKey(timeline), new Piece(known.partitionId(), known.membershipVersion(), null));
+        all.floorKey(timeline),
+        new Piece(known.partitionId(), known.membershipVersion(), null, known.replicas()));
     return new RouteTable(all);
   }
 }

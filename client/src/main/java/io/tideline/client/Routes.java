@@ -104,13 +104,22 @@ final class Routes {
   void learn(String store, byte[] encoded) {
     try {
       PartitionDescriptor partition = PartitionDescriptor.parseFrom(encoded);
-      if (route(partition.getStore()).learn(List.of(partition))) {
-        caller.channels().keepOnly(leaders());
-      }
+      learn(partition.getStore(), List.of(partition));
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
       LOG.debug("cannot read a route of store {}; asking for all", store, e);
       refresh(store);
     }
+  }
+
+  void learn(String store, List<PartitionDescriptor> partitions) {
+    if (route(store).learn(partitions)) {
+      caller.channels().keepOnly(nodes());
+    }
+  }
+
+  Set<ServerAddress> replicasOf(String store, Identifier timeline) {
+    Route route = stores.get(store);
+    return route == null ? Set.of() : route.table.replicasOf(timeline);
   }
 
   private Route route(String store) {
@@ -124,29 +133,33 @@ final class Routes {
       return;
     }
     CompletableFuture<Void> unusedStage =
-        caller
-            .call(
-                StoreServiceGrpc.getDescribeStoreMethod(),
-                DescribeStoreRequest.newBuilder().setName(store).setSelfOnly(true).build(),
-                WriteKind.READ,
-                store,
-                CallSettings.of(REFRESH_DEADLINE_NANOS, RetryPolicy.never()))
+        describe(store)
             .handle(
                 (response, failure) -> {
                   route.pauseNanos =
                       take(store, route, response, failure)
                           ? REFRESH_NANOS_MIN
                           : Math.min(2 * route.pauseNanos, REFRESH_NANOS_MAX);
-                  caller.channels().keepOnly(leaders());
+                  caller.channels().keepOnly(nodes());
                   caller.clock().schedule(route.pauseNanos, () -> route.refreshing.set(false));
                   return null;
                 });
   }
 
+  /** Asks one node, once. */
+  CompletableFuture<DescribeStoreResponse> describe(String store) {
+    return caller.call(
+        StoreServiceGrpc.getDescribeStoreMethod(),
+        DescribeStoreRequest.newBuilder().setName(store).setSelfOnly(true).build(),
+        WriteKind.READ,
+        store,
+        CallSettings.of(REFRESH_DEADLINE_NANOS, RetryPolicy.never()));
+  }
+
   /** Of all stores. */
-  private Set<ServerAddress> leaders() {
+  private Set<ServerAddress> nodes() {
     return stores.values().stream()
-        .flatMap(route -> route.table.leaders().stream())
+        .flatMap(route -> route.table.nodes().stream())
         .collect(Collectors.toSet());
   }
 

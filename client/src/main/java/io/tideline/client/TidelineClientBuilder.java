@@ -36,12 +36,14 @@ public final class TidelineClientBuilder {
   TidelineClientBuilder() {}
 
   /**
-   * Adds addresses of nodes, "host:port" or "host" (port 7420). Any node serves any call; several
-   * keep the client going while one is down, and share its calls.
+   * Adds addresses of nodes, "host:port" or "host" (port 7420), also several with commas. Any node
+   * serves any call; several keep the client going while one is down, and share its calls.
    */
   public TidelineClientBuilder addresses(String... addresses) {
     for (String address : addresses) {
-      this.addresses.add(ServerAddress.parse(address));
+      for (String one : address.split(",", -1)) {
+        this.addresses.add(ServerAddress.parse(one));
+      }
     }
     return this;
   }

@@ -22,6 +22,10 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
   private static final MethodDescriptor<ListUserConversationsRequest, ByteString> LIST =
       EntryPages.unparsed(UserServiceGrpc.getListUserConversationsMethod());
 
+  UserCalls through(StoreCalls routed) {
+    return new UserCalls(core, routed, user);
+  }
+
   CompletableFuture<DevicePage> sync(DevicePosition position, int limit) {
     return core.caller()
         .read(
@@ -71,9 +75,21 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
     if (filter != null) {
       request.setMembershipFilter(WireValues.toWire(filter));
     }
-    ByteString reply = calls.read(LIST, request.build());
-    return ConversationPages.listing(
-        WireConversations.read(calls.store(), reply, calls.settings()::saw));
+    RepeatedPage page =
+        new RepeatedPage(
+            core.caller(), calls.settings(), settings -> list(request.build(), settings));
+    return ConversationPages.listing(Caller.await(page.fetch(), false));
+  }
+
+  private CompletableFuture<ConversationPage> list(
+      ListUserConversationsRequest request, CallSettings settings) {
+    return core.caller()
+        .read(
+            LIST,
+            request,
+            calls.store(),
+            settings,
+            reply -> WireConversations.read(calls.store(), reply, settings::saw));
   }
 
   UnreadTotal unread(@Nullable Filter filter) {

@@ -88,7 +88,9 @@ class RouteTableTest {
 
     assertThat(leaders(table, "a", "h")).isEqualTo("1 2");
     assertThat(table.with(ofOne)).isSameAs(table);
-    assertThat(table.with(List.of(partition(3, 1, "", "", ""))).leaders()).as("merged").isEmpty();
+    assertThat(table.with(List.of(partition(3, 1, "", "", ""))).leaderOf(Identifier.of("z")))
+        .as("merged")
+        .isNull();
   }
 
   @Test
@@ -153,12 +155,15 @@ class RouteTableTest {
         .setMembershipVersion(membershipVersion)
         .setStartKey(key(start))
         .setEndKey(key(end))
-        .addReplicas(
-            ReplicaDescriptor.newBuilder()
-                .setNodeId(leader.isEmpty() ? "node-0" : leader)
-                .setGrpcAddress(leader + ":1"))
+        .addReplicas(replica("node-1"))
+        .addReplicas(replica("node-2"))
+        .addReplicas(replica(leader.isEmpty() ? "node-1" : leader))
         .setLeaderNodeId(leader)
         .build();
+  }
+
+  private static ReplicaDescriptor replica(String node) {
+    return ReplicaDescriptor.newBuilder().setNodeId(node).setGrpcAddress(node + ":1").build();
   }
 
   private static ByteString key(String text) {

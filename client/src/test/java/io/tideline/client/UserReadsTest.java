@@ -78,7 +78,7 @@ class UserReadsTest {
       other.faults().clear();
       unnamed.faults().always("SyncInbox", () -> Fault.refuse(Status.Code.UNAVAILABLE));
       await()
-          .ignoreException(TidelineException.class)
+          .ignoreExceptionsMatching(UserReadsTest::isUnavailable)
           .until(
               () -> {
                 sync();
@@ -173,6 +173,10 @@ class UserReadsTest {
     return reply.build();
   }
 
+  private static boolean isUnavailable(Throwable error) {
+    return error instanceof TidelineException refusal && refusal.isRetryable();
+  }
+
   private void sync() {
     chat.sync("ana", DevicePosition.NOW);
   }
@@ -180,7 +184,7 @@ class UserReadsTest {
   private static void repeatUntilReceived(FakeServer node, String method, Runnable call) {
     await()
         .pollInterval(Duration.ofMillis(10))
-        .ignoreException(TidelineException.class)
+        .ignoreExceptionsMatching(UserReadsTest::isUnavailable)
         .until(
             () -> {
               call.run();

@@ -114,6 +114,7 @@ final class ArchitectureTest {
   private static final PackageOrder RAFT =
       new PackageOrder(SERVER + ".raft")
           .layer(PARENT)
+          .layer("barrier")
           .layer("election")
           .layer("storage")
           .layer("transport")

@@ -399,6 +399,13 @@ class ReplicaRepairTest {
     Engine engine = ((PartitionReplica) replica(node, chat)).engine();
     engine.flush().get();
     engine.awaitQuiescence();
+    Path directory = nodes.cluster.data(node).resolve("partitions").resolve(Long.toString(chat));
+    await("the compacted tables are deleted")
+        .atMost(LONG)
+        .until(
+            () ->
+                directory.toFile().list((_, name) -> name.endsWith(".sst")).length
+                    == engine.stats().tables());
     flipMiddle(largest(node, chat, ".sst"));
   }
 

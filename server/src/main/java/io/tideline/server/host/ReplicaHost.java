@@ -662,6 +662,7 @@ public final class ReplicaHost implements AutoCloseable {
   public void bindTo(NodeMetrics metrics, EngineResources resources) {
     IndexMetrics.bind(indexes, metrics);
     reclaimSchedule.bindTo(metrics);
+    groups.bindTo(metrics);
     metrics.counter(
         "tideline.entries.written",
         "Entries written by the partitions that this node leads",

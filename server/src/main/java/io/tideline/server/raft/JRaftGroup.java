@@ -226,7 +226,9 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
 
   @Override
   public void readIndex(Consumer<@Nullable String> done) {
-    running.readIndex(ReadOnlyOption.ReadOnlySafe, done);
+    Incarnation now = running;
+    now.barrier()
+        .await(() -> done.accept(null), () -> now.readIndex(ReadOnlyOption.ReadOnlySafe, done));
   }
 
   @Override

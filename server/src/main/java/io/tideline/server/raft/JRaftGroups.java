@@ -34,6 +34,9 @@ import io.tideline.server.clock.Scheduler;
 import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.GroupMeta;
 import io.tideline.server.log.LogGroup;
+import io.tideline.server.metrics.NodeMetrics;
+import io.tideline.server.raft.barrier.GroupBarrier;
+import io.tideline.server.raft.barrier.ReadBarriers;
 import io.tideline.server.raft.election.ApplyBacklog;
 import io.tideline.server.raft.election.LeaderContact;
 import io.tideline.server.raft.election.LeaderLease;
@@ -79,6 +82,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -160,6 +164,8 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   private final OrderedAppendProcessor append;
   private final PeerLinks links;
   private final SharedHeartbeats heartbeats;
+  private final ReadBarriers barriers;
+  private final LongAdder storedEntries = new LongAdder();
   private final Periodic heartbeatRounds;
   private final AtomicBoolean isClosed = new AtomicBoolean();
   private final MonotonicClock monotonic;
@@ -183,9 +189,12 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
       OrderedAppendProcessor append,
       PeerLinks links,
       SharedHeartbeats heartbeats,
+      SharedClient client,
+      ReadBarriers barriers,
       MonotonicClock monotonic) {
     this.monotonic = monotonic;
-    this.client = new SharedClient(monotonic);
+    this.client = client;
+    this.barriers = barriers;
     this.leaseReads = leaseReads;
     this.open = open;
     this.append = append;
@@ -206,7 +215,10 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             Thread.ofPlatform().name("raft-heartbeats").daemon(),
             heartbeats.intervalMillis(),
             heartbeats.intervalMillis(),
-            () -> heartbeats.sendRound(client));
+            () -> {
+              heartbeats.sendRound(client);
+              barriers.tick();
+            });
   }
 
   /**
@@ -247,8 +259,11 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     OpenGroups open = new OpenGroups(log, names, nodeId);
     SharedHeartbeats heartbeats =
         new SharedHeartbeats(nodeId, electionTimeout.toMillis() / HEARTBEATS, monotonic);
+    SharedClient client = new SharedClient(monotonic);
+    ReadBarriers barriers = new ReadBarriers(nodeId, client, Scheduler.REAL);
     OrderedAppendProcessor append =
-        registerProcessors(server, new NodeName(clusterId, nodeId), open, heartbeats, security);
+        registerProcessors(
+            server, new NodeName(clusterId, nodeId), open, heartbeats, barriers, security);
     try {
       if (!server.init(null)) {
         throw new IOException("cannot listen on Raft address " + address);
@@ -272,6 +287,8 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             append,
             new PeerLinks(clusterId, addresses, security, monotonic),
             heartbeats,
+            client,
+            barriers,
             monotonic);
     groups.supervisor.start();
     return groups;
@@ -297,6 +314,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
       NodeName self,
       OpenGroups open,
       SharedHeartbeats heartbeats,
+      ReadBarriers barriers,
       ChannelSecurity security) {
     ProtobufMsgFactory.load();
     if (!(RpcFactoryHelper.rpcFactory() instanceof SharedRpcFactory)) {
@@ -319,7 +337,9 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             security.guarded(
                 new MemberProcessors.Snapshots(threads, open), InstallSnapshotRequest::getServerId))
         .forEach(server::registerProcessor);
-    server.registerProcessor(heartbeats.processor(security, SignsOfLife.pings(threads, self)));
+    server.registerProcessor(
+        barriers.processor(
+            security, heartbeats.processor(security, SignsOfLife.pings(threads, self))));
     return append;
   }
 
@@ -539,7 +559,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
       long partitionId,
       PeerId member,
       List<PeerId> voters,
-      ReplicatedState state,
+      SupervisedState state,
       LogCut logCut,
       GroupMetaStorage meta,
       Rejoin rejoin,
@@ -596,7 +616,32 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     client.sending(node);
     client.keepLinks();
     heartbeats.add(node, client);
-    return new Incarnation(node, client, logStorage, stateMachine);
+    GroupBarrier barrier = barriers.add(node, state::ledTerm, rejoin::withholdsVotes);
+    logStorage.onStored(
+        (last, count) -> {
+          storedEntries.add(count);
+          barrier.stored(last);
+        });
+    return new Incarnation(node, client, logStorage, stateMachine, barrier);
+  }
+
+  public void bindTo(NodeMetrics metrics) {
+    metrics.counter(
+        "tideline.raft.requests",
+        "Requests sent to other nodes' Raft ports; each has one answer",
+        links::requests);
+    metrics.counter(
+        "tideline.raft.barriers",
+        "Those requests that confirm reads or announce commits of many partitions",
+        barriers::messages);
+    metrics.counter(
+        "tideline.raft.read.fallbacks",
+        "Rounds that confirmed the reads of a single partition",
+        barriers::fallbacks);
+    metrics.counter(
+        "tideline.raft.entries",
+        "Log entries that this node has stored, as leader or follower",
+        storedEntries::sum);
   }
 
   /** As {@link SharedHeartbeats#stretchForLearners}; {@code rounds} must not block. */

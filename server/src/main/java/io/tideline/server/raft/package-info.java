@@ -6,8 +6,9 @@
  * engine, so saving one writes no data. At start a synthetic snapshot gives JRaft the position of
  * the last flush, so only later entries are applied again.
  *
- * <p>This package opens, supervises and closes groups. Below it are {@code election}, then {@code
- * transport} and {@code storage}, then {@code jraft}; none of them uses a package above it.
+ * <p>This package opens, supervises and closes groups. Below it are {@code barrier} and {@code
+ * election}, then {@code transport} and {@code storage}, then {@code jraft}; none of them uses a
+ * package above it.
  *
  * <p>Start reading at {@link io.tideline.server.raft.JRaftGroups}, then {@code JRaftGroup}.
  *

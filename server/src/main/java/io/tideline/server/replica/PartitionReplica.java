@@ -169,7 +169,8 @@ public final class PartitionReplica implements Replica, AutoCloseable {
             view ->
                 stateMachine
                     .idFloor()
-                    .attachTo(leads() ? load.read(view) : load.readAsFollower(view)));
+                    .attachTo(leads() ? load.read(view) : load.readAsFollower(view)),
+            context.monotonic());
     this.sealedReads = new SealedReads(stateMachine, successors);
   }
 

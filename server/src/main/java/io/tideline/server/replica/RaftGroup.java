@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  */
 public interface RaftGroup extends AutoCloseable {
 
+  /** Begins the problem of a {@link #readIndex} that should succeed in a moment. */
+  String PASSING = "the group is changing: ";
+
   /**
    * Hands an entry to the log. Does not block.
    *

@@ -2,6 +2,8 @@ package io.tideline.server.replica;
 
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.ReadView;
+import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Timeout;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -20,10 +22,15 @@ final class ReplicaReads {
 
   static final long RETRY_MILLIS = 100;
 
+  /** So short that the node waits out a hand-over or a split itself. */
+  private static final long PASSING_MILLIS = 20;
+
+  /** A partition that refuses for longer is down, and waiting would only delay its callers. */
+  private static final long PASSES_WITHIN_MILLIS = 1_000;
+
   /**
-   * How long a session waits for what it has seen to be applied here, before the leader is asked.
-   * Where others write, the next entries bring it within milliseconds; where nobody does, a member
-   * hears what was committed with the next heartbeat, and asking is faster than that.
+   * How long a session waits for what it has seen to be applied here, before the leader is asked. A
+   * commit notice usually brings it within milliseconds.
    */
   static final long SESSION_WAIT_MILLIS = 20;
 
@@ -39,6 +46,10 @@ final class ReplicaReads {
   private final ReadGate linearizable;
   private final ReadGate leased;
   private final AppliedWaiters waiters;
+  private final MonotonicClock monotonic;
+
+  /** Begins with the first refusal after a successful read. A race only changes a hint. */
+  private volatile @Nullable Timeout passing;
 
   /**
    * @param waiters told by the apply thread of each entry
@@ -56,7 +67,9 @@ final class ReplicaReads {
       AppliedWaiters waiters,
       Supplier<@Nullable Refusal> stopped,
       BooleanSupplier established,
-      UnaryOperator<ReadView> counted) {
+      UnaryOperator<ReadView> counted,
+      MonotonicClock monotonic) {
+    this.monotonic = monotonic;
     this.partitionId = partitionId;
     this.group = group;
     this.engine = engine;
@@ -141,7 +154,7 @@ final class ReplicaReads {
           Refusal.of(
               Refusal.Reason.UNAVAILABLE,
               "partition " + partitionId + " is starting or electing",
-              RETRY_MILLIS));
+              passingHint()));
     }
     if (group.isAloneAndCurrent()) {
       return CompletableFuture.completedFuture(view(dueIndex));
@@ -149,6 +162,9 @@ final class ReplicaReads {
     CompletableFuture<ReadOutcome> result = new CompletableFuture<>();
     gate.enter(
         problem -> {
+          if (problem == null) {
+            passing = null;
+          }
           try {
             result.complete(
                 problem == null ? view(dueIndex) : new ReadOutcome.Refused(noReadIndex(problem)));
@@ -166,7 +182,8 @@ final class ReplicaReads {
    */
   private ReadOutcome view(long dueIndex) {
     Refusal refusal = stopped.get();
-    if (refusal == null && dueIndex > 0 && appliedIndex() < dueIndex) {
+    // The engine first, because the group may have to wait for its lock.
+    if (refusal == null && dueIndex > 0 && engineIndex() < dueIndex && appliedIndex() < dueIndex) {
       refusal = behindSession(dueIndex);
     }
     if (refusal != null) {
@@ -199,8 +216,20 @@ final class ReplicaReads {
     return CompletableFuture.completedFuture(new ReadOutcome.Refused(refusal));
   }
 
-  private static Refusal noReadIndex(String problem) {
-    return Refusal.of(Refusal.Reason.UNAVAILABLE, "no read index: " + problem, RETRY_MILLIS);
+  private long passingHint() {
+    Timeout end = passing;
+    if (end == null) {
+      end = monotonic.after(PASSES_WITHIN_MILLIS, TimeUnit.MILLISECONDS);
+      passing = end;
+    }
+    return end.isExpired() ? RETRY_MILLIS : PASSING_MILLIS;
+  }
+
+  private Refusal noReadIndex(String problem) {
+    return Refusal.of(
+        Refusal.Reason.UNAVAILABLE,
+        "no read index: " + problem,
+        problem.startsWith(RaftGroup.PASSING) ? passingHint() : RETRY_MILLIS);
   }
 
   private Refusal behindSession(long dueIndex) {

@@ -250,15 +250,16 @@ final class ReplicaStateMachine implements ReplicatedState {
   }
 
   /**
-   * Others learn with the next message that an entry is committed, which may come a second later if
-   * no more entries follow. A read index sends one at once. It says nothing to a member whose
-   * answer to the entry has not arrived, as is usual for the slower one, so more follow.
+   * A node of 0.5 takes no commit notices. It learns with the next message that an entry is
+   * committed, which may come a second later if no more entries follow. A read index by lease sends
+   * one at once, unless there is a lease. It says nothing to a member whose answer to the entry has
+   * not arrived, as is usual for the slower one, so more follow.
    */
   private void tellOthers() {
     if (leads()) {
       for (long millis : COMMIT_NEWS_MILLIS) {
         CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, context.answers())
-            .execute(() -> joined.join().readIndex(problem -> {}));
+            .execute(() -> joined.join().readIndexByLease(problem -> {}));
       }
     }
   }

@@ -292,8 +292,8 @@ final class RaftHosts implements AutoCloseable {
   }
 
   /**
-   * As {@link #applied}, for a test that waits for a follower. A follower learns of the last commit
-   * with the next heartbeat, a second later. So this has the leader send one now, as a read does.
+   * As {@link #applied}, for a test that waits for a follower. It also has the leader send a
+   * heartbeat now, as JRaft's own read index does without a lease.
    */
   List<String> appliedSoon(Host host, long group) {
     announceCommits(group);
@@ -304,7 +304,7 @@ final class RaftHosts implements AutoCloseable {
   void announceCommits(long group) {
     for (Host host : hosts) {
       if (!host.closed && host.groups.get(group).leads()) {
-        host.groups.get(group).readIndex(_ -> {});
+        host.groups.get(group).readIndexByLease(_ -> {});
       }
     }
   }

@@ -575,7 +575,11 @@ final class ReplicatedGroupsTest {
               return null;
             }));
     CompletableFuture<String> answer = new CompletableFuture<>();
-    leader.groups.get(1L).readIndex(problem -> answer.complete(problem == null ? "ok" : problem));
+    // Without a lease, this takes JRaft's own round.
+    leader
+        .groups
+        .get(1L)
+        .readIndexByLease(problem -> answer.complete(problem == null ? "ok" : problem));
     assertThat(answer.get(SOON.toSeconds(), TimeUnit.SECONDS)).isEqualTo("ok");
     assertThat(asked).hasValueGreaterThanOrEqualTo(2);
     field.set(node, replicators);

@@ -9,6 +9,7 @@ import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.server.clock.ManualScheduler;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ class ReplicaReadsTest {
   private final FakeGroup group = new FakeGroup();
   private final AppliedWaiters waiters = new AppliedWaiters();
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+  private final ManualScheduler clock = new ManualScheduler();
   private EngineResources resources;
   private Engine engine;
   private ReplicaReads reads;
@@ -56,7 +58,8 @@ class ReplicaReadsTest {
             waiters,
             () -> null,
             () -> true,
-            view -> view);
+            view -> view,
+            clock);
   }
 
   @AfterEach
@@ -73,6 +76,25 @@ class ReplicaReadsTest {
     group.behindMillis = BOUND_MILLIS;
     assertThat(shown(reads.read(new Freshness.Applied(10)))).isEqualTo(10);
     assertThat(group.questions()).isEmpty();
+  }
+
+  @Test
+  void aHandOverIsWorthWaitingForButATimeoutOrALastingRefusalIsNot() {
+    assertThat(hintAfter("timed out")).isEqualTo(100);
+    assertThat(hintAfter(RaftGroup.PASSING)).isEqualTo(20);
+    clock.advance(1_001);
+    assertThat(hintAfter(RaftGroup.PASSING)).isEqualTo(100);
+
+    CompletableFuture<ReadOutcome> read = reads.read(Freshness.LINEARIZABLE);
+    group.questions().getLast().accept(null);
+    assertThat(shown(read)).isEqualTo(10);
+    assertThat(hintAfter(RaftGroup.PASSING)).isEqualTo(20);
+  }
+
+  private long hintAfter(String problem) {
+    CompletableFuture<ReadOutcome> read = reads.read(Freshness.LINEARIZABLE);
+    group.questions().getLast().accept(problem);
+    return ((ReadOutcome.Refused) read.join()).refusal().retryAfterMillis();
   }
 
   @Test

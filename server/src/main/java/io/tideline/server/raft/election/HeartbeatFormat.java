@@ -2,12 +2,10 @@ package io.tideline.server.raft.election;
 
 import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.Message;
-import com.google.protobuf.UnknownFieldSet;
 import io.tideline.server.command.format.BinaryReader;
 import io.tideline.server.command.format.BinaryWriter;
 import io.tideline.server.command.format.FormatException;
+import io.tideline.server.raft.transport.Pings;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -28,8 +26,7 @@ import java.util.List;
  */
 final class HeartbeatFormat {
 
-  private static final int CONTENT_FIELD = 1_000;
-  private static final int SENDER_FIELD = 1_001;
+  static final int CONTENT_FIELD = 1_000;
 
   /** Says that the sender still leads a group in this term, and has committed nothing further. */
   record Heartbeat(String groupId, long incarnation, long term, long committedIndex) {}
@@ -44,26 +41,11 @@ final class HeartbeatFormat {
           .putLong(heartbeat.term())
           .putLong(heartbeat.committedIndex());
     }
-    return PingRequest.newBuilder()
-        .setSendTimestamp(0)
-        .setUnknownFields(
-            UnknownFieldSet.newBuilder()
-                .mergeLengthDelimitedField(CONTENT_FIELD, ByteString.copyFrom(out.toByteArray()))
-                .mergeLengthDelimitedField(SENDER_FIELD, ByteString.copyFromUtf8(senderId))
-                .build())
-        .build();
+    return Pings.request(senderId, CONTENT_FIELD, out.toByteArray());
   }
 
-  static boolean hasHeartbeats(PingRequest ping) {
-    return ping.getUnknownFields().hasField(CONTENT_FIELD);
-  }
-
-  static String senderId(PingRequest ping) {
-    return field(ping, SENDER_FIELD).toStringUtf8();
-  }
-
-  static List<Heartbeat> heartbeats(PingRequest ping) throws FormatException {
-    BinaryReader in = new BinaryReader(field(ping, CONTENT_FIELD).toByteArray());
+  static List<Heartbeat> heartbeats(byte[] content) throws FormatException {
+    BinaryReader in = new BinaryReader(content);
     List<Heartbeat> heartbeats = new ArrayList<>();
     while (in.remaining() > 0) {
       String groupId = new String(in.readBytes(), StandardCharsets.US_ASCII);
@@ -72,23 +54,7 @@ final class HeartbeatFormat {
     return heartbeats;
   }
 
-  static ErrorResponse answer(BitSet accepted) {
-    return ErrorResponse.newBuilder()
-        .setErrorCode(0)
-        .setUnknownFields(
-            UnknownFieldSet.newBuilder()
-                .mergeLengthDelimitedField(
-                    CONTENT_FIELD, ByteString.copyFrom(accepted.toByteArray()))
-                .build())
-        .build();
-  }
-
   static BitSet accepted(ErrorResponse answer) {
-    return BitSet.valueOf(field(answer, CONTENT_FIELD).toByteArray());
-  }
-
-  private static ByteString field(Message message, int number) {
-    List<ByteString> values = message.getUnknownFields().getField(number).getLengthDelimitedList();
-    return values.isEmpty() ? ByteString.EMPTY : values.getFirst();
+    return BitSet.valueOf(Pings.content(answer, CONTENT_FIELD));
   }
 }

@@ -2,18 +2,16 @@ package io.tideline.server.raft.election;
 
 import com.alipay.sofa.jraft.error.RemotingException;
 import com.alipay.sofa.jraft.rpc.InvokeCallback;
-import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
-import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.command.format.FormatException;
 import io.tideline.server.raft.election.GroupHeartbeats.Outgoing;
 import io.tideline.server.raft.election.HeartbeatFormat.Heartbeat;
-import io.tideline.server.raft.jraft.JRaftProcess;
 import io.tideline.server.raft.transport.ChannelSecurity;
+import io.tideline.server.raft.transport.Pings;
 import io.tideline.server.raft.transport.SharedClient;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -24,8 +22,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends the heartbeats of all idle groups as one message to each node. JRaft sends a message for
@@ -52,8 +48,6 @@ public final class SharedHeartbeats {
 
   /** JRaft's own heartbeats have taken over by then. */
   private static final int TIMEOUT_INTERVALS = 2;
-
-  private static final Logger LOG = LoggerFactory.getLogger(SharedHeartbeats.class);
 
   private final String nodeId;
   private final long intervalMillis;
@@ -142,35 +136,16 @@ public final class SharedHeartbeats {
   /** Answers the pings that carry heartbeats, and passes on the others, which name no sender. */
   public RpcProcessor<PingRequest> processor(
       ChannelSecurity security, RpcProcessor<PingRequest> others) {
-    RpcProcessor<PingRequest> guarded =
-        security.guarded(
-            new PingRequestProcessor(JRaftProcess.executor()) {
-              @Override
-              public void handleRequest(RpcContext call, PingRequest ping) {
-                call.sendResponse(HeartbeatFormat.answer(receive(ping)));
-              }
-            },
-            ping -> HeartbeatFormat.senderId(ping) + ":");
-    return new PingRequestProcessor(JRaftProcess.executor()) {
-      @Override
-      public void handleRequest(RpcContext call, PingRequest ping) {
-        (HeartbeatFormat.hasHeartbeats(ping) ? guarded : others).handleRequest(call, ping);
-      }
-    };
+    return Pings.processor(HeartbeatFormat.CONTENT_FIELD, this::receive, security, others);
   }
 
-  private BitSet receive(PingRequest ping) {
-    String senderId = HeartbeatFormat.senderId(ping);
+  private byte[] receive(String senderId, byte[] content) throws FormatException {
     BitSet accepted = new BitSet();
-    try {
-      List<Heartbeat> heartbeats = HeartbeatFormat.heartbeats(ping);
-      for (int i = 0; i < heartbeats.size(); i++) {
-        GroupHeartbeats group = groups.get(heartbeats.get(i).groupId());
-        accepted.set(i, group != null && group.accept(senderId, heartbeats.get(i)));
-      }
-    } catch (FormatException e) {
-      LOG.warn("refused malformed heartbeats: {}", e.getMessage());
+    List<Heartbeat> heartbeats = HeartbeatFormat.heartbeats(content);
+    for (int i = 0; i < heartbeats.size(); i++) {
+      GroupHeartbeats group = groups.get(heartbeats.get(i).groupId());
+      accepted.set(i, group != null && group.accept(senderId, heartbeats.get(i)));
     }
-    return accepted;
+    return accepted.toByteArray();
   }
 }

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class PrivateFields {
 
   private static final VarHandle LOG = field(NodeImpl.class, "logManager", LogManager.class);
+  private static final VarHandle APPLIER = field(NodeImpl.class, "fsmCaller", FSMCaller.class);
   private static final VarHandle SERVICE =
       field(NodeImpl.class, "readOnlyService", ReadOnlyService.class);
   private static final VarHandle SCANNER =
@@ -46,6 +47,10 @@ final class PrivateFields {
 
   static LogManager logManager(NodeImpl node) {
     return (LogManager) LOG.get(node);
+  }
+
+  static FSMCaller applier(NodeImpl node) {
+    return (FSMCaller) APPLIER.get(node);
   }
 
   /** Null while the node is starting. */

@@ -6,6 +6,7 @@ import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.option.LogStorageOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
+import io.tideline.lsm.LogPosition;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.LogFullException;
@@ -20,6 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,6 +56,7 @@ public final class GroupLogStorage implements LogStorage {
   private final Condition closing = lock.newCondition();
   private boolean closed;
   private volatile boolean waiting;
+  private volatile ObjIntConsumer<LogPosition> onStored = (_, _) -> {};
 
   /** JRaft's own; it knows the last snapshot. Set before the node runs. */
   private @Nullable ConfigurationManager configurations;
@@ -84,6 +87,11 @@ public final class GroupLogStorage implements LogStorage {
       failed.accept(e);
       return false;
     }
+  }
+
+  /** Tells of the last entry and the size of each append, on the log thread, once it is durable. */
+  public void onStored(ObjIntConsumer<LogPosition> listener) {
+    onStored = listener;
   }
 
   /** Whether entries wait for disk space, so that nothing can be committed here. */
@@ -162,6 +170,10 @@ public final class GroupLogStorage implements LogStorage {
       boolean isStored = awaitWithSpace(() -> group.append(first, stored));
       if (isJoint) {
         Failpoint.MOVE_JOINT.pass();
+      }
+      if (isStored) {
+        onStored.accept(
+            new LogPosition(first + stored.size() - 1, stored.getLast().term()), stored.size());
       }
       return isStored ? entries.size() : 0;
     } catch (IOException e) {

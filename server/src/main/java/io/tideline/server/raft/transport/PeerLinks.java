@@ -27,6 +27,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +78,7 @@ public final class PeerLinks implements AutoCloseable {
   private final Executor threads = JRaftProcess.executor();
   private final Map<Endpoint, PeerLink> links = new ConcurrentHashMap<>();
   private final Set<Listener> listeners = ConcurrentHashMap.newKeySet();
+  private final LongAdder requests = new LongAdder();
   private final AtomicBoolean ticking = new AtomicBoolean();
   private final ScheduledExecutorService timer =
       new ScheduledThreadPoolExecutor(
@@ -185,6 +187,11 @@ public final class PeerLinks implements AutoCloseable {
     return longest;
   }
 
+  /** How many requests all links have sent. */
+  public long requests() {
+    return requests.sum();
+  }
+
   private PeerLink newLink(Endpoint endpoint) {
     return new PeerLink(
         endpoint,
@@ -284,6 +291,7 @@ public final class PeerLinks implements AutoCloseable {
         int timeoutMillis,
         @Nullable Runnable written)
         throws RemotingException {
+      requests.increment();
       InvokeContext context = checked();
       if (written != null) {
         context.put(WRITTEN, written);

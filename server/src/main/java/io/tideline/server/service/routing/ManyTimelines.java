@@ -10,6 +10,7 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.replica.Partition;
+import io.tideline.server.replica.ReadOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.CallErrors;
@@ -29,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -76,6 +78,12 @@ public final class ManyTimelines implements AutoCloseable {
 
   /** A partition's share of a reply's bytes does not fall below this: some usual entries. */
   private static final int SHARE_BYTES_MIN = 4 << 10;
+
+  /** One slice of work. A thread for each of their partitions would cost more than it saves. */
+  private static final int ONE_THREAD_TIMELINES_MAX = 64;
+
+  /** A timeline by its place in the request, with the view of its partition. */
+  private record Place(ReadView view, int index) {}
 
   private final StoreDescriptor store;
   private final CallContext context;
@@ -194,7 +202,16 @@ public final class ManyTimelines implements AutoCloseable {
       throws InterruptedException {
     openViews();
     List<Runnable> tasks = new ArrayList<>();
-    views.forEach((partition, view) -> tasks.add(() -> read(hint, reader, partition, view)));
+    List<Place> few = new ArrayList<>();
+    views.forEach(
+        (partition, view) -> {
+          List<Place> places = keys.size() <= ONE_THREAD_TIMELINES_MAX ? few : new ArrayList<>();
+          if (places.isEmpty()) {
+            tasks.add(() -> read(hint, reader, places));
+          }
+          Objects.requireNonNull(groups.get(partition))
+              .forEach(place -> places.add(new Place(view, place)));
+        });
     runAll(tasks);
     FailureException why = ended;
     if (why != null) {
@@ -319,46 +336,54 @@ public final class ManyTimelines implements AutoCloseable {
     }
   }
 
-  private void openViews() throws InterruptedException {
+  private void openViews() {
     keepTimeToAnswer();
-    List<Runnable> tasks = new ArrayList<>();
+    // All are asked before any is awaited, so that they share their messages to other nodes.
+    Map<Partition, CompletableFuture<ReadOutcome>> asked = new LinkedHashMap<>();
     groups.forEach(
-        (partition, places) ->
-            tasks.add(
-                () -> {
-                  try {
-                    ReadView view = reads.view(partition);
-                    synchronized (views) {
-                      views.put(partition, view);
-                    }
-                  } catch (Exception e) {
-                    fail(places, e);
-                  }
-                }));
-    runAll(tasks);
+        (partition, places) -> {
+          try {
+            asked.put(partition, reads.ask(partition));
+          } catch (MemoryOnly.Miss wouldWait) {
+            asked.values().forEach(Reads::closeWhenReady);
+            throw wouldWait;
+          } catch (RuntimeException e) {
+            fail(places, e);
+          }
+        });
+    keepTimeToAnswer(); // Anew: asking may have waited for the lock of one partition.
+    asked.forEach(
+        (partition, view) -> {
+          try {
+            views.put(partition, reads.view(partition, view));
+          } catch (Exception e) {
+            fail(Objects.requireNonNull(groups.get(partition)), e);
+          }
+        });
   }
 
-  private void read(TimelineHint hint, TimelineReader reader, Partition partition, ReadView view) {
-    List<Integer> places = Objects.requireNonNull(groups.get(partition));
+  private void read(TimelineHint hint, TimelineReader reader, List<Place> places) {
     try (Pace pace = new Pace(context)) {
       Prefetch.forEach(
           places,
           place -> {
             context.refuseIfOver();
-            hint.read(view, place);
+            hint.read(place.view, place.index);
           },
           place -> {
             pace.work(Pace.TIMELINE_BYTES);
             try {
-              reader.read(view, place, pace);
-            } catch (IOException damaged) {
-              fail(List.of(place), damaged);
+              reader.read(place.view, place.index, pace);
+            } catch (FailureException ofTheCall) {
+              throw ofTheCall;
+            } catch (IOException | RuntimeException e) {
+              fail(List.of(place.index), e);
             }
           });
     } catch (FailureException e) {
       ended = e;
     } catch (Exception e) {
-      fail(places, e);
+      fail(places.stream().map(Place::index).toList(), e);
     }
   }
 

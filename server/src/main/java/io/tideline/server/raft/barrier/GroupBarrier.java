@@ -1,0 +1,272 @@
+package io.tideline.server.raft.barrier;
+
+import com.alipay.sofa.jraft.conf.Configuration;
+import com.alipay.sofa.jraft.conf.ConfigurationEntry;
+import com.alipay.sofa.jraft.core.State;
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.tideline.lsm.LogPosition;
+import io.tideline.server.raft.barrier.BarrierFormat.Question;
+import io.tideline.server.raft.election.MemberNode;
+import io.tideline.server.raft.jraft.JRaftProcess;
+import io.tideline.server.raft.jraft.NodeFacts;
+import io.tideline.server.raft.jraft.Progress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One JRaft node's part in {@link ReadBarriers}. It never waits for the node's lock, which may be
+ * held for as long as a disk hangs.
+ *
+ * <p>Threading: safe for many threads. No lock is held while calling back.
+ */
+public final class GroupBarrier {
+
+  /** Two voters are a majority of at most so many. */
+  private static final int VOTERS_MAX = 3;
+
+  /** This member's view under the node's lock, while the membership is committed and stable. */
+  private record View(long term, PeerId leader, Configuration members, long committedIndex) {}
+
+  private final ReadBarriers barriers;
+  private final MemberNode node;
+  private final PeerId self;
+  private final Progress progress;
+  private final LongSupplier ledTerm;
+  private final BooleanSupplier withholdsVotes;
+  private final CommitNotices notices = new CommitNotices();
+
+  /** Those that have not ended; mostly none or one. */
+  private final Set<Read> reads = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean isClosed;
+
+  /** False if the group had no other member when it last announced a commit. */
+  private volatile boolean isShared = true;
+
+  GroupBarrier(
+      ReadBarriers barriers,
+      MemberNode node,
+      LongSupplier ledTerm,
+      BooleanSupplier withholdsVotes) {
+    this.barriers = barriers;
+    this.node = node;
+    this.self = node.getServerId();
+    this.progress = new Progress(node);
+    this.ledTerm = ledTerm;
+    this.withholdsVotes = withholdsVotes;
+    progress.onApplied(this::applied);
+  }
+
+  /**
+   * Runs exactly one of two tasks, on any thread.
+   *
+   * @param confirmed once all that was acknowledged before this call is applied here
+   * @param fallback if that cannot be found out this way
+   */
+  public void await(Runnable confirmed, Runnable fallback) {
+    View view = view();
+    List<PeerId> asked = new ArrayList<>(VOTERS_MAX);
+    if (view != null && view.members.size() <= VOTERS_MAX && view.members.contains(self)) {
+      asked.addAll(leads(view) ? view.members.getPeers() : List.of(view.leader));
+      asked.remove(self);
+    }
+    Read read = new Read(asked.size(), confirmed, fallback);
+    reads.add(read);
+    if (view == null || asked.isEmpty() || isClosed) {
+      read.giveUp();
+      return;
+    }
+    for (PeerId member : asked) {
+      barriers.peer(member).ask(question(view, member), read);
+    }
+  }
+
+  /** The log has got entries up to here, durably. */
+  public void stored(LogPosition last) {
+    progress.commit(notices.stored(last.term(), last.index()));
+  }
+
+  /** The node ends. */
+  public void close() {
+    isClosed = true;
+    barriers.remove(node.getGroupId(), this);
+    reads.forEach(Read::giveUp);
+  }
+
+  /** Leaves the reads to JRaft that have waited since the last tick. */
+  void tick() {
+    isShared = true;
+    for (Read read : reads) {
+      if (read.isOld) {
+        read.giveUp();
+      }
+      read.isOld = true;
+    }
+  }
+
+  /** Queues the commit index for all other members. False if the lock was not free. */
+  boolean announce() {
+    return node.unlessLocked(
+        () -> {
+          View view = viewUnderLock();
+          if (view != null && leads(view)) {
+            isShared = view.members.size() + view.members.getLearners().size() > 1;
+            for (PeerId member : node.members()) {
+              if (!member.equals(self)) {
+                barriers.peer(member).tell(question(view, member));
+              }
+            }
+          }
+          return true;
+        },
+        false);
+  }
+
+  /** The index that the sender's read must await, or {@link BarrierFormat#NONE}. */
+  long answer(String senderId, Question question) {
+    if (question.receiverIncarnation() != self.getIdx() || withholdsVotes.getAsBoolean()) {
+      return BarrierFormat.NONE;
+    }
+    boolean isOfLeader = question.committedIndex() != BarrierFormat.NONE;
+    if (isOfLeader) {
+      progress.commit(notices.told(question.term(), question.committedIndex()));
+    }
+    View view = view();
+    if (view == null || view.term != question.term()) {
+      return BarrierFormat.NONE;
+    }
+    if (isOfLeader) {
+      return isSender(view.leader, senderId, question)
+          ? question.committedIndex()
+          : BarrierFormat.NONE;
+    }
+    if (leads(view) && view.members.size() <= VOTERS_MAX) {
+      for (PeerId voter : view.members) {
+        if (isSender(voter, senderId, question)) {
+          return view.committedIndex;
+        }
+      }
+    }
+    return BarrierFormat.NONE;
+  }
+
+  private static boolean isSender(PeerId member, String senderId, Question question) {
+    return member.getIp().equals(senderId) && member.getIdx() == question.senderIncarnation();
+  }
+
+  private Question question(View view, PeerId member) {
+    return new Question(
+        node.getGroupId(),
+        self.getIdx(),
+        member.getIdx(),
+        view.term,
+        leads(view) ? view.committedIndex : BarrierFormat.NONE);
+  }
+
+  private boolean leads(View view) {
+    return view.leader.equals(self);
+  }
+
+  private @Nullable View view() {
+    return withholdsVotes.getAsBoolean()
+        ? null
+        : node.unlessLocked(() -> Optional.ofNullable(viewUnderLock()), Optional.<View>empty())
+            .orElse(null);
+  }
+
+  private @Nullable View viewUnderLock() {
+    // Before the commit index, which is complete only after an entry of the leader's own term.
+    long led = ledTerm.getAsLong();
+    long committed = progress.committedIndex();
+    NodeFacts facts = NodeFacts.of(node);
+    ConfigurationEntry membership = facts.membership();
+    State state = node.getNodeState();
+    PeerId leader = node.getLeaderId();
+    if (leader == null || !membership.isStable() || membership.getId().getIndex() > committed) {
+      return null;
+    }
+    boolean isSettled =
+        leader.equals(self)
+            ? (state == State.STATE_LEADER || state == State.STATE_TRANSFERRING)
+                && led == facts.term()
+                && membership.getConf().contains(self)
+            : state == State.STATE_FOLLOWER;
+    return isSettled ? new View(facts.term(), leader, membership.getConf(), committed) : null;
+  }
+
+  private void applied(long index) {
+    if (isShared && node.getNodeState() == State.STATE_LEADER) {
+      barriers.committed(this);
+    }
+    if (!reads.isEmpty()) {
+      for (Read read : reads) {
+        if (read.index <= index && reads.remove(read)) {
+          JRaftProcess.executor().execute(read.confirmed);
+        }
+      }
+    }
+  }
+
+  /** One call of {@link #await}. Whoever removes it from {@link #reads} ends it. */
+  final class Read implements PeerBarrier.Asker {
+
+    private static final long UNCONFIRMED = Long.MAX_VALUE;
+
+    private final AtomicInteger unrefused;
+    private final Runnable confirmed;
+    private final Runnable fallback;
+
+    /** What has to be applied. */
+    private volatile long index = UNCONFIRMED;
+
+    /** Confined to the ticking thread. */
+    private boolean isOld;
+
+    Read(int asked, Runnable confirmed, Runnable fallback) {
+      this.unrefused = new AtomicInteger(asked);
+      this.confirmed = confirmed;
+      this.fallback = fallback;
+    }
+
+    @Override
+    public boolean needsAnswer() {
+      return index == UNCONFIRMED && reads.contains(this);
+    }
+
+    @Override
+    public void answered(Question question, long committedIndex) {
+      if (committedIndex == BarrierFormat.NONE) {
+        if (unrefused.decrementAndGet() == 0) {
+          giveUp();
+        }
+        return;
+      }
+      boolean follows = question.committedIndex() == BarrierFormat.NONE;
+      if (follows) {
+        progress.commit(notices.told(question.term(), committedIndex));
+      }
+      index = committedIndex;
+      if (progress.appliedIndex() >= committedIndex) {
+        if (reads.remove(this)) {
+          confirmed.run();
+        }
+      } else if (follows && !notices.followsTerm(question.term())) {
+        giveUp();
+      }
+    }
+
+    private void giveUp() {
+      if (reads.remove(this)) {
+        barriers.countFallback();
+        JRaftProcess.executor().execute(fallback);
+      }
+    }
+  }
+}

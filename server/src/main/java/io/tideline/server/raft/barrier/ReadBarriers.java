@@ -1,0 +1,176 @@
+package io.tideline.server.raft.barrier;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.error.RemotingException;
+import com.alipay.sofa.jraft.rpc.InvokeCallback;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import com.alipay.sofa.jraft.util.Endpoint;
+import io.tideline.server.clock.Scheduler;
+import io.tideline.server.command.format.FormatException;
+import io.tideline.server.raft.barrier.BarrierFormat.Question;
+import io.tideline.server.raft.election.MemberNode;
+import io.tideline.server.raft.jraft.JRaftProcess;
+import io.tideline.server.raft.transport.ChannelSecurity;
+import io.tideline.server.raft.transport.SharedClient;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Confirms the reads of all groups with one message for each pair of nodes.
+ *
+ * <p>A leader notes its commit index, and asks the other voters whether they are still in its term.
+ * A follower asks its leader for the commit index. Either way, two of at most three voters were in
+ * that term after the read arrived. So no later leader had committed anything by then. No clock is
+ * involved, and no lease is renewed.
+ *
+ * <p>The same messages tell followers of commits, which JRaft does only with the next entry or
+ * heartbeat. That lets their tails keep up in a quiet group.
+ *
+ * <p>Threading: safe for many threads.
+ */
+public final class ReadBarriers {
+
+  /** How long a commit notice waits for others. */
+  private static final long NOTICE_MILLIS = 4;
+
+  /** Then JRaft's read index takes over, which has a timeout of its own. */
+  private static final long TIMEOUT_MILLIS = 1_000;
+
+  private final String nodeId;
+  private final SharedClient client;
+  private final Scheduler scheduler;
+  private final Map<String, GroupBarrier> groups = new ConcurrentHashMap<>();
+  private final Map<Endpoint, PeerBarrier> peers = new ConcurrentHashMap<>();
+
+  /** The groups with a commit that is not yet announced. */
+  private final Set<GroupBarrier> committed = ConcurrentHashMap.newKeySet();
+
+  private final AtomicBoolean isAnnouncing = new AtomicBoolean();
+  private final LongAdder messages = new LongAdder();
+  private final LongAdder fallbacks = new LongAdder();
+
+  public ReadBarriers(String nodeId, SharedClient client, Scheduler scheduler) {
+    this.nodeId = nodeId;
+    this.client = client;
+    this.scheduler = scheduler;
+  }
+
+  /**
+   * Has a node that has started take part, until the result is closed.
+   *
+   * @param ledTerm the last term in which it has committed an entry as the leader
+   * @param withholdsVotes whether it may have forgotten a term
+   */
+  public GroupBarrier add(MemberNode node, LongSupplier ledTerm, BooleanSupplier withholdsVotes) {
+    GroupBarrier group = new GroupBarrier(this, node, ledTerm, withholdsVotes);
+    groups.put(node.getGroupId(), group);
+    return group;
+  }
+
+  /** Answers the pings that carry questions, and passes on the others. */
+  public RpcProcessor<PingRequest> processor(
+      ChannelSecurity security, RpcProcessor<PingRequest> others) {
+    return BarrierFormat.processor(this::answer, security, others);
+  }
+
+  /** By one thread, once in a heartbeat interval. */
+  public void tick() {
+    groups.values().forEach(GroupBarrier::tick);
+    peers.values().forEach(PeerBarrier::tick);
+  }
+
+  /** How many messages this node has sent. */
+  public long messages() {
+    return messages.sum();
+  }
+
+  /** How many reads it has left to JRaft. */
+  public long fallbacks() {
+    return fallbacks.sum();
+  }
+
+  void countFallback() {
+    fallbacks.increment();
+  }
+
+  void remove(String groupId, GroupBarrier group) {
+    groups.remove(groupId, group);
+  }
+
+  PeerBarrier peer(PeerId member) {
+    return peers.computeIfAbsent(
+        member.getEndpoint(),
+        node ->
+            new PeerBarrier(
+                (questions, answer) -> send(node, questions, answer), JRaftProcess.executor()));
+  }
+
+  /** A leader has committed entries. */
+  void committed(GroupBarrier group) {
+    committed.add(group);
+    if (isAnnouncing.compareAndSet(false, true)) {
+      JRaftProcess.executor().execute(this::announceSoon);
+    }
+  }
+
+  private void announceSoon() {
+    try {
+      scheduler.sleep(NOTICE_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    isAnnouncing.set(false);
+    for (GroupBarrier group : List.copyOf(committed)) {
+      committed.remove(group);
+      if (!group.announce()) {
+        committed(group);
+      }
+    }
+    peers.values().forEach(PeerBarrier::flush);
+  }
+
+  private byte[] answer(String senderId, byte[] content) throws FormatException {
+    List<Question> questions = BarrierFormat.questions(content);
+    long[] indexes = new long[questions.size()];
+    for (int i = 0; i < indexes.length; i++) {
+      GroupBarrier group = groups.get(questions.get(i).groupId());
+      indexes[i] = group == null ? BarrierFormat.NONE : group.answer(senderId, questions.get(i));
+    }
+    return BarrierFormat.answer(indexes);
+  }
+
+  private void send(Endpoint node, List<Question> questions, Consumer<long[]> answer) {
+    messages.increment();
+    Answer callback = new Answer(answer);
+    try {
+      client.invokeAsync(
+          node, BarrierFormat.request(nodeId, questions), null, callback, TIMEOUT_MILLIS);
+    } catch (RemotingException e) {
+      callback.complete(null, e);
+    }
+  }
+
+  private record Answer(Consumer<long[]> indexes) implements InvokeCallback {
+    @Override
+    public void complete(@Nullable Object result, @Nullable Throwable error) {
+      indexes.accept(
+          result instanceof ErrorResponse answer ? BarrierFormat.indexes(answer) : new long[0]);
+    }
+
+    @Override
+    public Executor executor() {
+      return JRaftProcess.executor();
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package io.tideline.server.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tideline.server.FreePorts;
+import io.tideline.server.raft.RaftHosts.Host;
+import io.tideline.server.tls.PeerTransport;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Groups whose heartbeats are minutes apart, so that only barriers and notices tell anything. */
+@Tag("slow")
+final class ReadBarriersTest {
+  private static final Duration LONG = Duration.ofMinutes(1);
+
+  @TempDir Path directory;
+
+  @Test
+  void everyMemberAppliesACommitUnaskedAndReadsWhatWasAcknowledged() throws Exception {
+    try (RaftHosts cluster = new RaftHosts(directory, 3, 2, RaftHosts.ENDLESS_TIMEOUT)) {
+      for (long group : List.of(1L, 2L)) {
+        cluster.write(group, "quiet", LONG);
+        await()
+            .atMost(LONG)
+            .until(
+                () ->
+                    cluster.hosts.stream()
+                        .allMatch(host -> RaftHosts.applied(host, group).contains("quiet")));
+      }
+      cluster.hosts.getLast().forceMillis = 10;
+      for (int i = 0; i < 60; i++) {
+        long group = 1L + i % 2;
+        cluster.write(group, "entry " + i, LONG);
+        Host reader = cluster.hosts.get(i % 3);
+        assertThat(problemOfRead(reader, group)).isNull();
+        assertThat(RaftHosts.applied(reader, group)).contains("entry " + i);
+      }
+    }
+  }
+
+  @Test
+  void aDeposedLeaderThatStillReachesTheOthersConfirmsNoRead() throws Exception {
+    Map<String, String> moved = new ConcurrentHashMap<>();
+    List<InetSocketAddress> addresses = FreePorts.takeAddresses(4);
+    try (RaftHosts cluster = new RaftHosts(directory, 0, 0, RaftHosts.ENDLESS_TIMEOUT)) {
+      for (InetSocketAddress address : addresses.subList(0, 3)) {
+        cluster.hosts.add(
+            new Host(
+                address,
+                directory.resolve("log-" + address.getPort()),
+                RaftHosts.ENDLESS_TIMEOUT,
+                false,
+                name -> RaftHosts.address(moved.getOrDefault(name, name)),
+                PeerTransport.PLAIN));
+      }
+      for (Host host : cluster.hosts) {
+        host.open(1, cluster.hosts.stream().map(Host::name).toList());
+      }
+      cluster.write(1, "before", LONG);
+      Host old = cluster.leader(1, LONG);
+      await()
+          .atMost(LONG)
+          .until(
+              () ->
+                  cluster.hosts.stream()
+                      .allMatch(host -> RaftHosts.applied(host, 1).contains("before")));
+      await()
+          .atMost(LONG)
+          .untilAsserted(
+              () -> {
+                for (Host host : cluster.hosts) {
+                  assertThat(problemOfRead(host, 1)).isNull();
+                }
+              });
+
+      // The others look for it at a closed port, take it for dead, and elect one of them.
+      moved.put(old.name(), RaftHosts.name(addresses.getLast()));
+      await()
+          .atMost(LONG)
+          .until(
+              () ->
+                  cluster.hosts.stream()
+                      .anyMatch(host -> host != old && host.states.get(1L).term > 0));
+
+      assertThat(problemOfRead(old, 1)).isNotNull();
+    }
+  }
+
+  private static String problemOfRead(Host host, long group) throws Exception {
+    CompletableFuture<String> problem = new CompletableFuture<>();
+    host.groups.get(group).readIndex(problem::complete);
+    return problem.get(LONG.toSeconds(), TimeUnit.SECONDS);
+  }
+}

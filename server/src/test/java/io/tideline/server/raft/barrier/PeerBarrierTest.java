@@ -1,0 +1,61 @@
+package io.tideline.server.raft.barrier;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tideline.server.raft.barrier.BarrierFormat.Question;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+final class PeerBarrierTest {
+  private record Sent(List<Question> questions, Consumer<long[]> answer) {}
+
+  private final List<Sent> sent = new ArrayList<>();
+  private final List<String> answers = new ArrayList<>();
+  private final PeerBarrier peer =
+      new PeerBarrier((questions, answer) -> sent.add(new Sent(questions, answer)), Runnable::run);
+
+  @Test
+  void aReadNeverUsesAMessageThatLeftBeforeIt() {
+    ask("a");
+    ask("a");
+    ask("b");
+    sent.getFirst().answer.accept(new long[] {5});
+    assertThat(answers).containsExactly("a 5");
+
+    assertThat(sent).hasSize(2);
+    sent.getLast().answer.accept(new long[] {6, 6});
+    assertThat(answers).containsExactlyInAnyOrder("a 5", "a 6", "b 6");
+  }
+
+  @Test
+  void aSilentOrOlderNodeConfirmsNothingAndIsAskedAgainAfterATick() {
+    ask("a");
+    ask("b");
+    sent.getFirst().answer.accept(new long[0]);
+    ask("c");
+    assertThat(answers).containsExactly("a -1", "b -1", "c -1");
+    assertThat(sent).hasSize(1);
+
+    peer.tick();
+    ask("d");
+    assertThat(sent).hasSize(2);
+  }
+
+  private void ask(String group) {
+    peer.ask(
+        new Question(group, 0, 0, 1, BarrierFormat.NONE),
+        new PeerBarrier.Asker() {
+          @Override
+          public boolean needsAnswer() {
+            return true;
+          }
+
+          @Override
+          public void answered(Question question, long index) {
+            answers.add(question.groupId() + " " + index);
+          }
+        });
+  }
+}

@@ -74,7 +74,7 @@ public final class ChatMapping {
   }
 
   /** The name of a timeline whose identifier is one string. */
-  static String name(TimelineKey timeline) {
+  public static String name(TimelineKey timeline) {
     return ((Value.Text) timeline.identifier().values().getFirst()).value();
   }
 
@@ -107,7 +107,7 @@ public final class ChatMapping {
   }
 
   /** Whether {@link #toChat} turns some of its values into strings. */
-  static boolean losesTypes(Message message) {
+  public static boolean losesTypes(Message message) {
     return message.fields().entrySet().stream()
         .anyMatch(
             field ->

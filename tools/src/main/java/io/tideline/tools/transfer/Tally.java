@@ -3,17 +3,17 @@ package io.tideline.tools.transfer;
 import io.tideline.tools.cli.Humans;
 
 /** Counts the cases of one kind, and remembers the first as an example. Not thread-safe. */
-final class Tally {
+public final class Tally {
   private long count;
   private String first = "";
 
-  void add(String example) {
+  public void add(String example) {
     if (count++ == 0) {
       first = example;
     }
   }
 
-  long count() {
+  public long count() {
     return count;
   }
 

@@ -1,5 +1,5 @@
 /**
- * Moves chat logs into stores and back: {@code import} and {@code export}.
+ * Moves chat logs into stores: {@code import}.
  *
  * <p>An import sorts its input ({@link io.tideline.tools.transfer.ImportFile}), and writes each
  * message once. It reads the timelines of the log and writes only what they lack ({@link

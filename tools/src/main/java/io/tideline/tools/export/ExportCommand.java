@@ -1,4 +1,4 @@
-package io.tideline.tools.transfer;
+package io.tideline.tools.export;
 
 import io.tideline.client.IdentifierField;
 import io.tideline.client.IdentifierType;
@@ -13,6 +13,8 @@ import io.tideline.tools.cli.Progress;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
+import io.tideline.tools.transfer.ChatMapping;
+import io.tideline.tools.transfer.DurableFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,4 +1,4 @@
-package io.tideline.tools.transfer;
+package io.tideline.tools.export;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Coverage;
@@ -19,6 +19,9 @@ import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Progress;
 import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.transfer.ChatMapping;
+import io.tideline.tools.transfer.GivenIds;
+import io.tideline.tools.transfer.Tally;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

@@ -26,7 +26,7 @@ final class IndexFeed {
    */
   private static final int CHANGES_MAX = 20_000;
 
-  /** Waking an indexer costs more than a document, so a busy feed does it only so often a tick. */
+  /** Waking an indexer costs more than a document, so a busy node does it only so often a tick. */
   static final int PROMPT_WAKE_UPS = 20;
 
   /** After that, so many changes collect first: a search waits some milliseconds for them. */
@@ -57,7 +57,7 @@ final class IndexFeed {
   // Guarded by this.
   private final ArrayDeque<Batch> queue = new ArrayDeque<>();
   private long position;
-  private int batchesSinceTick;
+
   private boolean closed;
 
   /** Null while it is not known, or there is no reader. */
@@ -108,14 +108,14 @@ final class IndexFeed {
     queuedBytes.addAndGet(batch.bytes());
     node.queued(batch.bytes());
     track(batch);
-    return batchesSinceTick++ < PROMPT_WAKE_UPS
+    return node.batchesSinceTick.getAndIncrement() < PROMPT_WAKE_UPS
         || changes.get() >= WAKE_UP_CHANGES
         || node.backlog(isStranded()) >= WAKE_UP_BACKLOG;
   }
 
   /** Called every second. Returns whether there is something to index. */
   synchronized boolean tick() {
-    batchesSinceTick = 0;
+
     return !queue.isEmpty();
   }
 

@@ -109,6 +109,9 @@ public final class NodeIndexes implements AutoCloseable {
   /** The part of {@link #feedBytes} that waits for stalled disks, at the last tick. */
   private volatile long strandedBytes;
 
+  /** That all feeds were offered. */
+  final AtomicLong batchesSinceTick = new AtomicLong();
+
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition room = lock.newCondition();
 
@@ -181,6 +184,7 @@ public final class NodeIndexes implements AutoCloseable {
 
   /** Has each index do what time has made due. Happens by itself every second. */
   void tick() {
+    batchesSinceTick.set(0);
     indexes.forEach(PartitionIndex::tick);
     strandedBytes =
         Math.min(

@@ -103,13 +103,17 @@ public final class CompiledSearch {
 
   /** Whether it should be over in about a millisecond, in small steps and with little memory. */
   public boolean isShort(IndexView index, List<byte[]> timelines) {
+    return looksShort(timelines) && !index.hasNewerMessages();
+  }
+
+  /** As {@link #isShort}, before the index is known. */
+  public boolean looksShort(List<byte[]> timelines) {
     SearchPage page = plan.getHits().getPage();
     return isPlain()
         && wantsNewest(timelines)
         && hits.showsRowsAsStored()
         && page.getLimit() <= SHORT_HITS_MAX
-        && !page.getExactTotal()
-        && !index.hasNewerMessages();
+        && !page.getExactTotal();
   }
 
   /** Whether the query is a few exact terms. */

@@ -58,7 +58,7 @@ public final class Reads {
   }
 
   /** As {@link #view(Partition)}, for one that was {@linkplain #ask asked} for earlier. */
-  ReadView view(Partition partition, CompletableFuture<ReadOutcome> asked) throws Exception {
+  public ReadView view(Partition partition, CompletableFuture<ReadOutcome> asked) throws Exception {
     context.watch().usesPartition(partition.partitionId());
     return await(partition, asked);
   }
@@ -82,7 +82,7 @@ public final class Reads {
   }
 
   /** The caller waits for the view, or has it {@linkplain #closeWhenReady closed}. */
-  CompletableFuture<ReadOutcome> ask(Partition partition) {
+  public CompletableFuture<ReadOutcome> ask(Partition partition) {
     Freshness freshness = freshness(partition);
     if (!(freshness instanceof Freshness.Linearizable(long index)) || index != 0) {
       return partition.read(freshness);
@@ -139,7 +139,7 @@ public final class Reads {
   }
 
   /** A view that arrives after its reader gave up, or that was refused, must not be held. */
-  static void closeWhenReady(CompletableFuture<ReadOutcome> future) {
+  public static void closeWhenReady(CompletableFuture<ReadOutcome> future) {
     var unused =
         future.thenAccept(
             outcome -> {

@@ -5,7 +5,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INDEX_REBUILDING;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 
 import com.google.protobuf.ByteString;
-import io.tideline.lsm.ReadView;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.HitsPlan;
@@ -24,6 +23,7 @@ import io.tideline.server.cluster.Members;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.replica.Partition;
+import io.tideline.server.replica.ReadOutcome;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.search.index.IndexStatus;
 import io.tideline.server.search.index.IndexUnavailableException;
@@ -46,10 +46,12 @@ import io.tideline.server.service.validate.FilterValidator;
 import io.tideline.server.service.validate.IndexSchemas;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
@@ -61,6 +63,17 @@ public final class PartitionSearches {
 
   /** The end of a search's time that is kept to tell its caller that it got no thread. */
   private static final int REFUSAL_SHARE = 5;
+
+  /**
+   * A search that has asked for its read index. It runs at most once, and not after any thread has
+   * closed it.
+   */
+  interface Begun extends AutoCloseable {
+    PartitionResult run(List<SortValue> before) throws Exception;
+
+    @Override
+    void close();
+  }
 
   private final LocalReplicas localReplicas;
   private final Members members;
@@ -124,12 +137,13 @@ public final class PartitionSearches {
       part.context().reserve(search.heapBytes());
       byte[] result =
           search(
-              store,
-              partition,
-              search,
-              request.getTimelinesList().stream().map(ByteString::toByteArray).toList(),
-              request.getBeforeList(),
-              part.context());
+                  store,
+                  partition,
+                  search,
+                  request.getTimelinesList().stream().map(ByteString::toByteArray).toList(),
+                  request.getBeforeList(),
+                  part.context())
+              .toByteArray();
       context.reserve(result.length);
       return new Reply(result, result.length);
     }
@@ -152,12 +166,12 @@ public final class PartitionSearches {
   }
 
   /**
-   * Searches the replica on this node; returns an encoded {@link PartitionResult}.
+   * Searches the replica on this node.
    *
    * @param timelines as in {@link CompiledSearch#run}, and so is {@code before}
    * @param context has a deadline
    */
-  byte[] search(
+  PartitionResult search(
       StoreDescriptor store,
       PartitionDescriptor partition,
       CompiledSearch search,
@@ -165,27 +179,67 @@ public final class PartitionSearches {
       List<SortValue> before,
       CallContext context)
       throws Exception {
+    try (Begun begun = begin(store, partition, search, timelines, context)) {
+      return begun.run(before);
+    }
+  }
+
+  /** The first half of {@link #search}. Searches that begin together share their read barrier. */
+  Begun begin(
+      StoreDescriptor store,
+      PartitionDescriptor partition,
+      CompiledSearch search,
+      List<byte[]> timelines,
+      CallContext context) {
     long id = partition.partitionId();
     Partition readable = stores.partition(store, partition);
     // Before the view: if the replica is opened again in between, these are closed and say so.
     PartitionIndexes indexes = indexes(store, id).orElseThrow(() -> gone(id));
-    ReadView rows = new Reads(ReadOptions.getDefaultInstance(), context).view(readable);
-    CompletableFuture<IndexView> view =
-        indexes.view(
-            search.plan().getKind(),
-            search.fields(),
-            rows,
-            search.isScored() ? List.of() : timelines);
+    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
+    CompletableFuture<ReadOutcome> asked = reads.ask(readable);
+    return new Begun() {
+      private final AtomicBoolean isTaken = new AtomicBoolean();
+
+      @Override
+      public PartitionResult run(List<SortValue> before) throws Exception {
+        if (isTaken.getAndSet(true)) {
+          throw new CancellationException("the search was given up");
+        }
+        CompletableFuture<IndexView> view =
+            indexes.view(
+                search.plan().getKind(),
+                search.fields(),
+                reads.view(readable, asked),
+                search.isScored() ? List.of() : timelines);
+        return searchView(id, view, search, timelines, before, context);
+      }
+
+      @Override
+      public void close() {
+        if (!isTaken.getAndSet(true)) {
+          Reads.closeWhenReady(asked);
+        }
+      }
+    };
+  }
+
+  private PartitionResult searchView(
+      long id,
+      CompletableFuture<IndexView> view,
+      CompiledSearch search,
+      List<byte[]> timelines,
+      List<SortValue> before,
+      CallContext context)
+      throws Exception {
     CompletableFuture<Boolean> left = new CompletableFuture<>();
     // Otherwise an indexer completes it, and must not search.
     boolean isAtHand = view.isDone();
-    CompletableFuture<byte[]> result =
+    CompletableFuture<PartitionResult> result =
         view.thenCompose(
             index -> {
-              SearchThreads.Search<byte[]> work =
-                  (isOver, mayReadHdd) ->
-                      search.run(index, timelines, before, isOver, mayReadHdd).toByteArray();
-              CompletableFuture<byte[]> found =
+              SearchThreads.Search<PartitionResult> work =
+                  (isOver, mayReadHdd) -> search.run(index, timelines, before, isOver, mayReadHdd);
+              CompletableFuture<PartitionResult> found =
                   isAtHand && search.isShort(index, timelines)
                       ? threads.runShort(work, context, left)
                       : threads.run(work, context, left);
@@ -208,7 +262,7 @@ public final class PartitionSearches {
     }
   }
 
-  private byte[] await(CompletableFuture<byte[]> result, CallContext context)
+  private PartitionResult await(CompletableFuture<PartitionResult> result, CallContext context)
       throws InterruptedException, ExecutionException, TimeoutException {
     long millis = context.millisLeft();
     try {

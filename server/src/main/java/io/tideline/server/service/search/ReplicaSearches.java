@@ -3,6 +3,7 @@ package io.tideline.server.service.search;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_WRONG_CLUSTER;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.tideline.manager.PartitionDescriptor;
@@ -51,12 +52,25 @@ public final class ReplicaSearches {
 
   private static final long RETRY_AFTER_MILLIS = 100;
 
-  /** How it ended with one node: with an encoded {@link PartitionResult}, or with a failure. */
-  private record Answer(Member node, byte[] result, @Nullable Failure failure) {}
+  /** How it ended with one node: with a result, or with a failure. */
+  private record Answer(Member node, Result result, @Nullable Failure failure) {}
+
+  /** That of another node is parsed only when it is taken: groups take many times their bytes. */
+  interface Result {
+    PartitionResult take() throws InvalidProtocolBufferException;
+
+    static Result of(byte[] encoded) {
+      return () -> PartitionResult.parseFrom(encoded);
+    }
+
+    static Result of(PartitionResult made) {
+      return made.getGroupsCount() > 0 ? of(made.toByteArray()) : () -> made;
+    }
+  }
 
   /** Searches the replica on this node, as {@link PartitionSearches#search} does. */
   interface Here {
-    byte[] search(CallContext context) throws Exception;
+    PartitionResult search(CallContext context) throws Exception;
   }
 
   private final Members members;
@@ -71,12 +85,12 @@ public final class ReplicaSearches {
   }
 
   /**
-   * Returns an encoded {@link PartitionResult}.
+   * Returns the first answer.
    *
    * @param request for other nodes
    * @throws FailureException with the reason that says most, if none answers
    */
-  byte[] search(
+  Result search(
       PartitionDescriptor partition,
       Here here,
       Supplier<PartitionSearch> request,
@@ -84,13 +98,13 @@ public final class ReplicaSearches {
       throws Exception {
     context.refuseIfOver();
     if (partition.replicas().size() == 1 && partition.isOn(members.self().nodeId())) {
-      return here.search(context);
+      return Result.of(here.search(context));
     }
     List<Member> nodes = new ArrayList<>(members.of(partition.replicas()).reversed());
     nodes.sort(
         Comparator.comparing(this::isAvoided).thenComparing(node -> !node.equals(members.self())));
     if (nodes.isEmpty() || nodes.equals(List.of(members.self()))) {
-      return here.search(context);
+      return Result.of(here.search(context));
     }
     // With its end the searches of the others end, too.
     try (Context.CancellableContext race = Context.current().withCancellation()) {
@@ -108,12 +122,17 @@ public final class ReplicaSearches {
     }
   }
 
+  /** Whether the replica on this node would be asked first. */
+  boolean beginsHere(PartitionDescriptor partition) {
+    return partition.isOn(members.self().nodeId()) && !isAvoided(members.self());
+  }
+
   private boolean isAvoided(Member node) {
     Timeout end = avoided.get(node.nodeId());
     return end != null && !end.isExpired();
   }
 
-  private byte[] first(
+  private Result first(
       PartitionDescriptor partition,
       List<Member> nodes,
       Consumer<Member> ask,
@@ -192,10 +211,12 @@ public final class ReplicaSearches {
       CallContext context = part.context();
       return new Answer(
           node,
-          node.equals(members.self()) ? here.search(context) : call(node, request.get(), context),
+          node.equals(members.self())
+              ? Result.of(here.search(context))
+              : Result.of(call(node, request.get(), context)),
           null);
     } catch (Throwable e) {
-      return new Answer(node, new byte[0], CallErrors.toFailure(e));
+      return new Answer(node, PartitionResult::getDefaultInstance, CallErrors.toFailure(e));
     }
   }
 

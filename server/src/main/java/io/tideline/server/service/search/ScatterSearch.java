@@ -20,6 +20,7 @@ import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
+import java.util.BitSet;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -114,9 +115,13 @@ public final class ScatterSearch {
   }
 
   private void searchAll() throws InterruptedException {
+    BitSet answered =
+        new LocalSearches(ways, store, search, shares, this::horizon, this::add).run(context);
     Semaphore places = new Semaphore(PARALLEL);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (int i = 0; i < shares.size() && fatal == null; i++) {
+      for (int i = answered.nextClearBit(0);
+          i < shares.size() && fatal == null;
+          i = answered.nextClearBit(i + 1)) {
         int place = i;
         boolean hasPlace =
             places.tryAcquire(allowsPartial ? PLACE_MILLIS : Long.MAX_VALUE, TimeUnit.MILLISECONDS);
@@ -140,7 +145,7 @@ public final class ScatterSearch {
     }
   }
 
-  private byte[] ask(Scope.Share share) throws Exception {
+  private ReplicaSearches.Result ask(Scope.Share share) throws Exception {
     List<SortValue> before = horizon();
     return ways.replicas()
         .search(
@@ -181,11 +186,15 @@ public final class ScatterSearch {
   }
 
   /** One answer at a time is parsed: groups take many times their bytes. */
-  private synchronized void add(int place, byte[] answer) throws InvalidProtocolBufferException {
-    PartitionResult result = PartitionResult.parseFrom(answer);
+  private synchronized void add(int place, ReplicaSearches.Result answer)
+      throws InvalidProtocolBufferException {
+    add(place, answer.take());
+  }
+
+  private synchronized void add(int place, PartitionResult result) {
     positions[place] = result.getPosition();
     try {
-      long bytes = answer.length + gather.add(result);
+      long bytes = result.getSerializedSize() + gather.add(result);
       if (bytes > reservedBytes) {
         context.reserve(bytes - reservedBytes);
         reservedBytes = bytes;

@@ -39,6 +39,7 @@ final class IndexFeedTest {
     assertThat(append(1, 1)).isFalse();
 
     assertThat(feed.tick()).isTrue();
+    node.tick();
     assertThat(append(1, 1)).isTrue();
   }
 

@@ -7,9 +7,12 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.tideline.manager.PartitionDescriptor;
+import io.tideline.proto.internal.v1.PartitionHit;
+import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.PartitionSearch;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.server.clock.MonotonicClock;
@@ -20,7 +23,6 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.CallMemory;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -71,14 +73,26 @@ final class ReplicaSearchesTest {
             Deadline.after(1, TimeUnit.MINUTES),
             60_000,
             new CallMemory(1 << 20, MonotonicClock.SYSTEM));
-    return new String(
-        searches.search(
-            PARTITION, within -> ask("self").get(), PartitionSearch::getDefaultInstance, context),
-        StandardCharsets.UTF_8);
+    return searches
+        .search(
+            PARTITION,
+            within -> PartitionResult.parseFrom(ask("self").get()),
+            PartitionSearch::getDefaultInstance,
+            context)
+        .take()
+        .getHits(0)
+        .getHit()
+        .toStringUtf8();
   }
 
   private void answer(String node) {
-    answers.get(node).complete(node.getBytes(StandardCharsets.UTF_8));
+    answers
+        .get(node)
+        .complete(
+            PartitionResult.newBuilder()
+                .addHits(PartitionHit.newBuilder().setHit(ByteString.copyFromUtf8(node)))
+                .build()
+                .toByteArray());
   }
 
   private void refuse(String node, ErrorReason reason) {

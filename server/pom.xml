@@ -36,6 +36,10 @@
       <artifactId>logback-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.lmax</groupId>
+      <artifactId>disruptor</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.alipay.sofa</groupId>
       <artifactId>bolt</artifactId>
     </dependency>

@@ -14,8 +14,10 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.option.ReadOnlyOption;
 import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
@@ -46,6 +48,7 @@ import io.tideline.server.raft.election.MemberProcessors;
 import io.tideline.server.raft.election.OrderedAppendProcessor;
 import io.tideline.server.raft.election.Rejoin;
 import io.tideline.server.raft.election.SharedHeartbeats;
+import io.tideline.server.raft.frame.FrameService;
 import io.tideline.server.raft.jraft.JRaftProcess;
 import io.tideline.server.raft.jraft.NodeFacts;
 import io.tideline.server.raft.storage.EngineSnapshotStorage;
@@ -79,7 +82,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
@@ -100,12 +102,6 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
 
   /** Queue slots of each of a group's four stages; below 256 JRaft may block itself. */
   private static final int RING_SLOTS = 256;
-
-  /**
-   * A thread that waits for entries to store wakes up that often without any, for nothing; as
-   * seldom as may be.
-   */
-  private static final int QUEUE_WAIT_SECONDS = Math.toIntExact(TimeUnit.DAYS.toSeconds(1));
 
   /** Part of the heap that entries of all groups may have which are taken and not applied yet. */
   private static final int BACKLOG_HEAP_SHARE = 8;
@@ -253,7 +249,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             address.getAddress().getHostAddress(), address.getPort(), true);
     ChannelSecurity security = ChannelSecurity.of(transport);
     security.prepare(bolt);
-    AcceptedChannels.prepare(bolt, monotonic);
+
     RpcServer server = new BoltRpcServer(bolt);
     GroupNames names = new GroupNames(clusterId);
     OpenGroups open = new OpenGroups(log, names, nodeId);
@@ -262,8 +258,11 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     SharedClient client = new SharedClient(monotonic);
     ReadBarriers barriers = new ReadBarriers(nodeId, client, Scheduler.REAL);
     OrderedAppendProcessor append =
+        new OrderedAppendProcessor(JRaftProcess.executor(), open::turnsAway, open::awaitStart);
+    FrameService frames =
         registerProcessors(
-            server, new NodeName(clusterId, nodeId), open, heartbeats, barriers, security);
+            server, new NodeName(clusterId, nodeId), open, append, heartbeats, barriers, security);
+    AcceptedChannels.prepare(bolt, frames, monotonic);
     try {
       if (!server.init(null)) {
         throw new IOException("cannot listen on Raft address " + address);
@@ -309,10 +308,11 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   }
 
   /** Only what members say to each other: no administration and no file transfer by this port. */
-  private static OrderedAppendProcessor registerProcessors(
+  private static FrameService registerProcessors(
       RpcServer server,
       NodeName self,
       OpenGroups open,
+      OrderedAppendProcessor append,
       SharedHeartbeats heartbeats,
       ReadBarriers barriers,
       ChannelSecurity security) {
@@ -324,10 +324,10 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
               + " instead of ours: is META-INF/services complete in this distribution?");
     }
     Executor threads = JRaftProcess.executor();
-    OrderedAppendProcessor append =
-        new OrderedAppendProcessor(threads, open::turnsAway, open::awaitStart);
+    RpcProcessor<AppendEntriesRequest> appends =
+        security.guarded(append, AppendEntriesRequest::getServerId);
     List.of(
-            security.guarded(append, AppendEntriesRequest::getServerId),
+            appends,
             security.guarded(
                 new MemberProcessors.Votes(threads, open), RequestVoteRequest::getServerId),
             security.guarded(
@@ -337,10 +337,20 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             security.guarded(
                 new MemberProcessors.Snapshots(threads, open), InstallSnapshotRequest::getServerId))
         .forEach(server::registerProcessor);
-    server.registerProcessor(
+    RpcProcessor<PingRequest> pings =
         barriers.processor(
-            security, heartbeats.processor(security, SignsOfLife.pings(threads, self))));
-    return append;
+            security, heartbeats.processor(security, SignsOfLife.pings(threads, self)));
+    server.registerProcessor(pings);
+    return new FrameService(
+        (call, request) ->
+            append.executorOf(request).execute(() -> appends.handleRequest(call, request)),
+        (call, ping) -> {
+          if (ReadBarriers.isQuestion(ping)) {
+            pings.handleRequest(call, ping);
+          } else {
+            threads.execute(() -> pings.handleRequest(call, ping));
+          }
+        });
   }
 
   @Override
@@ -631,6 +641,10 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
         "Requests sent to other nodes' Raft ports; each has one answer",
         links::requests);
     metrics.counter(
+        "tideline.raft.request.writes",
+        "Writes to sockets that have carried Raft requests, often of many partitions",
+        links::frameWrites);
+    metrics.counter(
         "tideline.raft.barriers",
         "Those requests that confirm reads or announce commits of many partitions",
         barriers::messages);
@@ -744,7 +758,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   private static RaftOptions raftOptions(int electionMillis) {
     RaftOptions options = new RaftOptions();
     options.setDisruptorBufferSize(RING_SLOTS);
-    options.setDisruptorPublishEventWaitTimeoutSecs(QUEUE_WAIT_SECONDS);
+
     options.setApplyBatch(128);
     options.setMaxEntriesSize(1024);
     options.setMaxBodySize(1 << 20);

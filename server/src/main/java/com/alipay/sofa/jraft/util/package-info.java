@@ -1,5 +1,6 @@
 /**
- * Tideline replaces two classes of this JRaft package: {@link
+ * Tideline replaces three classes of this JRaft package: {@link
+ * com.alipay.sofa.jraft.util.DisruptorBuilder}, {@link
  * com.alipay.sofa.jraft.util.NamedThreadFactory} and {@link
  * com.alipay.sofa.jraft.util.SignalHelper}. All other classes come from jraft-core. Describe every
  * addition in docs/internals/replication.md.

@@ -59,6 +59,10 @@ final class BarrierFormat {
     return Pings.processor(CONTENT_FIELD, handler, security, others);
   }
 
+  static boolean isQuestion(PingRequest ping) {
+    return ping.getUnknownFields().hasField(CONTENT_FIELD);
+  }
+
   static List<Question> questions(byte[] content) throws FormatException {
     BinaryReader in = new BinaryReader(content);
     List<Question> questions = new ArrayList<>();

@@ -11,6 +11,7 @@ import io.tideline.server.raft.jraft.JRaftProcess;
 import io.tideline.server.raft.jraft.NodeFacts;
 import io.tideline.server.raft.jraft.Progress;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -71,11 +72,14 @@ public final class GroupBarrier {
    * @param fallback if that cannot be found out this way
    */
   public void await(Runnable confirmed, Runnable fallback) {
+
     View view = view();
     List<PeerId> asked = new ArrayList<>(VOTERS_MAX);
     if (view != null && view.members.size() <= VOTERS_MAX && view.members.contains(self)) {
       asked.addAll(leads(view) ? view.members.getPeers() : List.of(view.leader));
       asked.remove(self);
+      // The same order in all groups, so that they share a message.
+      asked.sort(Comparator.comparing(PeerId::getIp));
     }
     Read read = new Read(asked.size(), confirmed, fallback);
     reads.add(read);
@@ -83,8 +87,16 @@ public final class GroupBarrier {
       read.giveUp();
       return;
     }
+    PeerId first =
+        asked.getLast().getIp().equals(barriers.quickest) ? asked.getLast() : asked.getFirst();
     for (PeerId member : asked) {
-      barriers.peer(member).ask(question(view, member), read);
+      PeerBarrier.Asker asker = read.of(member);
+      if (member.equals(first)) {
+        barriers.peer(member).ask(question(view, member), asker);
+      } else {
+        barriers.peer(member).askLater(question(view, member), asker);
+        barriers.flushSoon();
+      }
     }
   }
 
@@ -215,7 +227,7 @@ public final class GroupBarrier {
   }
 
   /** One call of {@link #await}. Whoever removes it from {@link #reads} ends it. */
-  final class Read implements PeerBarrier.Asker {
+  final class Read {
 
     private static final long UNCONFIRMED = Long.MAX_VALUE;
 
@@ -235,13 +247,26 @@ public final class GroupBarrier {
       this.fallback = fallback;
     }
 
-    @Override
-    public boolean needsAnswer() {
-      return index == UNCONFIRMED && reads.contains(this);
+    PeerBarrier.Asker of(PeerId member) {
+      return new PeerBarrier.Asker() {
+        @Override
+        public boolean needsAnswer() {
+          return index == UNCONFIRMED && reads.contains(Read.this);
+        }
+
+        @Override
+        public void answered(Question question, long committedIndex) {
+          if (index == UNCONFIRMED
+              && committedIndex != BarrierFormat.NONE
+              && question.committedIndex() != BarrierFormat.NONE) {
+            barriers.quickest = member.getIp();
+          }
+          take(question, committedIndex);
+        }
+      };
     }
 
-    @Override
-    public void answered(Question question, long committedIndex) {
+    private void take(Question question, long committedIndex) {
       if (committedIndex == BarrierFormat.NONE) {
         if (unrefused.decrementAndGet() == 0) {
           giveUp();
@@ -252,6 +277,7 @@ public final class GroupBarrier {
       if (follows) {
         progress.commit(notices.told(question.term(), committedIndex));
       }
+
       index = committedIndex;
       if (progress.appliedIndex() >= committedIndex) {
         if (reads.remove(this)) {

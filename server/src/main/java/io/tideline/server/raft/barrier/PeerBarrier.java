@@ -39,6 +39,7 @@ final class PeerBarrier {
   private final Map<String, Question> notices = new HashMap<>();
   private boolean isBusy;
   private boolean areNoticesDue;
+  private boolean isAsked;
 
   /** Since a message has failed, until the next tick: the node is away, or of an older release. */
   private boolean isAvoided;
@@ -49,6 +50,15 @@ final class PeerBarrier {
   }
 
   void ask(Question question, Asker asker) {
+    askLater(question, asker);
+    synchronized (this) {
+      isAsked = true;
+    }
+    start();
+  }
+
+  /** Adds a question to the next message, unless it needs no answer by then. */
+  void askLater(Question question, Asker asker) {
     Waiting refused = new Waiting(question, asker);
     synchronized (this) {
       if (!isAvoided) {
@@ -58,7 +68,6 @@ final class PeerBarrier {
     if (refused != null) {
       refused.asker.answered(refused.question, BarrierFormat.NONE);
     }
-    start();
   }
 
   /** Adds a commit notice to the next message. */
@@ -66,10 +75,11 @@ final class PeerBarrier {
     notices.put(notice.groupId(), notice);
   }
 
-  /** Sends the notices even if no read asks anything. */
+  /** Sends all that waits for the next message. */
   void flush() {
     synchronized (this) {
       areNoticesDue = !notices.isEmpty();
+      isAsked = !waiting.isEmpty();
     }
     start();
   }
@@ -84,7 +94,7 @@ final class PeerBarrier {
   /** On another thread, so that the other partitions of the same call can join the message. */
   private void start() {
     synchronized (this) {
-      if (isBusy || isAvoided || (waiting.isEmpty() && !areNoticesDue)) {
+      if (isBusy || isAvoided || (!isAsked && !areNoticesDue)) {
         return;
       }
       isBusy = true;
@@ -96,6 +106,11 @@ final class PeerBarrier {
     List<Waiting> asked = new ArrayList<>();
     List<Question> questions = new ArrayList<>();
     synchronized (this) {
+      if (!isAsked && !areNoticesDue) {
+        isBusy = false;
+        return;
+      }
+      isAsked = false;
       for (Waiting one : waiting.values()) {
         if (one.asker.needsAnswer()) {
           asked.add(one);

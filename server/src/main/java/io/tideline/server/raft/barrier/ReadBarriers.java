@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Confirms the reads of all groups with one message for each pair of nodes.
  *
- * <p>A leader notes its commit index, and asks the other voters whether they are still in its term.
- * A follower asks its leader for the commit index. Either way, two of at most three voters were in
- * that term after the read arrived. So no later leader had committed anything by then. No clock is
- * involved, and no lease is renewed.
+ * <p>A leader notes its commit index, and asks another voter whether it is still in its term. It
+ * asks the third after a few milliseconds. A follower asks its leader for the commit index. Either
+ * way, two of at most three voters were in that term after the read arrived. So no later leader had
+ * committed anything by then. No clock is involved, and no lease is renewed.
  *
  * <p>The same messages tell followers of commits, which JRaft does only with the next entry or
  * heartbeat. That lets their tails keep up in a quiet group.
@@ -41,8 +41,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadBarriers {
 
-  /** How long a commit notice waits for others. */
-  private static final long NOTICE_MILLIS = 4;
+  /** How long the first commit notice, or question to a second voter, waits for a message. */
+  private static final long FIRST_FLUSH_MILLIS = 2;
+
+  /** The pause before further ones. */
+  private static final long FLUSH_MILLIS = 8;
 
   /** Then JRaft's read index takes over, which has a timeout of its own. */
   private static final long TIMEOUT_MILLIS = 1_000;
@@ -56,7 +59,12 @@ public final class ReadBarriers {
   /** The groups with a commit that is not yet announced. */
   private final Set<GroupBarrier> committed = ConcurrentHashMap.newKeySet();
 
-  private final AtomicBoolean isAnnouncing = new AtomicBoolean();
+  private final AtomicBoolean isFlushing = new AtomicBoolean();
+  private final AtomicBoolean isFlushWanted = new AtomicBoolean();
+
+  /** The node that has last been the first to confirm a leader here. It is asked first. */
+  volatile String quickest = "";
+
   private final LongAdder messages = new LongAdder();
   private final LongAdder fallbacks = new LongAdder();
 
@@ -82,6 +90,11 @@ public final class ReadBarriers {
   public RpcProcessor<PingRequest> processor(
       ChannelSecurity security, RpcProcessor<PingRequest> others) {
     return BarrierFormat.processor(this::answer, security, others);
+  }
+
+  /** Whether a ping carries questions. Answering those never blocks. */
+  public static boolean isQuestion(PingRequest ping) {
+    return BarrierFormat.isQuestion(ping);
   }
 
   /** By one thread, once in a heartbeat interval. */
@@ -119,18 +132,34 @@ public final class ReadBarriers {
   /** A leader has committed entries. */
   void committed(GroupBarrier group) {
     committed.add(group);
-    if (isAnnouncing.compareAndSet(false, true)) {
-      JRaftProcess.executor().execute(this::announceSoon);
+    flushSoon();
+  }
+
+  void flushSoon() {
+    isFlushWanted.set(true);
+    if (isFlushing.compareAndSet(false, true)) {
+      JRaftProcess.executor().execute(this::flushWhileWanted);
     }
   }
 
-  private void announceSoon() {
+  private void flushWhileWanted() {
     try {
-      scheduler.sleep(NOTICE_MILLIS);
+      scheduler.sleep(FIRST_FLUSH_MILLIS);
+      while (isFlushWanted.getAndSet(false)) {
+        flush();
+        scheduler.sleep(FLUSH_MILLIS);
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    } finally {
+      isFlushing.set(false);
     }
-    isAnnouncing.set(false);
+    if (isFlushWanted.get()) {
+      flushSoon();
+    }
+  }
+
+  private void flush() {
     for (GroupBarrier group : List.copyOf(committed)) {
       committed.remove(group);
       if (!group.announce()) {

@@ -47,7 +47,15 @@ public final class OrderedAppendProcessor extends AppendEntriesRequestProcessor 
 
   @Override
   public RpcProcessor.ExecutorSelector executorSelector() {
-    return (requestClass, header) -> lane((AppendEntriesRequestHeader) header);
+    return (requestClass, given) -> {
+      AppendEntriesRequestHeader header = (AppendEntriesRequestHeader) given;
+      return executorOf(new Lane(header.getGroupId(), header.getPeerId(), header.getServerId()));
+    };
+  }
+
+  /** Where a request is to be handled. */
+  public Executor executorOf(AppendEntriesRequest request) {
+    return executorOf(new Lane(request.getGroupId(), request.getPeerId(), request.getServerId()));
   }
 
   @Override
@@ -82,12 +90,15 @@ public final class OrderedAppendProcessor extends AppendEntriesRequestProcessor 
   }
 
   /** Lanes are made only for groups that exist here: a stranger cannot fill memory with them. */
-  private Executor lane(AppendEntriesRequestHeader header) {
-    PeerId receiver = new PeerId();
-    if (!receiver.parse(header.getPeerId())
-        || NodeManager.getInstance().get(header.getGroupId(), receiver) == null) {
-      return unordered;
+  private Executor executorOf(Lane lane) {
+    Executor known = lanes.find(lane);
+    if (known != null) {
+      return known;
     }
-    return lanes.of(new Lane(header.getGroupId(), header.getPeerId(), header.getServerId()));
+    PeerId receiver = new PeerId();
+    return receiver.parse(lane.receiver)
+            && NodeManager.getInstance().get(lane.groupId, receiver) != null
+        ? lanes.of(lane)
+        : unordered;
   }
 }

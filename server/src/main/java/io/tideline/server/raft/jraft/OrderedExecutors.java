@@ -37,6 +37,11 @@ public final class OrderedExecutors<K> {
     return byKey.computeIfAbsent(key, k -> new Ordered());
   }
 
+  /** Null unless {@link #of} has made it. */
+  public @Nullable Executor find(K key) {
+    return byKey.get(key);
+  }
+
   /** Forgets idle keys for good; tasks that are waiting still run, beside those of a new one. */
   public void removeIf(Predicate<K> which) {
     byKey.keySet().removeIf(which);

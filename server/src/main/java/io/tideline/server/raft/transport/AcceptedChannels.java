@@ -5,6 +5,7 @@ import com.alipay.remoting.config.BoltGenericOption;
 import com.alipay.remoting.rpc.RpcServer;
 import io.netty.channel.ChannelHandler;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.raft.frame.FrameService;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,7 +15,7 @@ public final class AcceptedChannels {
   private AcceptedChannels() {}
 
   /** After {@link ChannelSecurity#prepare(RpcServer)}, and before the server starts. */
-  public static void prepare(RpcServer server, MonotonicClock clock) {
+  public static void prepare(RpcServer server, FrameService frames, MonotonicClock clock) {
     ExtendedNettyChannelHandler security =
         server.option(BoltGenericOption.EXTENDED_NETTY_CHANNEL_HANDLER);
     server.option(
@@ -32,7 +33,7 @@ public final class AcceptedChannels {
           public List<ChannelHandler> backChannelHandlers() {
             List<ChannelHandler> handlers =
                 new ArrayList<>(security == null ? List.of() : security.backChannelHandlers());
-            handlers.add(EntryDecoder.installer());
+            handlers.add(frames.installer());
             return handlers;
           }
         });

@@ -172,7 +172,7 @@ final class EntryQueue {
         wire.send(
             request.overtakes ? control : bulk,
             request.message,
-            new BoltCallback(request),
+            request,
             PeerLink.ENDLESS_MILLIS,
             request::written);
       } catch (com.alipay.remoting.exception.RemotingException | RuntimeException | Error e) {

@@ -2,6 +2,7 @@ package io.tideline.server.raft.transport;
 
 import com.alipay.remoting.exception.RemotingException;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
+import io.tideline.server.raft.frame.FrameCalls;
 
 /**
  * Who answers at a Raft port. A member's old address may have passed to another node, and a link to
@@ -14,7 +15,11 @@ public record NodeName(String clusterId, String nodeId) {
   private static final String PREFIX = "node ";
 
   ErrorResponse answer() {
-    return ErrorResponse.newBuilder().setErrorCode(0).setErrorMsg(text()).build();
+    return ErrorResponse.newBuilder()
+        .setErrorCode(0)
+        .setErrorMsg(text())
+        .setUnknownFields(FrameCalls.OFFER)
+        .build();
   }
 
   /** Refuses the answer of another node. */

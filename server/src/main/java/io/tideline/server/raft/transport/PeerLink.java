@@ -44,7 +44,7 @@ final class PeerLink {
     /** Whether the member is said to be elsewhere than where a connection leads. Cheap. */
     boolean hasMoved(Endpoint member, Connection connection);
 
-    /** Returns when the other end has answered. */
+    /** The first message of a connection. Returns when the other end has answered. */
     void ping(Connection connection, int timeoutMillis)
         throws com.alipay.remoting.exception.RemotingException, InterruptedException;
 
@@ -57,7 +57,7 @@ final class PeerLink {
     void send(
         Connection connection,
         Object request,
-        com.alipay.remoting.InvokeCallback callback,
+        InvokeCallback callback,
         int timeoutMillis,
         @Nullable Runnable written)
         throws com.alipay.remoting.exception.RemotingException;
@@ -101,7 +101,7 @@ final class PeerLink {
   /** The same for one connection while the other is heard: a firewall may have forgotten it. */
   static final long CONNECTION_TIMEOUT_MILLIS = 20_000;
 
-  /** Bolt's timeout for requests whose time is kept here. */
+  /** The wire's timeout for requests whose time is kept here. */
   static final int ENDLESS_MILLIS = 3_600_000;
 
   /** Pause after the first failed attempt to connect; doubles with each further one. */
@@ -238,7 +238,7 @@ final class PeerLink {
           }
         };
     try {
-      wire.send(watched.connection(), PING, new BoltCallback(answered), ENDLESS_MILLIS, null);
+      wire.send(watched.connection(), PING, answered, ENDLESS_MILLIS, null);
     } catch (com.alipay.remoting.exception.RemotingException | RuntimeException e) {
       lost(used, "it cannot be sent a ping: " + e.getMessage());
     }
@@ -368,7 +368,7 @@ final class PeerLink {
       wire.send(
           current.control().connection(),
           request,
-          new BoltCallback(callback),
+          callback,
           (int) Math.min(timeoutMillis + delayMillis(), Integer.MAX_VALUE),
           null);
     } catch (com.alipay.remoting.exception.RemotingException | RuntimeException e) {

@@ -8,13 +8,17 @@ import com.alipay.remoting.exception.RemotingException;
 import com.alipay.remoting.rpc.RpcClient;
 import com.alipay.remoting.rpc.RpcCommand;
 import com.alipay.remoting.rpc.protocol.RpcProtocolV2;
+import com.alipay.sofa.jraft.rpc.InvokeCallback;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.common.net.HostAndPort;
+import com.google.protobuf.Message;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
+import io.netty.util.AttributeKey;
 import io.tideline.proto.net.HostNames;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.raft.frame.FrameCalls;
 import io.tideline.server.raft.jraft.JRaftProcess;
 import java.net.InetAddress;
 import java.util.Map;
@@ -70,6 +74,9 @@ public final class PeerLinks implements AutoCloseable {
   /** Key in a request's context: the {@code written} of {@link PeerLink.Wire#send}. */
   private static final String WRITTEN = "tideline.written";
 
+  /** Of a connection to a node that reads frames. */
+  private static final AttributeKey<FrameCalls> FRAMES = AttributeKey.valueOf("tideline.frames");
+
   private final String clusterId;
   private final Function<String, Optional<String>> addresses;
   private final ChannelSecurity security;
@@ -79,6 +86,7 @@ public final class PeerLinks implements AutoCloseable {
   private final Map<Endpoint, PeerLink> links = new ConcurrentHashMap<>();
   private final Set<Listener> listeners = ConcurrentHashMap.newKeySet();
   private final LongAdder requests = new LongAdder();
+  private final LongAdder frameWrites = new LongAdder();
   private final AtomicBoolean ticking = new AtomicBoolean();
   private final ScheduledExecutorService timer =
       new ScheduledThreadPoolExecutor(
@@ -192,6 +200,11 @@ public final class PeerLinks implements AutoCloseable {
     return requests.sum();
   }
 
+  /** How many writes have carried the requests that went in frames. */
+  public long frameWrites() {
+    return frameWrites.sum();
+  }
+
   private PeerLink newLink(Endpoint endpoint) {
     return new PeerLink(
         endpoint,
@@ -254,7 +267,7 @@ public final class PeerLinks implements AutoCloseable {
       connection.getChannel().attr(Connection.HEARTBEAT_SWITCH).set(false);
       try {
         security.requireMember(connection, member.getIp());
-        connection.getChannel().pipeline().addLast(new EntryEncoder(), new WriteWatch());
+        connection.getChannel().pipeline().addLast(new WriteWatch());
         connection.getChannel().closeFuture().addListener(_ -> hurry());
         return connection;
       } catch (RemotingException | InterruptedException | RuntimeException e) {
@@ -276,28 +289,37 @@ public final class PeerLinks implements AutoCloseable {
     @Override
     public void ping(Connection connection, int timeoutMillis)
         throws RemotingException, InterruptedException {
+      FrameCalls frames = FrameCalls.on(connection.getChannel(), frameWrites);
       Object answer = client.invokeSync(connection, PeerLink.PING, checked(), timeoutMillis);
       if (answer == null) {
         throw new RemotingException("an empty answer to a ping");
       }
       expected.requireIn(answer);
+      if (FrameCalls.isOfferedIn(answer)) {
+        connection.getChannel().attr(FRAMES).set(frames);
+      }
     }
 
     @Override
     public void send(
         Connection connection,
         Object request,
-        com.alipay.remoting.InvokeCallback callback,
+        InvokeCallback callback,
         int timeoutMillis,
         @Nullable Runnable written)
         throws RemotingException {
       requests.increment();
+      FrameCalls frames = connection.getChannel().attr(FRAMES).get();
+      if (frames != null && FrameCalls.carries(request)) {
+        frames.send((Message) request, callback, timeoutMillis, written);
+        return;
+      }
       InvokeContext context = checked();
       if (written != null) {
         context.put(WRITTEN, written);
       }
       client.invokeWithCallback(
-          connection, EntryEncoder.detach(request, context), context, callback, timeoutMillis);
+          connection, request, context, new BoltCallback(callback), timeoutMillis);
     }
 
     private static InvokeContext checked() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tideline.server.raft.barrier.BarrierFormat.Question;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -43,8 +44,25 @@ final class PeerBarrierTest {
     assertThat(sent).hasSize(2);
   }
 
+  @Test
+  void aQuestionToASecondVoterWaitsForAFlushAndNeverJoinsAMessageThatHasLeft() {
+    ask("a");
+    ask("b", peer::askLater);
+    sent.getFirst().answer.accept(new long[] {5});
+    assertThat(answers).containsExactly("a 5");
+    assertThat(sent).hasSize(1);
+
+    peer.flush();
+    sent.getLast().answer.accept(new long[] {6});
+    assertThat(answers).containsExactly("a 5", "b 6");
+  }
+
   private void ask(String group) {
-    peer.ask(
+    ask(group, peer::ask);
+  }
+
+  private void ask(String group, BiConsumer<Question, PeerBarrier.Asker> how) {
+    how.accept(
         new Question(group, 0, 0, 1, BarrierFormat.NONE),
         new PeerBarrier.Asker() {
           @Override

@@ -60,7 +60,7 @@ final class EntryQueueTest {
     assertThat(sent()).containsExactly("a bulk", "b control");
     wire.sent.getFirst().write();
     assertThat(sent()).containsExactly("a bulk", "b control", "a bulk");
-    wire.sent.get(1).callback().onResponse("answer");
+    wire.sent.get(1).callback().complete("answer", null);
     assertThat(sent()).containsExactly("a bulk", "b control", "a bulk", "b bulk");
   }
 
@@ -87,7 +87,7 @@ final class EntryQueueTest {
     assertThat(outcome.calls).isZero();
     now += 1;
     queue.arrived(bulk, queue.sentCount());
-    wire.sent.getFirst().callback().onResponse("answer");
+    wire.sent.getFirst().callback().complete("answer", null);
     assertThat(outcome.calls).isEqualTo(1);
     assertThat(outcome.error).isInstanceOf(InvokeTimeoutException.class);
     assertThat(queue.heldBytes()).isZero();
@@ -104,7 +104,7 @@ final class EntryQueueTest {
     add("b", LARGE);
     for (int i = 0; i < wire.sent.size(); i++) {
       wire.sent.get(i).write();
-      wire.sent.get(i).callback().onResponse("answer");
+      wire.sent.get(i).callback().complete("answer", null);
     }
     assertThat(queue.heldBytes()).isZero();
     assertThatThrownBy(() -> add("a", SMALL)).isInstanceOf(RemotingException.class);
@@ -152,7 +152,7 @@ final class EntryQueueTest {
     }
     queue.close();
     wire.sent.getFirst().write();
-    wire.sent.getFirst().callback().onException(new IllegalStateException("closed"));
+    wire.sent.getFirst().callback().complete(null, new IllegalStateException("closed"));
     assertThat(outcomes).allMatch(each -> each.calls == 1 && each.error != null);
     assertThat(wire.sent).hasSize(1);
     assertThatThrownBy(() -> add("a", SMALL)).isInstanceOf(RemotingException.class);

@@ -1,8 +1,8 @@
 package io.tideline.server.raft.transport;
 
 import com.alipay.remoting.Connection;
-import com.alipay.remoting.InvokeCallback;
 import com.alipay.remoting.exception.RemotingException;
+import com.alipay.sofa.jraft.rpc.InvokeCallback;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.netty.channel.ConnectTimeoutException;
@@ -86,7 +86,7 @@ final class FakeWire implements PeerLink.Wire {
     EmbeddedChannel channel = (EmbeddedChannel) connection.getChannel();
     if (!silent && !blocked.contains(channel)) {
       channel.writeInbound("bytes");
-      callback.onResponse("answer");
+      callback.complete("answer", null);
     }
   }
 }

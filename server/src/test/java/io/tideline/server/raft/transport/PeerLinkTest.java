@@ -223,11 +223,7 @@ final class PeerLinkTest {
   void failuresToSendAndTimeoutsAreToldInTermsOfJRaft() throws Exception {
     link.tick();
     link.send(VOTE, outcome, 100);
-    network
-        .sent
-        .getFirst()
-        .callback()
-        .onException(new com.alipay.remoting.rpc.exception.InvokeTimeoutException("late"));
+    network.sent.getFirst().callback().complete(null, new InvokeTimeoutException("late"));
     assertThat(outcome.error).isInstanceOf(InvokeTimeoutException.class);
     network.unsendable = true;
     assertThatThrownBy(() -> link.send(VOTE, outcome, 100))

@@ -54,7 +54,7 @@ final class Device {
     if (size != Backend.PAGE) {
       throw new WrongAnswerException("user %d got %d messages of %d", user, size, Backend.PAGE);
     }
-    if (Arrays.stream(counts).sum() + Backend.PAGE > Population.INBOX_HISTORY) {
+    if (Arrays.stream(counts).sum() + Backend.PAGE > ledger.people().inboxHistory()) {
       position = start;
       counts = countsAtStart.clone();
     }

@@ -98,6 +98,10 @@ final class Ledger {
     transcripts.forEach(Transcript::checkDense);
   }
 
+  Population people() {
+    return people;
+  }
+
   long messages() {
     return transcripts.stream().mapToLong(Transcript::lastId).sum();
   }

@@ -76,6 +76,7 @@ public final class MessengerBenchCommand extends LabCommand {
           Column.text("PER OPERATION", "workload"),
           decimal("LOG ENTRIES", RaftWork.LOG_ENTRIES.field()),
           decimal("NODE MESSAGES", RaftWork.NODE_MESSAGES.field()),
+          decimal("REQUEST WRITES", RaftWork.REQUEST_WRITES.field()),
           decimal("READ BARRIERS", RaftWork.READ_BARRIERS.field()),
           decimal("READ FALLBACKS", RaftWork.READ_FALLBACKS.field()));
 
@@ -126,6 +127,14 @@ public final class MessengerBenchCommand extends LabCommand {
       defaultValue = "1",
       description = "Times 1,000 users and 60,000 messages of history (default: ${DEFAULT-VALUE}).")
   private double scale;
+
+  @Option(
+      names = "--history",
+      paramLabel = "N",
+      defaultValue = "" + Population.PAIR_HISTORY,
+      description =
+          "Messages of each pair; a group has ten times as many (default: ${DEFAULT-VALUE}).")
+  private int history;
 
   @Option(
       names = "--nodes",
@@ -222,6 +231,7 @@ public final class MessengerBenchCommand extends LabCommand {
         scale >= SCALE_MIN && scale <= SCALE_MAX,
         "--scale " + scale + " is outside " + SCALE_MIN + ".." + SCALE_MAX);
     requireInRange("--connections", connections, 1, CONNECTIONS_MAX);
+    requireInRange("--history", history, 1, Population.PAIR_HISTORY);
     require(nodes >= 1, "--nodes " + nodes + " is below 1");
     require(callerCount >= 1, "--callers " + callerCount + " is below 1");
     requireInRange("--partitions", partitions, 1, users());
@@ -275,7 +285,11 @@ public final class MessengerBenchCommand extends LabCommand {
   private Contest.Plan plan() throws IOException {
     Population people =
         new Population(
-            users(), textsOption.read(context, (long) GENERATED_TEXTS_PER_USER * users()));
+            users(),
+            history,
+            textsOption.read(
+                context,
+                (long) GENERATED_TEXTS_PER_USER * users() * history / Population.PAIR_HISTORY));
     List<Question> questions = Question.draw(people);
     require(
         !questions.isEmpty(), "the chat logs have no word of 4 to 20 letters a-z to search for");
@@ -297,6 +311,7 @@ public final class MessengerBenchCommand extends LabCommand {
         .put("processors", Runtime.getRuntime().availableProcessors())
         .put("users", users())
         .put("texts", textsOption.source(context))
+        .put("history", history)
         .put("nodes", nodes)
         .put("partitions", partitions)
         .put("callers", callerCount)

@@ -19,13 +19,13 @@ final class Population {
 
   private static final int PAIRS_EACH = 10;
   private static final int GROUPS_EACH = 5;
-  private static final int PAIR_HISTORY = 10;
-  private static final int GROUP_HISTORY = 100;
+  static final int PAIR_HISTORY = 10;
 
-  /** The messages that the history leaves in each inbox. */
-  static final int INBOX_HISTORY = PAIRS_EACH * PAIR_HISTORY + GROUPS_EACH * GROUP_HISTORY;
+  /** A group has so many times the history of a pair. */
+  private static final int GROUP_FACTOR = 10;
 
   private final List<String> texts;
+  private final int pairHistory;
   private final List<int[]> members = new ArrayList<>();
   private final int[][] conversationsOf;
   private final List<Line> history = new ArrayList<>();
@@ -33,15 +33,16 @@ final class Population {
   /**
    * @param users a multiple of {@link #GROUP_SIZE}
    */
-  Population(int users, List<String> texts) {
+  Population(int users, int pairHistory, List<String> texts) {
+    this.pairHistory = pairHistory;
     this.texts = texts;
     this.conversationsOf = new int[users][PAIRS_EACH + GROUPS_EACH];
     RandomGenerator random = new SplittableRandom(1);
     divide(PAIRS_EACH, 2, 0, random);
     divide(GROUPS_EACH, GROUP_SIZE, PAIRS_EACH, random);
-    for (int step = 0; step < GROUP_HISTORY; step++) {
+    for (int step = 0; step < GROUP_FACTOR * pairHistory; step++) {
       for (int conversation = 0; conversation < conversations(); conversation++) {
-        int period = conversation < pairs() ? GROUP_HISTORY / PAIR_HISTORY : 1;
+        int period = conversation < pairs() ? GROUP_FACTOR : 1;
         if (step % period == conversation % period) {
           history.add(
               new Line(
@@ -64,6 +65,11 @@ final class Population {
         members.add(some);
       }
     }
+  }
+
+  /** The messages that the history leaves in each inbox. */
+  int inboxHistory() {
+    return (PAIRS_EACH + GROUPS_EACH * GROUP_FACTOR) * pairHistory;
   }
 
   int users() {

@@ -11,6 +11,7 @@ import java.util.Map;
 enum RaftWork {
   LOG_ENTRIES("tideline_raft_entries_total"),
   NODE_MESSAGES("tideline_raft_requests_total"),
+  REQUEST_WRITES("tideline_raft_request_writes_total"),
   READ_BARRIERS("tideline_raft_barriers_total"),
   READ_FALLBACKS("tideline_raft_read_fallbacks_total");
 
@@ -38,7 +39,7 @@ enum RaftWork {
     return switch (this) {
       case LOG_ENTRIES -> 1.0 / replicas;
       case NODE_MESSAGES -> 2;
-      case READ_BARRIERS, READ_FALLBACKS -> 1;
+      case REQUEST_WRITES, READ_BARRIERS, READ_FALLBACKS -> 1;
     };
   }
 

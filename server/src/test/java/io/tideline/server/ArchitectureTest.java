@@ -63,7 +63,7 @@ final class ArchitectureTest {
           .layer("partition")
           .layer("cluster", "raft")
           .layer("replica")
-          .layer("prefetch")
+          .layer("prefetch", "round")
           .layer("transfer")
           .layer("access", "event", "slowlog")
           .layer("tls")
@@ -118,6 +118,7 @@ final class ArchitectureTest {
           .layer("election")
           .layer("storage")
           .layer("transport")
+          .layer("frame")
           .layer("jraft");
 
   private static final PackageOrder SEARCH =

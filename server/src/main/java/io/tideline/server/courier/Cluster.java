@@ -26,6 +26,9 @@ interface Cluster {
   /** The time that has surely passed, since the epoch. Any thread. */
   long timeMillis();
 
+  /** Whether this machine's processors are nearly used up. */
+  boolean isBusy();
+
   CompletableFuture<WriteOutcome<List<DeliveryOutcome>>> deliver(
       long partitionId, List<DeliveryWrite> writes);
 

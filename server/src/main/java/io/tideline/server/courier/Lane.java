@@ -143,6 +143,8 @@ final class Lane {
     }
     inFlight = batch;
     sentMillis = step.nowMillis;
+    step.writes++;
+
     Mailbox mailbox = step.mailbox;
     var _ =
         CompletableFuture.completedFuture(batch.writes)

@@ -17,6 +17,7 @@ import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.replica.WriteRound;
+import io.tideline.server.round.ProcessorLoad;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -67,6 +68,11 @@ final class NodeCluster implements Cluster {
 
   private Optional<PartitionReplica> serving(long partitionId) {
     return replicas.replica(partitionId).filter(it -> it.isServing() && !it.isSplit());
+  }
+
+  @Override
+  public boolean isBusy() {
+    return ProcessorLoad.MACHINE.isBusy();
   }
 
   @Override

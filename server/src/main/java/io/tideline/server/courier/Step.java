@@ -18,6 +18,9 @@ final class Step implements AutoCloseable {
   /** By the monotonic clock. */
   final long nowMillis;
 
+  /** That lanes have sent in this step. */
+  int writes;
+
   /** As {@link Cluster#timeMillis}. */
   final long timeMillis;
 

@@ -15,7 +15,7 @@
  *
  * <p>Each target partition has its own queue, in which conversations take turns and share log
  * entries. Above 500 sends a second, a node gathers them for up to 20 ms, unless a caller awaits
- * delivery.
+ * delivery. On a busy machine, {@code Intake} gathers for longer.
  *
  * <p>Threading: confined to the courier's thread, where a class says nothing else.
  */

@@ -11,6 +11,7 @@ import io.tideline.server.catalog.CatalogParts;
 import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.PartitionRouter;
+import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.CallPeriod;
@@ -59,6 +60,8 @@ import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.replica.ReplicaContext;
 import io.tideline.server.replica.TimelineWatchers;
+import io.tideline.server.round.ProcessorLoad;
+import io.tideline.server.round.ProposalRounds;
 import io.tideline.server.search.index.NodeIndexes;
 import io.tideline.server.transfer.SnapshotTransfers;
 import io.tideline.server.transfer.TransferLimits;
@@ -229,6 +232,11 @@ public final class ReplicaHost implements AutoCloseable {
         new ReplicaContext(
             groups,
             admission,
+            new ProposalRounds(
+                () -> settings.members().all().size() > 1 && ProcessorLoad.MACHINE.isBusy(),
+                timer,
+                answers,
+                MonotonicClock.SYSTEM),
             transfers,
             clock,
             clock::passed,

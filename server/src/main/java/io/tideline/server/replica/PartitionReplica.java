@@ -111,6 +111,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     this.proposer =
         new Proposer(
             context.admission(),
+            context.rounds(),
             () -> engine.get().pressure(),
             stateMachine::takesSeeds,
             context.clock(),

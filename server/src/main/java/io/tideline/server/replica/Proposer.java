@@ -8,6 +8,7 @@ import io.tideline.server.prefetch.HeldWrites;
 import io.tideline.server.receipt.Receipts;
 import io.tideline.server.receipt.Seed;
 import io.tideline.server.receipt.SeedSource;
+import io.tideline.server.round.ProposalRounds;
 import io.tideline.server.slowlog.Phase;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -31,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The simple case: nothing is in flight, so a write becomes an entry at once. While entries are
  * in flight, writes gather; the next entry is cut when one comes back, or earlier when {@link
- * #EAGER_COMMANDS} or {@link #EAGER_BYTES} are waiting and the pipeline has room. So there is no
- * linger time: load makes entries larger by itself.
+ * #EAGER_COMMANDS} or {@link #EAGER_BYTES} are waiting and the pipeline has room. So load makes
+ * entries larger by itself. On a busy node, a small entry also waits for its {@link ProposalRounds
+ * round}.
  *
  * <p>Invariants: (1) writes enter the log in the order in which they were submitted, unless {@link
  * HeldWrites} lets them pass: only one thread at a time cuts entries; (2) every write is answered
@@ -67,6 +69,7 @@ final class Proposer {
   private static final long COLD_RETRY_MILLIS = 1_000;
 
   private final Admission admission;
+  private final ProposalRounds rounds;
   private final Supplier<Pressure> pressure;
   private final BooleanSupplier takesSeeds;
   private final InstantSource clock;
@@ -86,6 +89,7 @@ final class Proposer {
   private long term;
   private boolean cutting;
   private boolean pausing;
+  private boolean awaitsRound;
   private @Nullable Refusal closedBy;
   private @Nullable RaftGroup group;
 
@@ -99,6 +103,7 @@ final class Proposer {
    */
   Proposer(
       Admission admission,
+      ProposalRounds rounds,
       Supplier<Pressure> pressure,
       BooleanSupplier takesSeeds,
       InstantSource clock,
@@ -106,6 +111,7 @@ final class Proposer {
       ScheduledExecutorService timer,
       Executor answers) {
     this.admission = admission;
+    this.rounds = rounds;
     this.pressure = pressure;
     this.takesSeeds = takesSeeds;
     this.clock = clock;
@@ -250,6 +256,14 @@ final class Proposer {
 
   /** Cuts and proposes entries until there is nothing to cut or another thread is at it. */
   private void pump() {
+    pump(null);
+  }
+
+  /**
+   * @param awaited the round that this partition has waited for
+   */
+  private void pump(ProposalRounds.@Nullable Round awaited) {
+    ProposalRounds.Round round = awaited;
     while (true) {
       EntryProposal entry;
       RaftGroup target;
@@ -258,11 +272,23 @@ final class Proposer {
       try {
         target = group;
         entryTerm = term;
-        if (cutting || target == null || !dueNow()) {
-          return;
+        awaitsRound &= round == null;
+        if (cutting || target == null || (awaitsRound && !isLarge()) || !dueNow()) {
+          break;
+        }
+        if (round == null) {
+          round =
+              isLarge() || pressure.get().level() != Pressure.Level.NONE
+                  ? ProposalRounds.NONE
+                  : rounds.join(this::pump);
+          if (round == null) {
+            awaitsRound = true;
+            break;
+          }
         }
         cutting = true;
-        entry = cut();
+        entry = cut(round);
+        round = null;
       } finally {
         lock.unlock();
       }
@@ -281,6 +307,14 @@ final class Proposer {
         }
       }
     }
+    if (round != null) {
+      round.leave();
+    }
+  }
+
+  /** Whether enough waits to be worth an entry at once. Called with the lock held. */
+  private boolean isLarge() {
+    return waitingCommands >= EAGER_COMMANDS || waitingBytes >= EAGER_BYTES;
   }
 
   /** Called with the lock held. */
@@ -292,7 +326,7 @@ final class Proposer {
       return !pauseUnderPressure();
     }
     return inFlight.size() < PIPELINE_DEPTH
-        && (waitingCommands >= EAGER_COMMANDS || waitingBytes >= EAGER_BYTES)
+        && isLarge()
         && pressure.get().level() == Pressure.Level.NONE;
   }
 
@@ -327,7 +361,7 @@ final class Proposer {
   }
 
   /** Called with the lock held and something waiting. */
-  private EntryProposal cut() {
+  private EntryProposal cut(ProposalRounds.Round round) {
     List<PendingWrite<?>> taken = new ArrayList<>();
     int commands = 0;
     long bytes = 0;
@@ -346,7 +380,8 @@ final class Proposer {
     // Read later, it is behind only if the clock has stepped.
     long lagMillis = Math.max(0, timeMillis - Math.max(0, passed.millis()));
     Seed seed = mayWriteReceipt(taken) && takesSeeds.getAsBoolean() ? seeds.next(timeMillis) : null;
-    EntryProposal entry = new EntryProposal(taken, timeMillis, lagMillis, seed, this::ended);
+    EntryProposal entry =
+        new EntryProposal(taken, timeMillis, lagMillis, seed, it -> ended(it, round));
     inFlight.add(entry);
     return entry;
   }
@@ -364,7 +399,7 @@ final class Proposer {
     return false;
   }
 
-  private void ended(EntryProposal entry) {
+  private void ended(EntryProposal entry, ProposalRounds.Round round) {
     lock.lock();
     try {
       inFlight.remove(entry);
@@ -380,6 +415,7 @@ final class Proposer {
       answers.execute(() -> answer(entry));
     }
     pump();
+    round.leave();
   }
 
   private void answer(EntryProposal entry) {

@@ -2,6 +2,7 @@ package io.tideline.server.replica;
 
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.metrics.WrittenEntries;
+import io.tideline.server.round.ProposalRounds;
 import io.tideline.server.transfer.SnapshotTransfers;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;
@@ -28,6 +29,7 @@ import java.util.function.LongSupplier;
 public record ReplicaContext(
     RaftGroups groups,
     Admission admission,
+    ProposalRounds rounds,
     SnapshotTransfers transfers,
     InstantSource clock,
     InstantSource passed,

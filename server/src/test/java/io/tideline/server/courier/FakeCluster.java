@@ -55,6 +55,7 @@ final class FakeCluster implements Cluster, AutoCloseable {
 
   final ManualScheduler scheduler = new ManualScheduler();
   ChangeListener listener = ChangeListener.NONE;
+  boolean isBusy;
   @Nullable Refusal refusal;
 
   private final EngineResources resources;
@@ -149,6 +150,11 @@ final class FakeCluster implements Cluster, AutoCloseable {
   @Override
   public ReadView view(long partitionId) {
     return read(CONVERSATIONS);
+  }
+
+  @Override
+  public boolean isBusy() {
+    return isBusy;
   }
 
   @Override

@@ -61,6 +61,12 @@ final class SteeredNetwork implements Cluster {
     return behind.view(partitionId);
   }
 
+  /** Never by the real machine, which would make a seed's run differ. */
+  @Override
+  public boolean isBusy() {
+    return behind instanceof FakeCluster fake && fake.isBusy;
+  }
+
   @Override
   public long timeMillis() {
     return behind.timeMillis();

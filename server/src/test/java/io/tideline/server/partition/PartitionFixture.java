@@ -28,6 +28,7 @@ import io.tideline.server.replica.Admission;
 import io.tideline.server.replica.ChangeListener;
 import io.tideline.server.replica.ReadSettings;
 import io.tideline.server.replica.ReplicaContext;
+import io.tideline.server.round.ProposalRounds;
 import io.tideline.server.search.index.NodeIndexes;
 import io.tideline.server.transfer.ArrivedSnapshot;
 import io.tideline.server.transfer.FetchResult;
@@ -108,6 +109,7 @@ public final class PartitionFixture implements AutoCloseable {
             new ReplicaContext(
                 groups,
                 new Admission(1 << 20, 0, 1L << 30),
+                new ProposalRounds(() -> true, timer, answers, MonotonicClock.SYSTEM),
                 transfers,
                 InstantSource.system(),
                 InstantSource.system(),

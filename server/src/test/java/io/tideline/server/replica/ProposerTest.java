@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.Pressure;
+import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.round.ProposalRounds;
 import io.tideline.server.slowlog.CallWatch;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -30,6 +32,7 @@ final class ProposerTest {
   private final Proposer proposer =
       new Proposer(
           admission,
+          new ProposalRounds(() -> true, timer, Runnable::run, MonotonicClock.SYSTEM),
           () -> pressure,
           () -> false,
           () -> Instant.ofEpochMilli(5_000),

@@ -18,7 +18,7 @@ final class Intake {
   /** The longest that it waits on a busy machine. */
   static final long PAUSE_MILLIS_MAX = 200;
 
-  /** There, delivery keeps to 40 log entries a second for each processor. */
+  /** There, delivery aims for 40 log entries a second for each processor. */
   private static final long MICROS_PER_WRITE = 25_000 / Runtime.getRuntime().availableProcessors();
 
   private final LinkedHashSet<Source> waiting = new LinkedHashSet<>();

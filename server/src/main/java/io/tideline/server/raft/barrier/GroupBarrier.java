@@ -72,7 +72,6 @@ public final class GroupBarrier {
    * @param fallback if that cannot be found out this way
    */
   public void await(Runnable confirmed, Runnable fallback) {
-
     View view = view();
     List<PeerId> asked = new ArrayList<>(VOTERS_MAX);
     if (view != null && view.members.size() <= VOTERS_MAX && view.members.contains(self)) {

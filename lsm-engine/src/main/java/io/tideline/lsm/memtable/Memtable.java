@@ -11,7 +11,8 @@ import io.tideline.lsm.row.KeyHash;
 import io.tideline.lsm.row.RowSource;
 import io.tideline.lsm.row.RowType;
 import java.lang.invoke.VarHandle;
-import java.nio.IntBuffer;
+import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -528,17 +529,8 @@ public final class Memtable {
 
   /** All groups at {@code limit} in key order. */
   public GroupSource groups(int limit) {
-    int[][] spaces = new int[bySpace.length][];
-    int count = 0;
-    for (int space = 0; space < spaces.length; space++) {
-      spaces[space] = bySpace[space].all();
-      count += spaces[space].length;
-    }
-    IntBuffer all = IntBuffer.allocate(count);
-    for (int[] space : spaces) {
-      all.put(space);
-    }
-    return new MemtableGroups(arena, all.array(), limit);
+    List<NodeList> spaces = Arrays.stream(bySpace).map(SortedNodes::all).toList();
+    return new MemtableGroups(arena, NodeList.concat(spaces), limit);
   }
 
   /** Those of one space. */

@@ -27,7 +27,9 @@ final class MemtableGroups implements GroupSource {
   private static final int TOUCH_RECORD_BYTES = 64;
 
   private final SlabArena arena;
-  private final int[] nodes;
+  private final NodeList list;
+  private final NodeList.Reader nodes;
+  private final int size;
   private final int limit;
   private final MemtableRows rows;
   private int at = -1;
@@ -54,9 +56,11 @@ final class MemtableGroups implements GroupSource {
   private int plainRows;
   private byte[] split = new byte[0];
 
-  MemtableGroups(SlabArena arena, int[] nodes, int limit) {
+  MemtableGroups(SlabArena arena, NodeList list, int limit) {
     this.arena = arena;
-    this.nodes = nodes;
+    this.list = list;
+    this.nodes = list.reader();
+    this.size = list.size();
     this.limit = limit;
     rows = new MemtableRows(arena, limit);
   }
@@ -72,24 +76,14 @@ final class MemtableGroups implements GroupSource {
   @Override
   public byte @Nullable [] keyBefore(byte[] target) {
     int before = firstAtOrAfter(target) - 1;
-    while (before >= 0 && NodeReader.newest(arena, nodes[before], limit) == 0) {
+    while (before >= 0 && NodeReader.newest(arena, nodes.get(before), limit) == 0) {
       before--;
     }
-    return before < 0 ? null : NodeReader.key(arena, nodes[before]);
+    return before < 0 ? null : NodeReader.key(arena, nodes.get(before));
   }
 
   private int firstAtOrAfter(byte[] target) {
-    int low = 0;
-    int high = nodes.length;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (Arrays.compareUnsigned(NodeReader.key(arena, nodes[middle]), target) < 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
+    return list.firstThat(node -> Arrays.compareUnsigned(NodeReader.key(arena, node), target) >= 0);
   }
 
   @Override
@@ -100,11 +94,11 @@ final class MemtableGroups implements GroupSource {
 
   /** Skips nodes that have no element in this snapshot. */
   private boolean settle() {
-    while (at < nodes.length) {
+    while (at < size) {
       if (at >= touchedTo) {
         touch();
       }
-      newest = NodeReader.newest(arena, nodes[at], limit);
+      newest = NodeReader.newest(arena, nodes.get(at), limit);
       if (newest != 0) {
         takeKey();
         return true;
@@ -119,9 +113,9 @@ final class MemtableGroups implements GroupSource {
    * memory side by side what a walk would fetch one after the other.
    */
   private void touch() {
-    touchedTo = Math.min(nodes.length, at + TOUCH_AHEAD);
+    touchedTo = Math.min(size, at + TOUCH_AHEAD);
     for (int i = at; i < touchedTo; i++) {
-      long node = SlabArena.address(nodes[i]);
+      long node = SlabArena.address(nodes.get(i));
       touched += arena.acquireInt(node + Layout.NODE_LAST) + arena.getByte(node + Layout.NODE_KEY);
     }
   }
@@ -131,7 +125,7 @@ final class MemtableGroups implements GroupSource {
     rowsTouchedTo = touchedTo;
     int count = 0;
     for (int i = at; i < touchedTo; i++) {
-      chains[count] = arena.getInt(SlabArena.address(nodes[i]) + Layout.NODE_LAST);
+      chains[count] = arena.getInt(SlabArena.address(nodes.get(i)) + Layout.NODE_LAST);
       count += chains[count] == 0 ? 0 : 1;
     }
     int sum = 0;
@@ -151,7 +145,7 @@ final class MemtableGroups implements GroupSource {
   }
 
   private void takeKey() {
-    long node = SlabArena.address(nodes[at]);
+    long node = SlabArena.address(nodes.get(at));
     keyLength = arena.getUnsignedShort(node + Layout.NODE_KEY_LENGTH);
     if (key.length < keyLength) {
       key = new byte[keyLength * 2];
@@ -161,7 +155,7 @@ final class MemtableGroups implements GroupSource {
 
   @Override
   public boolean isValid() {
-    return at >= 0 && at < nodes.length;
+    return at >= 0 && at < size;
   }
 
   @Override
@@ -176,19 +170,19 @@ final class MemtableGroups implements GroupSource {
 
   @Override
   public TimelineHead head() {
-    return NodeReader.head(arena, nodes[at], limit);
+    return NodeReader.head(arena, nodes.get(at), limit);
   }
 
   @Override
   public RowSource rows() {
-    rows.reset(nodes[at]);
+    rows.reset(nodes.get(at));
     rows.seekGE(Long.MIN_VALUE);
     return rows;
   }
 
   @Override
   public int plainBytes(long expireBeforeMillis) {
-    long node = SlabArena.address(nodes[at]);
+    long node = SlabArena.address(nodes.get(at));
     int flags = arena.getUnsignedShort(node + Layout.NODE_FLAGS);
     if (limit != NO_LIMIT
         || (flags & (Layout.FLAG_RECORD | Layout.FLAG_UNORDERED)) != 0
@@ -260,7 +254,7 @@ final class MemtableGroups implements GroupSource {
     rowsTouchedTo = touchedTo;
     int sum = 0;
     for (int i = at; i < touchedTo; i++) {
-      int last = arena.acquireInt(SlabArena.address(nodes[i]) + Layout.NODE_LAST);
+      int last = arena.acquireInt(SlabArena.address(nodes.get(i)) + Layout.NODE_LAST);
       sum += NodeReader.touch(arena, last, TOUCH_RECORD_BYTES);
     }
     touched += sum;

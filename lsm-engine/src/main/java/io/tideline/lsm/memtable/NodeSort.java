@@ -71,34 +71,10 @@ final class NodeSort {
     }
   }
 
-  /** Puts a few sorted nodes among many: a search for each of the few, and a copy. */
-  static int[] merge(SlabArena arena, int[] many, int[] few) {
-    NodeSort order = new NodeSort(arena, many);
-    int[] merged = new int[many.length + few.length];
-    int from = 0;
-    for (int i = 0; i < few.length; i++) {
-      int to = order.firstAfter(few[i], from);
-      System.arraycopy(many, from, merged, from + i, to - from);
-      merged[to + i] = few[i];
-      from = to;
-    }
-    System.arraycopy(many, from, merged, from + few.length, many.length - from);
-    return merged;
-  }
-
-  /** Position at or behind {@code from} of the first node whose key is larger. */
-  private int firstAfter(int node, int from) {
-    int low = from;
-    int high = nodes.length;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (compare(nodes[middle], node) < 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
+  /** Adds a few nodes, which come in the order of their addresses, to many sorted ones. */
+  static NodeList insert(SlabArena arena, NodeList many, int[] few) {
+    sort(arena, few);
+    return many.with(few, new NodeSort(arena, few)::compare);
   }
 
   /** Sorts a range but for the parts that need a closer look, which go to {@code unsorted}. */

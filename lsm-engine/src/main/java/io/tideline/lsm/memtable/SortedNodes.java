@@ -29,7 +29,7 @@ final class SortedNodes {
   private final AtomicInteger count = new AtomicInteger();
 
   /** Written under the lock of this. The nodes that were added first, in key order. */
-  private volatile int[] sorted = NONE;
+  private volatile NodeList sorted = NodeList.EMPTY;
 
   SortedNodes(SlabArena arena) {
     this.arena = arena;
@@ -52,23 +52,23 @@ final class SortedNodes {
   }
 
   /** Nodes in key order; those that came after a reader's limit show it no element. */
-  int[] all() {
-    int[] known = sorted;
-    int unsorted = count.get() - known.length;
+  NodeList all() {
+    NodeList known = sorted;
+    int unsorted = count.get() - known.size();
     if (unsorted > AT_ONCE_NODES_MAX) {
       MemoryOnly.beforeWaiting();
     }
     return unsorted > 0 ? sort() : known;
   }
 
-  private synchronized int[] sort() {
-    if (count.get() > sorted.length) {
-      // A few new nodes are sorted alone: whoever looks for the cursors of a timeline walks here
-      // too.
-      boolean few = count.get() - sorted.length <= sorted.length / FEW_SHARE;
-      int[] unsorted = addedFrom(few ? sorted.length : 0);
-      NodeSort.sort(arena, unsorted);
-      sorted = few ? NodeSort.merge(arena, sorted, unsorted) : unsorted;
+  private synchronized NodeList sort() {
+    int unsorted = count.get() - sorted.size();
+    if (unsorted > sorted.size() / FEW_SHARE) {
+      int[] all = addedFrom(0);
+      NodeSort.sort(arena, all);
+      sorted = NodeList.of(all);
+    } else if (unsorted > 0) {
+      sorted = NodeSort.insert(arena, sorted, addedFrom(sorted.size()));
     }
     return sorted;
   }

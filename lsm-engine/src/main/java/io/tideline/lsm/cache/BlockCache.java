@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * evicts. So a block that is found on its {@link Shelf} is reported once in a <em>round</em>, which
  * ends when a share of the budget has been loaded anew: the more misses, the more it is told.
  *
+ * <p>Its size follows the working set. It begins with a part of the budget, and grows by each block
+ * that has to be loaded a second time. It shrinks when that block's table goes.
+ *
  * <p>Threading: safe for many threads.
  */
 public final class BlockCache implements AutoCloseable {
@@ -42,6 +45,9 @@ public final class BlockCache implements AutoCloseable {
   /** Prefetched blocks take at most one part in so many of the budget. */
   private static final int PREFETCH_SHARE = 8;
 
+  /** Room for blocks that were loaded only once. */
+  private static final long INITIAL_BYTES = 128L << 20;
+
   private record Key(Shelf shelf, int block) {}
 
   private final NativeMemory memory = new NativeMemory();
@@ -58,17 +64,25 @@ public final class BlockCache implements AutoCloseable {
   private final LongAdder misses = new LongAdder();
   private final long bytesMax;
 
+  /** What blocks may take, as far as the budget allows. */
+  private final AtomicLong earnedBytes;
+
   /**
    * @param bytes budget of blocks, indexes and filters together
    */
   public BlockCache(long bytes) {
+    this(bytes, INITIAL_BYTES);
+  }
+
+  BlockCache(long bytes, long initialBytes) {
+    earnedBytes = new AtomicLong(initialBytes);
     bytesMax = bytes;
     prefetched = new PrefetchedBlocks<>(bytes / PREFETCH_SHARE);
     tables = new OpenTables(bytes, this::resize);
     blocks =
         Caffeine.newBuilder()
-            .maximumWeight(bytes)
-            .weigher((Key key, PinnedBlock block) -> (int) block.data().byteSize() + ENTRY_BYTES)
+            .maximumWeight(Math.min(bytes, initialBytes))
+            .weigher((Key key, PinnedBlock block) -> weight(block))
             .executor(Runnable::run)
             .removalListener(
                 (@Nullable Key key, @Nullable PinnedBlock block, RemovalCause cause) -> {
@@ -80,6 +94,10 @@ public final class BlockCache implements AutoCloseable {
             .build();
   }
 
+  private static int weight(PinnedBlock block) {
+    return (int) block.data().byteSize() + ENTRY_BYTES;
+  }
+
   /** The memory that blocks are made of, for blocks that bypass the cache too. */
   public NativeMemory memory() {
     return memory;
@@ -89,7 +107,8 @@ public final class BlockCache implements AutoCloseable {
   public @Nullable PinnedBlock getIfPresent(Shelf shelf, int block) {
     PinnedBlock cached = shelf.get(block);
     long loaded = loadedBytes.get();
-    if (cached == null || cached.reportedAt < loaded - bytesMax / ROUNDS) {
+    if (cached == null
+        || cached.reportedAt < loaded - Math.min(bytesMax, earnedBytes.get()) / ROUNDS) {
       Key key = new Key(shelf, block);
       cached = blocks.getIfPresent(key);
       cached = cached == null ? prefetched.get(key) : cached;
@@ -112,6 +131,9 @@ public final class BlockCache implements AutoCloseable {
       throw new AssertionError("a new block is held by its maker");
     }
     loadedBytes.addAndGet(loaded.data().byteSize());
+    if (shelf.noteLoad(block, weight(loaded)) && earnedBytes.getAndAdd(weight(loaded)) < bytesMax) {
+      resize();
+    }
     shelf.put(block, loaded); // First: it may be evicted at once.
     Key key = new Key(shelf, block);
     keepIfPrefetch(key, loaded);
@@ -155,7 +177,8 @@ public final class BlockCache implements AutoCloseable {
 
   private synchronized void resize() {
     long left = Math.max(bytesMax / 4, bytesMax - tables.bytes() - filterBytes);
-    blocks.policy().eviction().ifPresent(policy -> policy.setMaximum(left - prefetched.bytes()));
+    long room = Math.min(earnedBytes.get(), left - prefetched.bytes());
+    blocks.policy().eviction().ifPresent(policy -> policy.setMaximum(room));
   }
 
   /** Bytes of indexes and filters that open tables keep. */
@@ -180,6 +203,8 @@ public final class BlockCache implements AutoCloseable {
       blocks.invalidate(key);
       prefetched.remove(key);
     }
+    earnedBytes.addAndGet(-shelf.takeReloadedBytes());
+    resize();
   }
 
   /** A direct little-endian buffer with {@code length} bytes, {@link #BUFFER_BYTES} at most. */

@@ -1,5 +1,6 @@
 package io.tideline.lsm.cache;
 
+import java.util.BitSet;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,11 @@ public final class Shelf {
 
   private final int blocks;
   private final AtomicReferenceArray<@Nullable PinnedBlock> places;
+
+  // Guarded by this.
+  private final BitSet loaded = new BitSet(0);
+  private final BitSet reloaded = new BitSet(0);
+  private long reloadedBytes;
 
   /**
    * @param withPlaces false where memory is short
@@ -43,6 +49,26 @@ public final class Shelf {
     if (number < places.length()) {
       places.setRelease(number, block);
     }
+  }
+
+  /** Whether this is the block's second load. Without places it keeps no track, and each counts. */
+  synchronized boolean noteLoad(int number, long bytes) {
+    if (number < places.length()) {
+      if (!loaded.get(number) || reloaded.get(number)) {
+        loaded.set(number);
+        return false;
+      }
+      reloaded.set(number);
+    }
+    reloadedBytes += bytes;
+    return true;
+  }
+
+  /** Forgets the bytes of the loads that have counted, and returns them. */
+  synchronized long takeReloadedBytes() {
+    long bytes = reloadedBytes;
+    reloadedBytes = 0;
+    return bytes;
   }
 
   void remove(int number, PinnedBlock block) {

@@ -23,6 +23,39 @@ class BlockCacheTest {
     }
   }
 
+  @Test
+  void itGrowsOnlyForBlocksThatAreReadAgainAndShrinksWithTheirTable() {
+    long initial = 100 * BLOCK_BYTES;
+    try (BlockCache cache = new BlockCache(2L * BLOCKS * BLOCK_BYTES, initial)) {
+      Shelf shelf = new Shelf(BLOCKS, true);
+      readAll(cache, shelf);
+      assertThat(cache.usedBytes()).isLessThanOrEqualTo(initial);
+
+      readAll(cache, shelf);
+      long misses = cache.misses();
+      readAll(cache, shelf);
+      assertThat(cache.misses()).isEqualTo(misses);
+
+      cache.invalidate(shelf);
+      readAll(cache, new Shelf(BLOCKS, true));
+      assertThat(cache.usedBytes()).isLessThanOrEqualTo(initial);
+    }
+  }
+
+  private static void readAll(BlockCache cache, Shelf shelf) {
+    for (int number = 0; number < BLOCKS; number++) {
+      read(cache, shelf, number);
+    }
+  }
+
+  private static void read(BlockCache cache, Shelf shelf, int number) {
+    PinnedBlock block = cache.getIfPresent(shelf, number);
+    if (block == null) {
+      block = cache.put(shelf, number, new PinnedBlock(cache.memory(), BLOCK_BYTES));
+    }
+    block.release();
+  }
+
   /** Caffeine is told of only some uses of blocks that have a place on their shelf. */
   @Test
   void placesOnAShelfCostHardlyAnyHits() {
@@ -37,11 +70,7 @@ class BlockCacheTest {
       for (int use = 0; use < 60_000; use++) {
         int rank = (int) Math.pow(BLOCKS, random.nextDouble());
         int number = (rank + use / 20_000 * 1_000) % BLOCKS;
-        PinnedBlock block = cache.getIfPresent(shelf, number);
-        if (block == null) {
-          block = cache.put(shelf, number, new PinnedBlock(cache.memory(), BLOCK_BYTES));
-        }
-        block.release();
+        read(cache, shelf, number);
       }
       return cache.hits();
     }

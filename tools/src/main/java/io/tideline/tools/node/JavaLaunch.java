@@ -48,6 +48,7 @@ public record JavaLaunch(Path java, List<String> jvmOptions, String classPath, S
         || option.startsWith("--add-")
         || option.startsWith("-XX:+UseCompactObjectHeaders")
         || option.matches("-XX:(FreqInlineSize|InlineSmallCode|MaxInlineLevel|LoopOptsCount)=.*")
+        || option.matches("-XX:[+-]UseTransparentHugePages")
         || option.startsWith("-XX:AOTCache=")
         || option.startsWith("-Xlog:aot=off")
         || option.startsWith("-XX:+ExitOnOutOfMemoryError")

@@ -1,9 +1,5 @@
 package io.tideline.server.raft;
 
-import com.alipay.remoting.rpc.protocol.RpcCommandCode;
-import com.alipay.remoting.rpc.protocol.RpcProtocol;
-import com.alipay.remoting.rpc.protocol.RpcProtocolV2;
-import com.alipay.remoting.rpc.protocol.RpcResponseProcessor;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.NodeImpl;
@@ -13,21 +9,9 @@ import com.alipay.sofa.jraft.option.ApplyTaskMode;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.option.ReadOnlyOption;
-import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
-import com.alipay.sofa.jraft.rpc.RpcProcessor;
-import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
-import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
-import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
-import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
-import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
-import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.rpc.impl.AbstractClientService;
-import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
-import com.alipay.sofa.jraft.rpc.impl.core.ReadIndexRequestProcessor;
-import com.alipay.sofa.jraft.util.RpcFactoryHelper;
-import com.google.common.util.concurrent.MoreExecutors;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.LogPosition;
 import io.tideline.server.clock.MonotonicClock;
@@ -48,7 +32,6 @@ import io.tideline.server.raft.election.MemberProcessors;
 import io.tideline.server.raft.election.OrderedAppendProcessor;
 import io.tideline.server.raft.election.Rejoin;
 import io.tideline.server.raft.election.SharedHeartbeats;
-import io.tideline.server.raft.frame.FrameService;
 import io.tideline.server.raft.jraft.JRaftProcess;
 import io.tideline.server.raft.jraft.NodeFacts;
 import io.tideline.server.raft.storage.EngineSnapshotStorage;
@@ -56,15 +39,12 @@ import io.tideline.server.raft.storage.GroupLogStorage;
 import io.tideline.server.raft.storage.GroupMetaStorage;
 import io.tideline.server.raft.storage.LogCut;
 import io.tideline.server.raft.storage.Membership;
-import io.tideline.server.raft.transport.AcceptedChannels;
 import io.tideline.server.raft.transport.ChannelSecurity;
 import io.tideline.server.raft.transport.GroupNames;
 import io.tideline.server.raft.transport.GroupServices;
 import io.tideline.server.raft.transport.NodeName;
 import io.tideline.server.raft.transport.PeerLinks;
 import io.tideline.server.raft.transport.SharedClient;
-import io.tideline.server.raft.transport.SharedRpcFactory;
-import io.tideline.server.raft.transport.SignsOfLife;
 import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.replica.RaftGroup;
 import io.tideline.server.replica.RaftGroups;
@@ -73,7 +53,6 @@ import io.tideline.server.replica.UnstoredEntries;
 import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -81,17 +60,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The JRaft groups of one node, on one shared log and one listening port.
@@ -141,20 +116,13 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   /** However short the election timeout: a busy disk that is well may take seconds for a sync. */
   private static final long HUNG_MILLIS_MIN = 5_000;
 
-  // Together two seconds; it takes milliseconds.
-  private static final int PORT_RELEASE_ATTEMPTS = 400;
-
-  private static final long PORT_RELEASE_PAUSE_NANOS = 5_000_000;
-  private static final Logger LOG = LoggerFactory.getLogger(JRaftGroups.class);
-
   private final GroupLog log;
   private final UnstoredEntries unstored;
   private final GroupNames names;
   private final PeerId self;
-  private final InetSocketAddress address;
   private final Duration electionTimeout;
   private final boolean leaseReads;
-  private final RpcServer server;
+  private final RaftPort port;
   private final GroupSupervisor supervisor;
   private final OpenGroups open;
   private final OrderedAppendProcessor append;
@@ -177,10 +145,9 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
       UnstoredEntries unstored,
       GroupNames names,
       PeerId self,
-      InetSocketAddress address,
       Duration electionTimeout,
       boolean leaseReads,
-      RpcServer server,
+      RaftPort port,
       OpenGroups open,
       OrderedAppendProcessor append,
       PeerLinks links,
@@ -200,9 +167,8 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     this.unstored = unstored;
     this.names = names;
     this.self = self;
-    this.address = address;
     this.electionTimeout = electionTimeout;
-    this.server = server;
+    this.port = port;
     this.supervisor =
         new GroupSupervisor(electionTimeout.toMillis(), JRaftProcess.executor(), monotonic);
     this.heartbeats = heartbeats;
@@ -244,13 +210,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
       throws IOException {
     JRaftProcess.initialize();
     PeerId self = Membership.first(nodeId);
-    com.alipay.remoting.rpc.RpcServer bolt =
-        new com.alipay.remoting.rpc.RpcServer(
-            address.getAddress().getHostAddress(), address.getPort(), true);
     ChannelSecurity security = ChannelSecurity.of(transport);
-    security.prepare(bolt);
-
-    RpcServer server = new BoltRpcServer(bolt);
     GroupNames names = new GroupNames(clusterId);
     OpenGroups open = new OpenGroups(log, names, nodeId);
     SharedHeartbeats heartbeats =
@@ -259,18 +219,16 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     ReadBarriers barriers = new ReadBarriers(nodeId, client, Scheduler.REAL);
     OrderedAppendProcessor append =
         new OrderedAppendProcessor(JRaftProcess.executor(), open::turnsAway, open::awaitStart);
-    FrameService frames =
-        registerProcessors(
-            server, new NodeName(clusterId, nodeId), open, append, heartbeats, barriers, security);
-    AcceptedChannels.prepare(bolt, frames, monotonic);
-    try {
-      if (!server.init(null)) {
-        throw new IOException("cannot listen on Raft address " + address);
-      }
-    } catch (RuntimeException e) {
-      throw new IOException("cannot listen on Raft address " + address + ": is it in use?", e);
-    }
-    registerExecutors(bolt);
+    RaftPort port =
+        new RaftPort(
+            address,
+            security,
+            new NodeName(clusterId, nodeId),
+            open,
+            append,
+            heartbeats,
+            barriers,
+            monotonic);
     NodeManager.getInstance().addAddress(self.getEndpoint());
     JRaftGroups groups =
         new JRaftGroups(
@@ -278,10 +236,9 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             unstored,
             names,
             self,
-            address,
             electionTimeout,
             leaseReads,
-            server,
+            port,
             open,
             append,
             new PeerLinks(clusterId, addresses, security, monotonic),
@@ -291,66 +248,6 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             monotonic);
     groups.supervisor.start();
     return groups;
-  }
-
-  /**
-   * Of the whole process, clients included. Answers go from the network's thread straight to the
-   * executor of their callback, which keeps their order and saves a change of threads for each.
-   */
-  private static void registerExecutors(com.alipay.remoting.rpc.RpcServer server) {
-    for (byte protocol : List.of(RpcProtocol.PROTOCOL_CODE, RpcProtocolV2.PROTOCOL_CODE)) {
-      server.registerDefaultExecutor(protocol, JRaftProcess.executor());
-      server.registerProcessor(
-          protocol,
-          RpcCommandCode.RPC_RESPONSE,
-          new RpcResponseProcessor(MoreExecutors.newDirectExecutorService()));
-    }
-  }
-
-  /** Only what members say to each other: no administration and no file transfer by this port. */
-  private static FrameService registerProcessors(
-      RpcServer server,
-      NodeName self,
-      OpenGroups open,
-      OrderedAppendProcessor append,
-      SharedHeartbeats heartbeats,
-      ReadBarriers barriers,
-      ChannelSecurity security) {
-    ProtobufMsgFactory.load();
-    if (!(RpcFactoryHelper.rpcFactory() instanceof SharedRpcFactory)) {
-      throw new IllegalStateException(
-          "JRaft found "
-              + RpcFactoryHelper.rpcFactory().getClass()
-              + " instead of ours: is META-INF/services complete in this distribution?");
-    }
-    Executor threads = JRaftProcess.executor();
-    RpcProcessor<AppendEntriesRequest> appends =
-        security.guarded(append, AppendEntriesRequest::getServerId);
-    List.of(
-            appends,
-            security.guarded(
-                new MemberProcessors.Votes(threads, open), RequestVoteRequest::getServerId),
-            security.guarded(
-                new MemberProcessors.TakeOver(threads, open), TimeoutNowRequest::getServerId),
-            security.guarded(new ReadIndexRequestProcessor(threads), ReadIndexRequest::getServerId),
-            // Blocks for a whole copy: on this executor nothing waits behind it.
-            security.guarded(
-                new MemberProcessors.Snapshots(threads, open), InstallSnapshotRequest::getServerId))
-        .forEach(server::registerProcessor);
-    RpcProcessor<PingRequest> pings =
-        barriers.processor(
-            security, heartbeats.processor(security, SignsOfLife.pings(threads, self)));
-    server.registerProcessor(pings);
-    return new FrameService(
-        (call, request) ->
-            append.executorOf(request).execute(() -> appends.handleRequest(call, request)),
-        (call, ping) -> {
-          if (ReadBarriers.isQuestion(ping)) {
-            pings.handleRequest(call, ping);
-          } else {
-            threads.execute(() -> pings.handleRequest(call, ping));
-          }
-        });
   }
 
   @Override
@@ -782,20 +679,6 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     heartbeatRounds.close();
     supervisor.close();
     links.close();
-    server.shutdown();
-    awaitPortReleased();
-  }
-
-  /** The transport closes its socket in the background; a host that starts anew needs the port. */
-  private void awaitPortReleased() {
-    for (int attempt = 0; attempt < PORT_RELEASE_ATTEMPTS; attempt++) {
-      try (ServerSocket probe = new ServerSocket(address.getPort(), 1, address.getAddress())) {
-        LOG.debug("Raft port {} is free", probe.getLocalPort());
-        return;
-      } catch (IOException stillBound) {
-        LockSupport.parkNanos(PORT_RELEASE_PAUSE_NANOS);
-      }
-    }
-    LOG.warn("Raft port {} is still bound after closing", address.getPort());
+    port.close();
   }
 }

@@ -79,7 +79,7 @@ final class Application {
       case PULL -> devicesBehind[(int) (number % people.users())].pullHistory();
       case LIST -> ledger.checkList(random.nextInt(people.users()), backend::list);
       case SEARCH -> search(random);
-      case FIRST_MINUTE, MIXED, THREE_CALLS -> mix(number, random);
+      case FIRST_MINUTE, MIXED, MIXED_256, MIXED_1, THREE_CALLS -> mix(number, random);
     }
   }
 

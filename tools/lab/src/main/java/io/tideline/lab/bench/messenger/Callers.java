@@ -6,6 +6,7 @@ import io.tideline.tools.cli.ToolException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -33,13 +34,20 @@ public final class Callers implements AutoCloseable {
   Callers(int threadCount, LongSupplier nanoClock) {
     this.threadCount = threadCount;
     this.threads =
-        Executors.newFixedThreadPool(
-            threadCount, Thread.ofPlatform().name("caller-", 0).daemon().factory());
+        Executors.newCachedThreadPool(Thread.ofPlatform().name("caller-", 0).daemon().factory());
     this.nanoClock = nanoClock;
   }
 
   /** Calls with 0, 1, 2 and so on, until the count or the time is reached. */
   public Turn.Result run(long count, Duration length, LongConsumer call)
+      throws InterruptedException {
+    return run(OptionalInt.empty(), count, length, call);
+  }
+
+  /**
+   * @param callers if not the usual number
+   */
+  Turn.Result run(OptionalInt callers, long count, Duration length, LongConsumer call)
       throws InterruptedException {
     AtomicLong next = new AtomicLong();
     Turn.Caller caller =
@@ -52,7 +60,8 @@ public final class Callers implements AutoCloseable {
           return DONE;
         };
     try {
-      return Turn.run(Collections.nCopies(threadCount, caller), length, nanoClock, threads);
+      return Turn.run(
+          Collections.nCopies(callers.orElse(threadCount), caller), length, nanoClock, threads);
     } catch (ExecutionException failed) {
       throw new ToolException(
           ExitCode.FAILED,

@@ -70,7 +70,7 @@ final class Contest {
       measureFirstMinute(node);
     }
     measure(asked(workload -> !workload.isMix()));
-    measure(asked(Workload.MIXED::equals));
+    measure(asked(workload -> workload == Workload.MIXED || workload.callers().isPresent()));
     load(servers, asked(Workload.THREE_CALLS::equals));
     measure(asked(Workload.THREE_CALLS::equals));
     node.stop();

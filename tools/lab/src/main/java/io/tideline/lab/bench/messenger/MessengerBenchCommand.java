@@ -97,8 +97,9 @@ public final class MessengerBenchCommand extends LabCommand {
       names = "--workloads",
       paramLabel = "NAME",
       split = ",",
-      description = "Some of ${COMPLETION-CANDIDATES} (default: all).")
-  private Set<Workload> workloads = EnumSet.allOf(Workload.class);
+      description = "Some of ${COMPLETION-CANDIDATES} (default: all but mixed-256 and mixed-1).")
+  private Set<Workload> workloads =
+      EnumSet.complementOf(EnumSet.of(Workload.MIXED_256, Workload.MIXED_1));
 
   @Option(
       names = "--rounds",

@@ -47,7 +47,11 @@ final class Side {
     long clientBefore = ProcessUse.ownCpuNanos();
     long start = nanoClock.getAsLong();
     Turn.Result calls =
-        callers.run(count, length, number -> application.operate(workload, first + number));
+        callers.run(
+            workload.callers(),
+            count,
+            length,
+            number -> application.operate(workload, first + number));
     if (workload.writes()) {
       application.settle();
     }

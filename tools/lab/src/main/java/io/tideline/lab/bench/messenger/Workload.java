@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
 import java.util.Locale;
+import java.util.OptionalInt;
 
 /** What is measured. */
 enum Workload {
@@ -16,11 +17,24 @@ enum Workload {
   SEARCH,
   /** A send, then a recipient's pull and read mark; now and then a list or a search. */
   MIXED,
+  /** The mix, with 256 callers. */
+  MIXED_256,
+  /** The mix, with a lone caller. */
+  MIXED_1,
   /** The mix, by an application that fans out by itself. */
   THREE_CALLS;
 
   boolean isMix() {
-    return this == FIRST_MINUTE || this == MIXED || this == THREE_CALLS;
+    return this == FIRST_MINUTE || this == MIXED || callers().isPresent() || this == THREE_CALLS;
+  }
+
+  /** Empty for as many as the run has. */
+  OptionalInt callers() {
+    return switch (this) {
+      case MIXED_256 -> OptionalInt.of(256);
+      case MIXED_1 -> OptionalInt.of(1);
+      default -> OptionalInt.empty();
+    };
   }
 
   boolean writes() {

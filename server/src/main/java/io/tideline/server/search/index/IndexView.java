@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.IndexReader;
-import org.apache.lucene.index.IndexableField;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +24,9 @@ public final class IndexView implements AutoCloseable {
   private final RecentChanges.Missing missing;
   private final ReadView rows;
   private final Runnable releaseRows;
+
+  /** A search may begin again, and gets its refunds only once. */
+  private boolean hasSearched;
 
   /**
    * @param refreshed with a reference to its reader that this one gives back
@@ -49,13 +51,20 @@ public final class IndexView implements AutoCloseable {
   }
 
   /** Indexes the messages that are too new for {@link #reader}. A search needs both. */
-  public List<IndexReader> newerSegments(Predicate<List<IndexableField>> mayMatch)
-      throws IOException {
-    return RowSegments.of(missing.appends(), rows, index.schema(), mayMatch);
+  public List<IndexReader> newerSegments(Predicate<WordHashes> mayMatch) throws IOException {
+    boolean isFirst = !hasSearched;
+    hasSearched = true;
+    return RowSegments.of(
+        missing.appends(),
+        rows,
+        index.schema(),
+        mayMatch,
+        isFirst ? RecentChanges.Append::refund : _ -> {});
   }
 
-  public boolean hasNewerMessages() {
-    return !missing.appends().isEmpty();
+  /** Whether {@link #newerSegments} has to read any. */
+  public boolean hasNewerMessages(Predicate<WordHashes> mayMatch) {
+    return !missing.appends().stream().allMatch(append -> append.isRuledOut(mayMatch));
   }
 
   /** The searched timelines of which {@link #reader} may have documents before the first row. */

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.apache.lucene.util.BytesRef;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What has happened to each timeline since a refresh, so that a search of some timelines can do
@@ -16,7 +19,8 @@ import org.apache.lucene.util.BytesRef;
  *
  * <p>A refresh serves all later searches, whereas each search pays for the messages that it reads.
  * So once searches have together spent what a refresh costs, the next one refreshes. Costs are in
- * short messages.
+ * short messages. A message keeps its words once it was read, and then costs only the searches that
+ * have those words.
  *
  * <p>Threading: guarded by its {@link IndexFeed}.
  */
@@ -35,10 +39,44 @@ final class RecentChanges {
   private static final long HEAP_BYTES_MAX = 1 << 20;
 
   private static final int TIMELINE_BYTES = 160;
-  private static final int APPEND_BYTES = 32;
+  private static final int APPEND_BYTES = 64;
 
-  /** A message that the reader lacks. */
-  record Append(byte[] timeline, long sequenceId) {}
+  /** Chinese has about two hashes for three bytes; English has one for five. */
+  private static final int WORD_BYTES_PER_BYTE = 2;
+
+  /** A message that the reader lacks. Threading: safe for many threads. */
+  final class Append {
+    private final byte[] timeline;
+    private final long sequenceId;
+    private final int cost;
+
+    /** Once a search has read the message. After an edit, no search is given this one. */
+    volatile @Nullable WordHashes words;
+
+    private Append(byte[] timeline, long sequenceId, int cost) {
+      this.timeline = timeline;
+      this.sequenceId = sequenceId;
+      this.cost = cost;
+    }
+
+    byte[] timeline() {
+      return timeline;
+    }
+
+    long sequenceId() {
+      return sequenceId;
+    }
+
+    boolean isRuledOut(Predicate<WordHashes> mayMatch) {
+      WordHashes known = words;
+      return known != null && !mayMatch.test(known);
+    }
+
+    /** A search has claimed it, but did not have to index it. */
+    void refund() {
+      spent.addAndGet(-cost);
+    }
+  }
 
   /** What the reader lacks: some messages, and the trims of some timelines. */
   record Missing(List<Append> appends, List<byte[]> trimmed) {
@@ -62,7 +100,7 @@ final class RecentChanges {
   private final long since;
   private final Map<BytesRef, Timeline> changed = new HashMap<>();
   private long heapBytes;
-  private long spent;
+  private final AtomicLong spent = new AtomicLong();
 
   /**
    * @param since the position of the refresh
@@ -105,13 +143,14 @@ final class RecentChanges {
       timeline.isTrimmed = true;
       return;
     }
-    timeline.cost +=
+    int cost =
         change.action() == Change.Action.ADD
             ? 1 + (change.value().length / COST_BYTES)
             : SEARCH_COST_MAX + 1;
+    timeline.cost += cost;
     if (timeline.cost <= SEARCH_COST_MAX) {
-      timeline.appends.add(new Append(timeline.key, change.sequenceId()));
-      heapBytes += APPEND_BYTES;
+      timeline.appends.add(new Append(timeline.key, change.sequenceId(), cost));
+      heapBytes += APPEND_BYTES + (long) WORD_BYTES_PER_BYTE * change.value().length;
     }
   }
 
@@ -130,7 +169,7 @@ final class RecentChanges {
       Timeline timeline = changed.get(new BytesRef(key));
       if (timeline != null && seen.add(timeline)) {
         cost += timeline.cost;
-        if (cost > SEARCH_COST_MAX || spent + cost > REFRESH_COST) {
+        if (cost > SEARCH_COST_MAX || spent.get() + cost > REFRESH_COST) {
           return Optional.empty();
         }
         appends.addAll(timeline.appends);
@@ -139,7 +178,7 @@ final class RecentChanges {
         }
       }
     }
-    spent += cost;
+    spent.addAndGet(cost);
     return Optional.of(new Missing(appends, trimmed));
   }
 }

@@ -8,6 +8,7 @@ import io.tideline.proto.v1.IndexSchema;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.lucene.analysis.Analyzer;
 import org.apache.lucene.index.IndexReader;
@@ -25,9 +26,11 @@ final class RowSegments {
       List<RecentChanges.Append> appends,
       ReadView rows,
       IndexSchema schema,
-      Predicate<List<IndexableField>> mayMatch)
+      Predicate<WordHashes> mayMatch,
+      Consumer<RecentChanges.Append> ruledOut)
       throws IOException {
-    if (appends.isEmpty()) {
+    if (appends.stream().allMatch(append -> append.isRuledOut(mayMatch))) {
+      appends.forEach(ruledOut);
       return List.of();
     }
     // The indexer counts the values that are left out.
@@ -35,8 +38,14 @@ final class RowSegments {
     List<IndexReader> segments = new ArrayList<>();
     try (Analyzer analyzer = documents.newAnalyzer()) {
       for (RecentChanges.Append append : appends) {
-        List<IndexableField> document = read(append, rows, documents);
-        if (document != null && mayMatch.test(document)) {
+        List<IndexableField> document =
+            append.isRuledOut(mayMatch) ? null : read(append, rows, documents);
+        if (document != null && append.words == null) {
+          append.words = new WordHashes(schema, document);
+        }
+        if (append.isRuledOut(mayMatch)) {
+          ruledOut.accept(append);
+        } else if (document != null) {
           segments.add(
               MemoryIndex.fromDocument(document, analyzer).createSearcher().getIndexReader());
         }

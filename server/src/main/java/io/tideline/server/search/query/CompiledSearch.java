@@ -14,6 +14,7 @@ import io.tideline.server.messenger.Sight;
 import io.tideline.server.search.index.Fields;
 import io.tideline.server.search.index.IndexUnavailableException;
 import io.tideline.server.search.index.IndexView;
+import io.tideline.server.search.index.WordHashes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +27,6 @@ import java.util.function.BooleanSupplier;
 import org.apache.lucene.document.SortedDocValuesField;
 import org.apache.lucene.index.CorruptIndexException;
 import org.apache.lucene.index.ExitableDirectoryReader;
-import org.apache.lucene.index.IndexableField;
 import org.apache.lucene.index.Term;
 import org.apache.lucene.search.BooleanClause;
 import org.apache.lucene.search.BooleanQuery;
@@ -103,7 +103,7 @@ public final class CompiledSearch {
 
   /** Whether it should be over in about a millisecond, in small steps and with little memory. */
   public boolean isShort(IndexView index, List<byte[]> timelines) {
-    return looksShort(timelines) && !index.hasNewerMessages();
+    return looksShort(timelines) && !index.hasNewerMessages(this::mayMatch);
   }
 
   /** As {@link #isShort}, before the index is known. */
@@ -220,7 +220,7 @@ public final class CompiledSearch {
     }
   }
 
-  private boolean mayMatch(List<IndexableField> document) {
+  private boolean mayMatch(WordHashes document) {
     return clauses.count() > PLAIN_CLAUSES_MAX
         || new RequiredWords(query, fields.used()).mayMatch(document);
   }

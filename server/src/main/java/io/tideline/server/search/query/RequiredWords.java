@@ -1,18 +1,13 @@
 package io.tideline.server.search.query;
 
 import io.tideline.proto.v1.IndexField;
-import io.tideline.server.search.text.Analyzers;
-import io.tideline.server.search.text.Chain;
-import io.tideline.server.search.text.Word;
-import java.util.List;
+import io.tideline.server.search.index.WordHashes;
 import java.util.Set;
-import org.apache.lucene.index.IndexableField;
 import org.apache.lucene.index.Term;
 import org.apache.lucene.search.BooleanClause;
 import org.apache.lucene.search.BooleanQuery;
 import org.apache.lucene.search.Query;
 import org.apache.lucene.search.TermQuery;
-import org.apache.lucene.util.BytesRef;
 
 /**
  * Rules out a document that lacks a word of a query, for a fraction of what indexing it costs.
@@ -22,11 +17,11 @@ import org.apache.lucene.util.BytesRef;
 record RequiredWords(Query query, Set<IndexField> fields) {
 
   /** False only if the query does not match it. */
-  boolean mayMatch(List<IndexableField> document) {
+  boolean mayMatch(WordHashes document) {
     return mayMatch(query, document);
   }
 
-  private boolean mayMatch(Query part, List<IndexableField> document) {
+  private boolean mayMatch(Query part, WordHashes document) {
     if (part instanceof TermQuery word) {
       return mayHave(word.getTerm(), document);
     }
@@ -47,25 +42,12 @@ record RequiredWords(Query query, Set<IndexField> fields) {
     return hasAny;
   }
 
-  private boolean mayHave(Term term, List<IndexableField> document) {
+  private boolean mayHave(Term term, WordHashes document) {
     for (IndexField field : fields) {
       if (field.getType() == SearchFields.TEXT && field.getName().equals(term.field())) {
-        return has(field, term.bytes(), document);
+        return document.mayHave(term);
       }
     }
     return true;
-  }
-
-  private static boolean has(IndexField field, BytesRef term, List<IndexableField> document) {
-    for (IndexableField text : document) {
-      if (text.name().equals(field.getName())) {
-        for (Word word : Analyzers.words(field, Chain.INDEX, text.stringValue())) {
-          if (term.bytesEquals(new BytesRef(word.term()))) {
-            return true;
-          }
-        }
-      }
-    }
-    return false;
   }
 }

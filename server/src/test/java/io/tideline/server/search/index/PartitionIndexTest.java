@@ -587,6 +587,23 @@ final class PartitionIndexTest {
   }
 
   @Test
+  void newMessagesThatSearchesRuleOutAreReadOnceAndCauseNoRefresh() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.verify();
+    long refreshes = node.counted(Event.REFRESH);
+    partition.append(1, 16, 1, "a");
+    for (int i = 0; i < RecentChanges.REFRESH_COST; i++) {
+      try (IndexView view = partition.view(MESSAGES, WORD, List.of(timeline(1)))) {
+        assertThat(view.hasNewerMessages(_ -> false)).isEqualTo(i == 0);
+        assertThat(view.newerSegments(_ -> false)).isEmpty();
+      }
+    }
+
+    assertThat(partition.verify(MESSAGES, List.of(timeline(1)))).isEqualTo(16);
+    assertThat(node.counted(Event.REFRESH)).isEqualTo(refreshes);
+  }
+
+  @Test
   void newMessagesThatHaveExpiredOrCameAfterTheRowsAreNotFound() throws Exception {
     IndexedEngine partition = partition(1);
     partition.verify();

@@ -330,6 +330,7 @@ final class ArchitectureTest {
             .toList();
     Set<String> found =
         MAIN.stream()
+            .filter(type -> !type.getName().startsWith(SERVER + ".clock.RealScheduler"))
             .filter(type -> type.getAccessesFromSelf().stream().anyMatch(sleepOrStartATimer()))
             .map(type -> type.getName().substring(SERVER.length() + 1).replaceFirst("\\$.*", ""))
             .collect(toSet());

@@ -1,6 +1,10 @@
 package io.tideline.server.clock;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * A clock that threads can wait on. Pauses, periodic tasks and timeouts all follow its one time, so
@@ -15,6 +19,15 @@ public interface Scheduler extends MonotonicClock {
 
   /** Waits until the latch opens or the time has passed, and returns whether it is open. */
   boolean await(CountDownLatch latch, long millis) throws InterruptedException;
+
+  /** As {@link CompletableFuture#get(long, TimeUnit)}. */
+  default <T> T await(CompletableFuture<T> future, long millis)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    CountDownLatch done = new CountDownLatch(1);
+    var _ = future.whenComplete((_, _) -> done.countDown());
+    await(done, millis);
+    return future.get(0, TimeUnit.MILLISECONDS);
+  }
 
   /** Waits until the time has passed. Retries and polls use a {@link Backoff}. */
   default void sleep(long millis) throws InterruptedException {

@@ -699,7 +699,7 @@ public final class CallContext {
       return future.get();
     }
     MemoryOnly.beforeWaiting();
-    return future.get(hasWaited ? 0 : millisLeft(), TimeUnit.MILLISECONDS);
+    return Scheduler.REAL.await(future, hasWaited ? 0 : millisLeft());
   }
 
   /**

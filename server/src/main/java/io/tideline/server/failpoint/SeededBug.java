@@ -1,10 +1,11 @@
 package io.tideline.server.failpoint;
 
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bug that a simulation must find. For tests of the tests only: without assertions ({@code -ea})
- * none can be planted, and compiled code carries nothing of them.
+ * A bug that a simulation or a torture must find. For tests of the tests only: without assertions
+ * ({@code -ea}) none can be planted, and compiled code carries nothing of them.
  */
 public enum SeededBug {
   /** A search for copies that has used up its budget is not continued. */
@@ -18,11 +19,19 @@ public enum SeededBug {
   /** An erased user's reactions stay. */
   ERASURE_KEEPS_REACTIONS,
   /** A change stream skips an event if its page has ended within a log entry. */
-  RESUMED_CHANGES_SKIP_ONE;
+  RESUMED_CHANGES_SKIP_ONE,
+  /** A read barrier also confirms the group's next read. */
+  BARRIER_REUSED,
+  /** A commit notice counts although the log ends with entries of another term. */
+  NOTICE_OF_ANOTHER_TERM;
 
   private static final boolean IS_ENABLED = SeededBug.class.desiredAssertionStatus();
 
-  private static volatile @Nullable SeededBug planted;
+  /** The nodes of a torture inherit the variable. */
+  private static volatile @Nullable SeededBug planted =
+      Optional.ofNullable(IS_ENABLED ? System.getenv("SEEDED_BUG") : null)
+          .map(SeededBug::valueOf)
+          .orElse(null);
 
   /** Gives the whole process this bug, or with null none. */
   public static void plant(@Nullable SeededBug bug) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 final class MessengerModelTest {
 
-  /** Together they reach every {@link Rare} case, and find every {@link SeededBug}. */
+  /** Together they reach every {@link Rare} case, and find every {@link SeededBug} above Raft. */
   private static final List<Long> GATE_SEEDS = List.of(2L, 3L, 4L);
 
   @AfterEach
@@ -53,7 +53,9 @@ final class MessengerModelTest {
   }
 
   @ParameterizedTest
-  @EnumSource(SeededBug.class)
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"BARRIER_REUSED", "NOTICE_OF_ANOTHER_TERM"})
   @Tag("long")
   void theGateFindsASeededBug(SeededBug bug, @TempDir Path directory) {
     String symptom =
@@ -63,6 +65,7 @@ final class MessengerModelTest {
           case SWEPT_CHANGE_MISSED -> "SYNC of ";
           case ERASURE_KEEPS_REACTIONS -> "HISTORY of ";
           case RESUMED_CHANGES_SKIP_ONE -> "the change stream's copy";
+          case BARRIER_REUSED, NOTICE_OF_ANOTHER_TERM -> throw new AssertionError("for TortureIT");
         };
     SeededBug.plant(bug);
     assertThatThrownBy(() -> run(GATE_SEEDS, directory)).cause().hasMessageContaining(symptom);

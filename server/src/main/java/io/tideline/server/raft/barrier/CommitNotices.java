@@ -1,5 +1,7 @@
 package io.tideline.server.raft.barrier;
 
+import io.tideline.server.failpoint.SeededBug;
+
 /**
  * How far a follower may commit by what leaders have announced.
  *
@@ -38,6 +40,8 @@ final class CommitNotices {
   }
 
   private long committable() {
-    return storedTerm == toldTerm ? Math.min(storedIndex, toldIndex) : 0;
+    return storedTerm == toldTerm || SeededBug.NOTICE_OF_ANOTHER_TERM.isPlanted()
+        ? Math.min(storedIndex, toldIndex)
+        : 0;
   }
 }

@@ -5,6 +5,7 @@ import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.tideline.lsm.LogPosition;
+import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.raft.barrier.BarrierFormat.Question;
 import io.tideline.server.raft.election.MemberNode;
 import io.tideline.server.raft.jraft.JRaftProcess;
@@ -48,6 +49,9 @@ public final class GroupBarrier {
 
   private volatile boolean isClosed;
 
+  /** Only for {@link SeededBug#BARRIER_REUSED}. */
+  private volatile boolean isReusable;
+
   /** False if the group had no other member when it last announced a commit. */
   private volatile boolean isShared = true;
 
@@ -72,6 +76,11 @@ public final class GroupBarrier {
    * @param fallback if that cannot be found out this way
    */
   public void await(Runnable confirmed, Runnable fallback) {
+    if (isReusable) {
+      isReusable = false;
+      JRaftProcess.executor().execute(confirmed);
+      return;
+    }
     View view = view();
     List<PeerId> asked = new ArrayList<>(VOTERS_MAX);
     if (view != null && view.members.size() <= VOTERS_MAX && view.members.contains(self)) {
@@ -277,6 +286,9 @@ public final class GroupBarrier {
         progress.commit(notices.told(question.term(), committedIndex));
       }
 
+      if (SeededBug.BARRIER_REUSED.isPlanted()) {
+        isReusable = true;
+      }
       index = committedIndex;
       if (progress.appliedIndex() >= committedIndex) {
         if (reads.remove(this)) {

@@ -22,6 +22,7 @@ import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
+import io.tideline.server.service.routing.RemoteRead;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.ConversationValidator;
 import io.tideline.server.service.validate.Identifiers;
@@ -78,17 +79,15 @@ public final class Summaries {
         ManyTimelines.open(stores, forwarding, query.store(), keys, read, context)) {
       List<TimelineSummary> summaries =
           many.answers(
-              (partition, places) -> {
-                SummarizeResponse there =
-                    forwarding.read(
-                        partition,
-                        NodeConversationServiceGrpc.getSummarizeMethod(),
-                        toRequest(query, batch, places, read),
-                        SummarizeResponse.parser(),
-                        context);
-                many.note(there.getSessionToken());
-                return there.getSummariesList();
-              },
+              new RemoteRead<>(
+                  NodeConversationServiceGrpc.getSummarizeMethod(),
+                  SummarizeResponse.parser(),
+                  places -> toRequest(query, batch, places, read),
+                  there -> {
+                    many.note(there.getSessionToken());
+                    return there.getSummariesList();
+                  },
+                  TimelineSummary::hasError),
               (view, place) -> {
                 try (CallContext.Part part = context.smallPart();
                     Pace pace = new Pace(part.context())) {

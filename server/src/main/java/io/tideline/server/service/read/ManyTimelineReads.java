@@ -29,6 +29,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
+import io.tideline.server.service.routing.RemoteRead;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.TimelineValidator;
 import io.tideline.server.slowlog.CallWatch;
@@ -69,19 +70,19 @@ public final class ManyTimelineReads {
         ManyTimelines.open(stores, forwarding, store, keys, request.getRead(), context)) {
       List<HeadResult> results =
           many.answers(
-              (partition, places) -> {
-                HeadsRequest.Builder part = request.toBuilder().clearTimelines();
-                places.forEach(place -> part.addTimelines(request.getTimelines(place)));
-                HeadsResponse there =
-                    forwarding.read(
-                        partition,
-                        TimelineServiceGrpc.getHeadsMethod(),
-                        part.build(),
-                        HeadsResponse.parser(),
-                        context);
-                many.note(there.getSessionToken());
-                return there.getResultsList();
-              },
+              new RemoteRead<>(
+                  TimelineServiceGrpc.getHeadsMethod(),
+                  HeadsResponse.parser(),
+                  places ->
+                      request.toBuilder()
+                          .clearTimelines()
+                          .addAllTimelines(places.stream().map(request::getTimelines).toList())
+                          .build(),
+                  there -> {
+                    many.note(there.getSessionToken());
+                    return there.getResultsList();
+                  },
+                  HeadResult::hasError),
               (view, place) -> view.bounds(many.key(place)),
               (view, place, _) -> {
                 TimelineFacts facts = TimelineFacts.read(view, many.key(place), store);

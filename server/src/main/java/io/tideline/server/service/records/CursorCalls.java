@@ -6,7 +6,6 @@ import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.TimelineHead;
-import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.CountUnreadRequest;
 import io.tideline.proto.v1.CountUnreadResponse;
@@ -36,6 +35,7 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.RemoteRead;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.CursorValidator;
 import io.tideline.server.service.validate.Identifiers;
@@ -79,12 +79,6 @@ public final class CursorCalls {
     R of(ReaderPosition position, int place, Pace pace) throws IOException, InterruptedException;
   }
 
-  /** Asks another node for some of the timelines. */
-  private interface Elsewhere<R> {
-    List<R> ask(ManyTimelines many, PartitionDescriptor partition, List<Integer> places)
-        throws Exception;
-  }
-
   public Reply get(GetCursorsRequest request, CallContext context) throws Exception {
     CursorValidator.validate(request);
     List<CursorResult> results = new ArrayList<>();
@@ -100,19 +94,20 @@ public final class CursorCalls {
                 CursorResult.newBuilder()
                     .setCursor(position.toProto(request.getTimelines(place), request.getReader()))
                     .build(),
-            (many, partition, places) -> {
-              GetCursorsRequest.Builder ask = request.toBuilder().clearTimelines();
-              places.forEach(place -> ask.addTimelines(request.getTimelines(place)));
-              GetCursorsResponse there =
-                  forwarding.read(
-                      partition,
-                      CursorServiceGrpc.getGetCursorsMethod(),
-                      ask.build(),
-                      GetCursorsResponse.parser(),
-                      context);
-              many.note(there.getSessionToken());
-              return there.getResultsList();
-            },
+            many ->
+                new RemoteRead<>(
+                    CursorServiceGrpc.getGetCursorsMethod(),
+                    GetCursorsResponse.parser(),
+                    places ->
+                        request.toBuilder()
+                            .clearTimelines()
+                            .addAllTimelines(places.stream().map(request::getTimelines).toList())
+                            .build(),
+                    there -> {
+                      many.note(there.getSessionToken());
+                      return there.getResultsList();
+                    },
+                    CursorResult::hasError),
             CursorCalls::failed);
     return Reply.of(
         GetCursorsResponse.newBuilder().addAllResults(results).setSessionToken(token).build(),
@@ -139,20 +134,21 @@ public final class CursorCalls {
                             : position.countUnread(
                                 request.getTimelinesCount(), request.getMessagesOnly(), pace))
                     .build(),
-            (many, partition, places) -> {
-              CountUnreadRequest.Builder ask =
-                  request.toBuilder().clearTimelines().setCountIds(wantsIds);
-              places.forEach(place -> ask.addTimelines(request.getTimelines(place)));
-              CountUnreadResponse there =
-                  forwarding.read(
-                      partition,
-                      CursorServiceGrpc.getCountUnreadMethod(),
-                      ask.build(),
-                      CountUnreadResponse.parser(),
-                      context);
-              many.note(there.getSessionToken());
-              return there.getResultsList();
-            },
+            many ->
+                new RemoteRead<>(
+                    CursorServiceGrpc.getCountUnreadMethod(),
+                    CountUnreadResponse.parser(),
+                    places ->
+                        request.toBuilder()
+                            .clearTimelines()
+                            .addAllTimelines(places.stream().map(request::getTimelines).toList())
+                            .setCountIds(wantsIds)
+                            .build(),
+                    there -> {
+                      many.note(there.getSessionToken());
+                      return there.getResultsList();
+                    },
+                    UnreadResult::hasError),
             failure ->
                 UnreadResult.newBuilder().setError(ErrorMapper.toItemError(failure)).build());
     return Reply.of(
@@ -174,7 +170,7 @@ public final class CursorCalls {
       CallContext context,
       List<R> results,
       Answer<R> answer,
-      Elsewhere<R> elsewhere,
+      Function<ManyTimelines, RemoteRead<?, R>> remote,
       Function<Failure, R> failed)
       throws Exception {
     StoreDescriptor store = stores.require(storeName, context);
@@ -186,7 +182,7 @@ public final class CursorCalls {
         ManyTimelines.open(stores, forwarding, store, keys, options, context)) {
       results.addAll(
           many.answers(
-              (partition, places) -> elsewhere.ask(many, partition, places),
+              remote.apply(many),
               (view, place) -> ReaderPosition.read(view, many.key(place), readerBytes, mode),
               (view, place, pace) ->
                   answer.of(

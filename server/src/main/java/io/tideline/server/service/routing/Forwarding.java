@@ -79,9 +79,11 @@ public final class Forwarding {
   private final Map<Long, Member> preferred = new ConcurrentHashMap<>();
 
   private final ReadTurns turns;
+  private final NodeCover cover;
 
   public Forwarding(Members members, Peer peers, MonotonicClock monotonic) {
     this.turns = new ReadTurns(monotonic);
+    this.cover = new NodeCover(members, monotonic);
     this.members = members;
     this.nodeId = members.self().nodeId();
     this.peers = peers;
@@ -136,7 +138,49 @@ public final class Forwarding {
       CallContext context,
       int entryBytesMax)
       throws Exception {
-    byte[] reply = call(partition, method, request, context, true, entryBytesMax);
+    return parse(
+        call(partition, method, request, context, true, entryBytesMax), method, parser, context);
+  }
+
+  NodeCover cover() {
+    return cover;
+  }
+
+  /** A read of several partitions on one node. It leaves time to ask for each alone if it fails. */
+  <R> R read(
+      Member node,
+      List<PartitionDescriptor> partitions,
+      MethodDescriptor<?, R> method,
+      Message request,
+      Parser<R> parser,
+      CallContext context)
+      throws Exception {
+    MemoryOnly.beforeWaiting();
+    partitions.forEach(partition -> context.watch().usesPartition(partition.partitionId()));
+    long millis = Math.clamp(context.millisLeft() / 2, 1, ATTEMPT_MILLIS);
+    context.watch().begin(Phase.FORWARDING);
+    try {
+      CompletableFuture<byte[]> call =
+          peers.call(
+              node, method, request.toByteArray(), millis, PeerCalls.NO_LIMIT, context.isSmall());
+      return parse(context.awaitRead(call), method, parser, context);
+    } catch (ExecutionException e) {
+      context.refuseIfOver();
+      if (e.getCause() instanceof PeerCallException failed
+          && ErrorMapper.fromStatus(failed.status())
+              .map(told -> mayGoOn(told.reason(), true))
+              .orElse(true)) {
+        cover.avoid(node);
+        partitions.forEach(partition -> avoid(partition, node));
+      }
+      throw e;
+    } finally {
+      context.watch().end(Phase.FORWARDING);
+    }
+  }
+
+  private <R> R parse(
+      byte[] reply, MethodDescriptor<?, R> method, Parser<R> parser, CallContext context) {
     context.reserve(reply.length);
     context.reserve(
         replySizes

@@ -9,6 +9,7 @@ import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.cluster.Member;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.ReadOutcome;
 import io.tideline.server.service.call.CallContext;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -38,6 +40,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A read of many timelines of one store: groups them by partition, opens one view per partition,
@@ -85,6 +89,9 @@ public final class ManyTimelines implements AutoCloseable {
   /** A timeline by its place in the request, with the view of its partition. */
   private record Place(ReadView view, int index) {}
 
+  private static final Logger LOG = LoggerFactory.getLogger(ManyTimelines.class);
+
+  private final Forwarding forwarding;
   private final StoreDescriptor store;
   private final CallContext context;
   private final List<byte[]> keys;
@@ -98,7 +105,12 @@ public final class ManyTimelines implements AutoCloseable {
   private volatile @Nullable FailureException ended;
 
   private ManyTimelines(
-      StoreDescriptor store, List<byte[]> keys, ReadOptions options, CallContext context) {
+      Forwarding forwarding,
+      StoreDescriptor store,
+      List<byte[]> keys,
+      ReadOptions options,
+      CallContext context) {
+    this.forwarding = forwarding;
     this.store = store;
     this.context = context;
     this.reads = new Reads(options, context);
@@ -135,9 +147,9 @@ public final class ManyTimelines implements AutoCloseable {
       ReadOptions options,
       CallContext context)
       throws Exception {
-    ManyTimelines many = new ManyTimelines(store, keys, options, context);
+    ManyTimelines many = new ManyTimelines(forwarding, store, keys, options, context);
     try {
-      many.group(stores, forwarding);
+      many.group(stores);
       return many;
     } catch (Throwable e) {
       many.close();
@@ -158,6 +170,48 @@ public final class ManyTimelines implements AutoCloseable {
     return failures[place];
   }
 
+  /** As below, but the partitions of one node share a call. */
+  public <R, T> List<T> answers(
+      RemoteRead<R, T> remote,
+      TimelineHint hint,
+      TimelineAnswer<T> here,
+      Function<Failure, T> failed)
+      throws InterruptedException {
+    Map<Long, List<T>> byPartition = new ConcurrentHashMap<>();
+    if (elsewhere.size() > 1) {
+      MemoryOnly.beforeWaiting();
+      keepTimeToAnswer();
+      List<Runnable> calls = new ArrayList<>();
+      forwarding
+          .cover()
+          .of(elsewhere.keySet(), id -> part(id).partition())
+          .forEach(
+              (node, ids) ->
+                  calls.add(
+                      () ->
+                          readTogether(
+                              node, ids.stream().map(this::part).toList(), remote, byPartition)));
+      runAll(calls);
+    }
+    AtomicReferenceArray<T> answers = new AtomicReferenceArray<>(keys.size());
+    byPartition.forEach((id, there) -> put(there, part(id).places(), answers));
+    return complete(
+        answers,
+        (partition, places) ->
+            remote
+                .answers()
+                .apply(
+                    forwarding.read(
+                        partition,
+                        remote.method(),
+                        remote.request().apply(places),
+                        remote.parser(),
+                        context)),
+        hint,
+        here,
+        failed);
+  }
+
   /**
    * Gathers one answer for each timeline, in the order of the request.
    *
@@ -169,16 +223,68 @@ public final class ManyTimelines implements AutoCloseable {
       TimelineAnswer<T> here,
       Function<Failure, T> failed)
       throws InterruptedException {
-    AtomicReferenceArray<T> answers = new AtomicReferenceArray<>(keys.size());
+    return complete(new AtomicReferenceArray<>(keys.size()), elsewhere, hint, here, failed);
+  }
+
+  private Part part(long partitionId) {
+    return Objects.requireNonNull(elsewhere.get(partitionId));
+  }
+
+  /**
+   * Only tries. A partition that it leaves out is asked for alone, from all its replicas in turn.
+   */
+  private <R, T> void readTogether(
+      Member node, List<Part> parts, RemoteRead<R, T> remote, Map<Long, List<T>> byPartition) {
+    List<Integer> places = parts.stream().flatMap(part -> part.places().stream()).toList();
+    List<PartitionDescriptor> partitions = parts.stream().map(Part::partition).toList();
+    try {
+      R reply =
+          forwarding.read(
+              node,
+              partitions,
+              remote.method(),
+              remote.request().apply(places),
+              remote.parser(),
+              context);
+      List<T> there = remote.answers().apply(reply);
+      Forwarding.requireCount(places.size(), there.size());
+      int from = 0;
+      for (Part part : parts) {
+        List<T> ofPart = there.subList(from, from + part.places().size());
+        from += ofPart.size();
+        if (ofPart.stream().allMatch(remote.isFailed())) {
+          forwarding.cover().avoid(node);
+          forwarding.avoid(part.partition(), node);
+        } else {
+          byPartition.put(part.partition().partitionId(), ofPart);
+        }
+      }
+    } catch (Exception e) {
+      LOG.debug("the partitions of node {} are asked for one by one", node.nodeId(), e);
+    }
+  }
+
+  private static <T> void put(
+      List<T> there, List<Integer> places, AtomicReferenceArray<T> answers) {
+    Forwarding.requireCount(places.size(), there.size());
+    for (int i = 0; i < places.size(); i++) {
+      answers.setRelease(places.get(i), there.get(i));
+    }
+  }
+
+  private <T> List<T> complete(
+      AtomicReferenceArray<T> answers,
+      ElsewhereAnswers<T> remote,
+      TimelineHint hint,
+      TimelineAnswer<T> here,
+      Function<Failure, T> failed)
+      throws InterruptedException {
     // First, while no view is open: another node may take long to answer.
-    forEachElsewhere(
-        (partition, places) -> {
-          List<T> there = elsewhere.of(partition, places);
-          Forwarding.requireCount(places.size(), there.size());
-          for (int i = 0; i < places.size(); i++) {
-            answers.setRelease(places.get(i), there.get(i));
-          }
-        });
+    forEach(
+        elsewhere.values().stream()
+            .filter(part -> answers.get(part.places().getFirst()) == null)
+            .toList(),
+        (partition, places) -> put(remote.of(partition, places), places, answers));
     forEachTimeline(
         hint, (view, place, pace) -> answers.setRelease(place, here.of(view, place, pace)));
     requireAnyRead();
@@ -244,9 +350,13 @@ public final class ManyTimelines implements AutoCloseable {
    * failures stay with it.
    */
   public void forEachElsewhere(ElsewhereReader reader) throws InterruptedException {
+    forEach(elsewhere.values(), reader);
+  }
+
+  private void forEach(Collection<Part> parts, ElsewhereReader reader) throws InterruptedException {
     keepTimeToAnswer();
     List<Runnable> tasks = new ArrayList<>();
-    elsewhere.values().forEach(part -> tasks.add(() -> read(reader, part)));
+    parts.forEach(part -> tasks.add(() -> read(reader, part)));
     runAll(tasks);
   }
 
@@ -310,7 +420,7 @@ public final class ManyTimelines implements AutoCloseable {
     views.clear();
   }
 
-  private void group(Stores stores, Forwarding forwarding) {
+  private void group(Stores stores) {
     // Neighbours mostly share a partition, which is then routed once.
     long routedId = -1;
     List<Integer> routed = List.of();

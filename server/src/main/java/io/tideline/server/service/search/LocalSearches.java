@@ -1,6 +1,7 @@
 package io.tideline.server.service.search;
 
 import io.grpc.Context;
+import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.SortValue;
@@ -13,6 +14,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,14 +30,14 @@ import org.slf4j.LoggerFactory;
  */
 final class LocalSearches {
   /** Each holds a view meanwhile. */
-  private static final int PARTITIONS_MAX = 64;
+  static final int PARTITIONS_MAX = 64;
 
   /** For all of them, but at most a quarter of the call's time. */
   private static final long PATIENCE_MILLIS = 250;
 
   private static final Logger LOG = LoggerFactory.getLogger(LocalSearches.class);
 
-  private final ScatterSearch.Ways ways;
+  private final PartitionSearches here;
   private final StoreDescriptor store;
   private final CompiledSearch search;
   private final List<Scope.Share> shares;
@@ -52,13 +54,13 @@ final class LocalSearches {
    * @param results gets each with the place of its share
    */
   LocalSearches(
-      ScatterSearch.Ways ways,
+      PartitionSearches here,
       StoreDescriptor store,
       CompiledSearch search,
       List<Scope.Share> shares,
       Supplier<List<SortValue>> horizon,
       BiConsumer<Integer, PartitionResult> results) {
-    this.ways = ways;
+    this.here = here;
     this.store = store;
     this.search = search;
     this.shares = shares;
@@ -67,11 +69,10 @@ final class LocalSearches {
   }
 
   /** Returns the places of the shares that it has searched. */
-  BitSet run(CallContext call) throws InterruptedException {
+  BitSet run(Predicate<PartitionDescriptor> isHere, CallContext call) throws InterruptedException {
     List<Integer> places = new ArrayList<>();
-    for (int i = 0; i < shares.size() && places.size() < PARTITIONS_MAX && isOnSsd(); i++) {
-      if (search.looksShort(shares.get(i).timelines())
-          && ways.replicas().beginsHere(shares.get(i).partition())) {
+    for (int i = 0; i < shares.size() && places.size() < PARTITIONS_MAX; i++) {
+      if (takes(store, search, shares.get(i)) && isHere.test(shares.get(i).partition())) {
         places.add(i);
       }
     }
@@ -92,9 +93,10 @@ final class LocalSearches {
     return answered;
   }
 
-  /** The reads of HDDs should overlap. */
-  private boolean isOnSsd() {
-    return store.options().getStorageType() != StorageType.STORAGE_TYPE_HDD;
+  /** Whether a share is searched this way. Not on HDDs, whose reads should overlap. */
+  static boolean takes(StoreDescriptor store, CompiledSearch search, Scope.Share share) {
+    return search.looksShort(share.timelines())
+        && store.options().getStorageType() != StorageType.STORAGE_TYPE_HDD;
   }
 
   private void searchInTurn(List<Integer> places, CallContext call) {
@@ -102,8 +104,7 @@ final class LocalSearches {
     try (CallContext.Part part = call.part(call.millisLeft())) {
       for (int place : places) {
         Scope.Share share = shares.get(place);
-        begun.add(
-            ways.here().begin(store, share.partition(), search, share.timelines(), part.context()));
+        begun.add(here.begin(store, share.partition(), search, share.timelines(), part.context()));
       }
       for (int i = 0; i < places.size(); i++) {
         if (!add(places.get(i), begun.get(i).run(horizon.get()))) {

@@ -7,6 +7,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABL
 import com.google.protobuf.ByteString;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.FurtherSearch;
 import io.tideline.proto.internal.v1.HitsPlan;
 import io.tideline.proto.internal.v1.OwnIndexesRequest;
 import io.tideline.proto.internal.v1.PartitionResult;
@@ -44,7 +45,10 @@ import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.FilterValidator;
 import io.tideline.server.service.validate.IndexSchemas;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +57,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /** PartitionSearchService: searches and describes the indexes of this node's replicas. */
@@ -135,18 +140,58 @@ public final class PartitionSearches {
     try (CallContext.Part part = context.part(millisMax())) {
       CompiledSearch search = new CompiledSearch(request.getPlan());
       part.context().reserve(search.heapBytes());
-      byte[] result =
-          search(
-                  store,
-                  partition,
-                  search,
-                  request.getTimelinesList().stream().map(ByteString::toByteArray).toList(),
-                  request.getBeforeList(),
-                  part.context())
-              .toByteArray();
+      Scope.Share first = share(partition, request.getTimelinesList());
+      Map<Long, PartitionResult> found =
+          searchTogether(store, search, first, request, part.context());
+      PartitionResult own = found.remove(partition.partitionId());
+      if (own == null) {
+        own =
+            search(
+                store,
+                partition,
+                search,
+                first.timelines(),
+                request.getBeforeList(),
+                part.context());
+      }
+      byte[] result = own.toBuilder().putAllFurther(found).build().toByteArray();
       context.reserve(result.length);
       return new Reply(result, result.length);
     }
+  }
+
+  /** By partition, those that were searched at once, up to a page's bytes in all. */
+  private Map<Long, PartitionResult> searchTogether(
+      StoreDescriptor store,
+      CompiledSearch search,
+      Scope.Share first,
+      PartitionSearch request,
+      CallContext context)
+      throws InterruptedException {
+    List<Scope.Share> shares = new ArrayList<>(List.of(first));
+    for (FurtherSearch further : request.getFurtherList()) {
+      store
+          .partition(further.getPartitionId())
+          .ifPresent(partition -> shares.add(share(partition, further.getTimelinesList())));
+    }
+    Map<Long, PartitionResult> found = new HashMap<>();
+    AtomicLong room = new AtomicLong(SearchLimits.PAGE_BYTES_MAX);
+    BiConsumer<Integer, PartitionResult> keep =
+        (place, result) -> {
+          if (room.addAndGet(-result.getSerializedSize()) >= 0) {
+            found.put(shares.get(place).partition().partitionId(), result);
+          }
+        };
+    if (shares.size() > 1) {
+      var _ =
+          new LocalSearches(this, store, search, shares, request::getBeforeList, keep)
+              .run(partition -> partition.isOn(members.self().nodeId()), context);
+    }
+    return found;
+  }
+
+  private static Scope.Share share(PartitionDescriptor partition, List<ByteString> timelines) {
+    return new Scope.Share(partition, timelines.stream().map(ByteString::toByteArray).toList());
   }
 
   /** What the node that asks has checked: anybody may call this port. */
@@ -158,6 +203,7 @@ public final class PartitionSearches {
     IndexSchemas.validate(path.field("schema"), plan.getSchema());
     Check.countAtMost(path, request.getTimelinesCount(), SearchLimits.TIMELINES_MAX, whatToDo);
     Check.bytes(path, plan.getPrefix().size(), Limits.IDENTIFIER_BYTES_MAX, whatToDo);
+    Check.countAtMost(path, request.getFurtherCount(), LocalSearches.PARTITIONS_MAX, whatToDo);
     HitsPlan hits = plan.getHits();
     Check.range(path, hits.getPage().getLimit(), 0, Limits.PAGE_ENTRIES_MAX, whatToDo);
     Check.range(path, hits.getEntriesBefore(), 0, SearchLimits.NEIGHBOURS_MAX, whatToDo);

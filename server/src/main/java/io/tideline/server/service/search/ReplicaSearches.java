@@ -11,7 +11,6 @@ import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.PartitionSearch;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
 import io.tideline.server.clock.MonotonicClock;
-import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
@@ -20,14 +19,14 @@ import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.NodeCover;
 import io.tideline.server.slowlog.Phase;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -46,9 +45,6 @@ public final class ReplicaSearches {
 
   /** Far more than ordinary searches take, and little of a deadline. */
   private static final long PATIENCE_MILLIS = 1_000;
-
-  /** A node that was silent while another one answered at once is asked last for so long. */
-  private static final long AVOIDED_SECONDS = 10;
 
   private static final long RETRY_AFTER_MILLIS = 100;
 
@@ -75,11 +71,12 @@ public final class ReplicaSearches {
 
   private final Members members;
   private final Forwarding.Peer peers;
-  private final MonotonicClock monotonic;
-  private final Map<String, Timeout> avoided = new ConcurrentHashMap<>();
+
+  /** It avoids a node that was silent while another one answered at once. */
+  private final NodeCover cover;
 
   public ReplicaSearches(Members members, Forwarding.Peer peers, MonotonicClock monotonic) {
-    this.monotonic = monotonic;
+    this.cover = new NodeCover(members, monotonic);
     this.members = members;
     this.peers = peers;
   }
@@ -102,7 +99,7 @@ public final class ReplicaSearches {
     }
     List<Member> nodes = new ArrayList<>(members.of(partition.replicas()).reversed());
     nodes.sort(
-        Comparator.comparing(this::isAvoided).thenComparing(node -> !node.equals(members.self())));
+        Comparator.comparing(cover::isAvoided).thenComparing(node -> !node.equals(members.self())));
     if (nodes.isEmpty() || nodes.equals(List.of(members.self()))) {
       return Result.of(here.search(context));
     }
@@ -124,12 +121,23 @@ public final class ReplicaSearches {
 
   /** Whether the replica on this node would be asked first. */
   boolean beginsHere(PartitionDescriptor partition) {
-    return partition.isOn(members.self().nodeId()) && !isAvoided(members.self());
+    return partition.isOn(members.self().nodeId()) && !cover.isAvoided(members.self());
   }
 
-  private boolean isAvoided(Member node) {
-    Timeout end = avoided.get(node.nodeId());
-    return end != null && !end.isExpired();
+  NodeCover cover() {
+    return cover;
+  }
+
+  /** Asks one node, briefly. Empty if it fails, or is slow. */
+  Optional<Result> attempt(Member node, PartitionSearch request, CallContext whole) {
+    try (CallContext.Part part = whole.part(Math.min(PATIENCE_MILLIS, whole.millisLeft() / 4))) {
+      return Optional.of(Result.of(call(node, request, part.context())));
+    } catch (Exception e) {
+      if (!whole.isOver() && isOfPartition(CallErrors.toFailure(e))) {
+        cover.avoid(node);
+      }
+      return Optional.empty();
+    }
   }
 
   private Result first(
@@ -161,10 +169,7 @@ public final class ReplicaSearches {
       if (failure == null) {
         // If the winner was slow too, it is the search that takes long.
         if (!slow.contains(answer.node())) {
-          Timeout end = monotonic.after(AVOIDED_SECONDS, TimeUnit.SECONDS);
-          silent
-              .subList(0, silent.indexOf(answer.node()))
-              .forEach(node -> avoided.put(node.nodeId(), end));
+          silent.subList(0, silent.indexOf(answer.node())).forEach(cover::avoid);
         }
         return answer.result();
       }
@@ -183,7 +188,7 @@ public final class ReplicaSearches {
   /** Whether those that have refused will answer sooner than those that are silent. */
   private boolean isBetterToRetry(List<Member> silent, List<Failure> failures) {
     return failures.stream().anyMatch(CallContext::isMomentary)
-        || (!failures.isEmpty() && silent.stream().allMatch(this::isAvoided));
+        || (!failures.isEmpty() && silent.stream().allMatch(cover::isAvoided));
   }
 
   /** What helps the caller most, where replicas fail for different reasons. */

@@ -3,8 +3,8 @@ package io.tideline.server.service.search;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Context;
-import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.FurtherSearch;
 import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.PartitionSearch;
 import io.tideline.proto.internal.v1.SearchPlan;
@@ -13,6 +13,7 @@ import io.tideline.proto.internal.v1.TimelineSight;
 import io.tideline.proto.v1.PartitionAnswer;
 import io.tideline.proto.v1.PartitionCoverage;
 import io.tideline.proto.v1.SearchCoverage;
+import io.tideline.server.cluster.Member;
 import io.tideline.server.search.query.CompiledSearch;
 import io.tideline.server.search.query.HitPage;
 import io.tideline.server.service.call.CallContext;
@@ -28,6 +29,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,7 +118,9 @@ public final class ScatterSearch {
 
   private void searchAll() throws InterruptedException {
     BitSet answered =
-        new LocalSearches(ways, store, search, shares, this::horizon, this::add).run(context);
+        new LocalSearches(ways.here(), store, search, shares, this::horizon, this::add)
+            .run(ways.replicas()::beginsHere, context);
+    searchByNode(answered);
     Semaphore places = new Semaphore(PARALLEL);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = answered.nextClearBit(0);
@@ -137,6 +141,55 @@ public final class ScatterSearch {
     }
   }
 
+  /** Only tries, as {@link LocalSearches} does: short searches on one node share a call. */
+  private void searchByNode(BitSet answered) {
+    List<Integer> places =
+        IntStream.range(0, shares.size())
+            .filter(i -> !answered.get(i) && LocalSearches.takes(store, search, shares.get(i)))
+            .filter(i -> !ways.replicas().beginsHere(shares.get(i).partition()))
+            .limit(LocalSearches.PARTITIONS_MAX)
+            .boxed()
+            .toList();
+    if (places.size() < 2) {
+      return;
+    }
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      ways.replicas().cover().of(places, i -> shares.get(i).partition()).entrySet().stream()
+          .limit(PARALLEL)
+          .forEach(
+              node ->
+                  threads.execute(
+                      Context.current()
+                          .wrap(() -> searchOn(node.getKey(), node.getValue(), answered))));
+    }
+  }
+
+  private void searchOn(Member node, List<Integer> places, BitSet answered) {
+    PartitionSearch request = request(places.stream().map(shares::get).toList(), horizon());
+    ways.replicas()
+        .attempt(node, request, context)
+        .ifPresent(answer -> addAll(places, answer, answered));
+  }
+
+  private synchronized void addAll(
+      List<Integer> places, ReplicaSearches.Result answer, BitSet answered) {
+    try {
+      PartitionResult first = answer.take();
+      for (int place : places) {
+        PartitionResult result =
+            place == places.getFirst()
+                ? first
+                : first.getFurtherMap().get(shares.get(place).partition().partitionId());
+        if (result != null) {
+          add(place, result);
+          answered.set(place);
+        }
+      }
+    } catch (InvalidProtocolBufferException e) {
+      fatal = CallErrors.toFailure(e);
+    }
+  }
+
   private void search(int place) {
     try {
       add(place, ask(shares.get(place)));
@@ -153,28 +206,34 @@ public final class ScatterSearch {
             within ->
                 ways.here()
                     .search(store, share.partition(), search, share.timelines(), before, within),
-            () -> request(share, before),
+            () -> request(List.of(share), before),
             context);
   }
 
-  private PartitionSearch request(Scope.Share share, List<SortValue> before) {
+  private PartitionSearch request(List<Scope.Share> asked, List<SortValue> before) {
+    Scope.Share share = asked.getFirst();
     PartitionSearch.Builder request =
         PartitionSearch.newBuilder()
             .setStore(store.name())
             .setOptionsRevision(store.optionsRevision())
             .setPartitionId(share.partition().partitionId())
-            .setPlan(planOf(share.partition()))
+            .setPlan(planOf(asked))
             .addAllBefore(before);
     share.timelines().forEach(one -> request.addTimelines(UnsafeByteOperations.unsafeWrap(one)));
+    for (Scope.Share other : asked.subList(1, asked.size())) {
+      FurtherSearch.Builder further =
+          request.addFurtherBuilder().setPartitionId(other.partition().partitionId());
+      other.timelines().forEach(one -> further.addTimelines(UnsafeByteOperations.unsafeWrap(one)));
+    }
     return request.build();
   }
 
   /** Without the sights of other partitions' timelines. */
-  private SearchPlan planOf(PartitionDescriptor partition) {
+  private SearchPlan planOf(List<Scope.Share> asked) {
     SearchPlan.Builder plan = search.plan().toBuilder().clearSights();
     for (TimelineSight sight : search.plan().getSightsList()) {
-      if (store.partitionOf(sight.getTimeline().toByteArray()).partitionId()
-          == partition.partitionId()) {
+      long id = store.partitionOf(sight.getTimeline().toByteArray()).partitionId();
+      if (asked.stream().anyMatch(share -> share.partition().partitionId() == id)) {
         plan.addSights(sight);
       }
     }

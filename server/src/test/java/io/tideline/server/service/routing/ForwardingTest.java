@@ -2,6 +2,7 @@ package io.tideline.server.service.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.Status;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
@@ -78,6 +80,40 @@ class ForwardingTest {
     assertThat(asked).containsExactly("n2", "n3", "n4");
     assertThat(read(context)).isTrue();
     assertThat(asked).endsWith("n4", "n4");
+  }
+
+  @Test
+  void fewNodesCoverManyPartitionsAndASilentOneIsLeftOutForAWhile() {
+    Map<String, PartitionDescriptor> parts =
+        new TreeMap<>(
+            Map.of(
+                "a",
+                partition("n2", "n3"),
+                "b",
+                partition("n2", "n3"),
+                "c",
+                partition("n3", "n4"),
+                "d",
+                partition("n4")));
+    Map<Member, List<String>> best = Map.of(node("n3"), List.of("a", "b", "c"));
+    assertThat(forwarding.cover().of(parts.keySet(), parts::get)).isEqualTo(best);
+
+    failing.put("n3", silent(Status.DEADLINE_EXCEEDED, true));
+    assertThatThrownBy(
+            () ->
+                forwarding.read(
+                    node("n3"),
+                    List.of(parts.get("a")),
+                    MetaServiceGrpc.getGetMetaMethod(),
+                    GetMetaRequest.getDefaultInstance(),
+                    GetMetaResponse.parser(),
+                    context))
+        .hasCause(failing.get("n3"));
+    assertThat(forwarding.cover().of(parts.keySet(), parts::get))
+        .isEqualTo(Map.of(node("n2"), List.of("a", "b"), node("n4"), List.of("c", "d")));
+
+    now.addAndGet(11_000);
+    assertThat(forwarding.cover().of(parts.keySet(), parts::get)).isEqualTo(best);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tideline.server.raft;
 
+import io.tideline.server.clock.Scheduler;
 import com.alipay.remoting.rpc.protocol.RpcCommandCode;
 import com.alipay.remoting.rpc.protocol.RpcProtocol;
 import com.alipay.remoting.rpc.protocol.RpcProtocolV2;
@@ -43,7 +44,7 @@ final class RaftPort implements AutoCloseable {
 
   // Together two seconds; it takes milliseconds.
   private static final int PORT_RELEASE_ATTEMPTS = 400;
-  private static final long PORT_RELEASE_PAUSE_NANOS = 5_000_000;
+  private static final long PORT_RELEASE_PAUSE_MILLIS = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftPort.class);
 
@@ -145,17 +146,17 @@ final class RaftPort implements AutoCloseable {
   @Override
   public void close() {
     server.shutdown();
-    awaitPortReleased();
+    try { awaitPortReleased(); } catch (InterruptedException e) { Thread.currentThread().interrupt(); }
   }
 
   /** The transport closes its socket in the background; a host that starts anew needs the port. */
-  private void awaitPortReleased() {
+  private void awaitPortReleased() throws InterruptedException {
     for (int attempt = 0; attempt < PORT_RELEASE_ATTEMPTS; attempt++) {
       try (ServerSocket probe = new ServerSocket(address.getPort(), 1, address.getAddress())) {
         LOG.debug("Raft port {} is free", probe.getLocalPort());
         return;
       } catch (IOException stillBound) {
-        LockSupport.parkNanos(PORT_RELEASE_PAUSE_NANOS);
+        Scheduler.REAL.sleep(PORT_RELEASE_PAUSE_MILLIS);
       }
     }
     LOG.warn("Raft port {} is still bound after closing", address.getPort());

@@ -1,5 +1,7 @@
 package io.tideline.server.search.index;
 
+import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -48,12 +50,12 @@ final class RecentChanges {
   final class Append {
     private final byte[] timeline;
     private final long sequenceId;
-    private final int cost;
+    private final int cost; private final int wordBytesMax;
 
     /** Once a search has read the message. After an edit, no search is given this one. */
-    volatile @Nullable WordHashes words;
+    private volatile @Nullable WordHashes words;
 
-    private Append(byte[] timeline, long sequenceId, int cost) {
+    private Append(byte[] timeline, long sequenceId, int cost, int wordBytesMax) { this.wordBytesMax = wordBytesMax;
       this.timeline = timeline;
       this.sequenceId = sequenceId;
       this.cost = cost;
@@ -67,7 +69,13 @@ final class RecentChanges {
       return sequenceId;
     }
 
-    boolean isRuledOut(Predicate<WordHashes> mayMatch) {
+    /** Its words, which it keeps if they fit the heap that is counted for them. */
+WordHashes words(Supplier<WordHashes> analysis) {
+WordHashes known = Objects.requireNonNullElseGet(words, analysis);
+words = known.bytes() <= wordBytesMax ? known : null;
+return known; }
+
+boolean isRuledOut(Predicate<WordHashes> mayMatch) {
       WordHashes known = words;
       return known != null && !mayMatch.test(known);
     }
@@ -149,8 +157,7 @@ final class RecentChanges {
             : SEARCH_COST_MAX + 1;
     timeline.cost += cost;
     if (timeline.cost <= SEARCH_COST_MAX) {
-      timeline.appends.add(new Append(timeline.key, change.sequenceId(), cost));
-      heapBytes += APPEND_BYTES + (long) WORD_BYTES_PER_BYTE * change.value().length;
+      int wordBytes = WORD_BYTES_PER_BYTE * change.value().length; timeline.appends.add(new Append(timeline.key, change.sequenceId(), cost, wordBytes)); heapBytes += APPEND_BYTES + wordBytes;
     }
   }
 

@@ -30,7 +30,9 @@ public final class WordHashes {
     this.sorted = hashes.build().sorted().toArray();
   }
 
-  /** False only if the document lacks this term of a text field. */
+  int bytes() { return Integer.BYTES * sorted.length; }
+
+/** False only if the document lacks this term of a text field. */
   public boolean mayHave(Term term) {
     return Arrays.binarySearch(sorted, term.hashCode()) >= 0;
   }

@@ -1,5 +1,6 @@
 package io.tideline.server.service.routing;
 
+import io.tideline.server.service.error.FailureException;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_WRONG_CLUSTER;
@@ -146,7 +147,7 @@ public final class Forwarding {
     return cover;
   }
 
-  /** A read of several partitions on one node. It leaves time to ask for each alone if it fails. */
+  /** A read of several partitions on one node. If it fails, others are asked first. */
   <R> R read(
       Member node,
       List<PartitionDescriptor> partitions,
@@ -157,26 +158,21 @@ public final class Forwarding {
       throws Exception {
     MemoryOnly.beforeWaiting();
     partitions.forEach(partition -> context.watch().usesPartition(partition.partitionId()));
-    long millis = Math.clamp(context.millisLeft() / 2, 1, ATTEMPT_MILLIS);
+    byte[] reply;
+long millis = Math.clamp(context.millisLeft(), 1, ATTEMPT_MILLIS);
     context.watch().begin(Phase.FORWARDING);
     try {
       CompletableFuture<byte[]> call =
           peers.call(
               node, method, request.toByteArray(), millis, PeerCalls.NO_LIMIT, context.isSmall());
-      return parse(context.awaitRead(call), method, parser, context);
-    } catch (ExecutionException e) {
-      context.refuseIfOver();
-      if (e.getCause() instanceof PeerCallException failed
-          && ErrorMapper.fromStatus(failed.status())
-              .map(told -> mayGoOn(told.reason(), true))
-              .orElse(true)) {
-        cover.avoid(node);
-        partitions.forEach(partition -> avoid(partition, node));
-      }
-      throw e;
-    } finally {
-      context.watch().end(Phase.FORWARDING);
-    }
+      reply = cover.call(node, () -> context.awaitRead(call));
+} catch (ExecutionException | FailureException e) {
+ context.refuseIfOver();
+ Optional<Failure> told = e.getCause() instanceof PeerCallException failed ? ErrorMapper.fromStatus(failed.status()) : Optional.empty();
+ if (told.isEmpty() || mayGoOn(told.get().reason(), true)) { cover.avoid(node); partitions.forEach(partition -> avoid(partition, node)); }
+ throw e;
+} finally { context.watch().end(Phase.FORWARDING); }
+return parse(reply, method, parser, context);
   }
 
   private <R> R parse(

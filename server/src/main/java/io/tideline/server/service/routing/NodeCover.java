@@ -1,5 +1,8 @@
 package io.tideline.server.service.routing;
 
+import java.util.concurrent.Callable;
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
@@ -18,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Chooses few other nodes that together have a replica of many partitions: a greedy set cover.
+ * Chooses few other nodes that together have a replica of many partitions: a greedy set cover. A node counts less the more calls it has under way, so a slow one gets few.
  *
  * <p>Threading: safe for many threads.
  */
@@ -29,21 +32,28 @@ public final class NodeCover {
   private final Members members;
   private final MonotonicClock monotonic;
   private final Map<String, Timeout> avoided = new ConcurrentHashMap<>();
+private final Multiset<Member> underWay = ConcurrentHashMultiset.create();
 
   public NodeCover(Members members, MonotonicClock monotonic) {
     this.members = members;
     this.monotonic = monotonic;
   }
 
-  /** Leaves out a node that was silent, for some seconds. */
-  public void avoid(Member node) {
-    avoided.put(node.nodeId(), monotonic.after(AVOIDED_SECONDS, TimeUnit.SECONDS));
-  }
+  /** Makes a call to a chosen node. An answer ends its avoidance. */
+public byte[] call(Member node, Callable<byte[]> call) throws Exception {
+  underWay.add(node);
+  try { byte[] reply = call.call(); avoided.remove(node.nodeId()); return reply; } finally { underWay.remove(node); }
+}
 
-  public boolean isAvoided(Member node) {
-    Timeout end = avoided.get(node.nodeId());
-    return end != null && !end.isExpired();
-  }
+/** Leaves out a node that has failed, but for one probe every few seconds. */
+public void avoid(Member node) { avoided.put(node.nodeId(), nextProbe()); }
+
+private boolean admits(Member node) {
+  Timeout probe = avoided.get(node.nodeId());
+  return probe == null || (probe.isExpired() && avoided.replace(node.nodeId(), probe, nextProbe()));
+}
+
+private Timeout nextProbe() { return monotonic.after(AVOIDED_SECONDS, TimeUnit.SECONDS); }
 
   /** Gives each chosen node at least two parts. The remaining parts are best asked for alone. */
   public <T> Map<Member, List<T>> of(
@@ -51,21 +61,19 @@ public final class NodeCover {
     Map<Member, Set<T>> held = new LinkedHashMap<>();
     for (T part : parts) {
       for (Member holder : members.of(partition.apply(part).replicas())) {
-        if (!holder.equals(members.self()) && !isAvoided(holder)) {
+        if (!holder.equals(members.self()) ) {
           held.computeIfAbsent(holder, _ -> new LinkedHashSet<>()).add(part);
         }
       }
     }
     Map<Member, List<T>> chosen = new LinkedHashMap<>();
-    while (!held.isEmpty()) {
-      var most =
-          Collections.max(held.entrySet(), Comparator.comparingInt(one -> one.getValue().size()));
-      List<T> taken = List.copyOf(most.getValue());
-      if (taken.size() < 2) {
-        break;
-      }
-      chosen.put(most.getKey(), taken);
-      held.values().forEach(others -> taken.forEach(others::remove));
+    held.entrySet().removeIf(one -> one.getValue().size() < 2 || !admits(one.getKey()));
+while (!held.isEmpty()) {
+var best = Collections.max(held.entrySet(), Comparator.comparingDouble(one -> one.getValue().size() / (1.0 + underWay.count(one.getKey()))));
+List<T> taken = List.copyOf(best.getValue());
+chosen.put(best.getKey(), taken);
+held.values().forEach(others -> taken.forEach(others::remove));
+held.values().removeIf(others -> others.size() < 2);
     }
     return chosen;
   }

@@ -1,5 +1,8 @@
 package io.tideline.server.service.search;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import io.tideline.server.clock.Timeout;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_WRONG_CLUSTER;
 
@@ -46,7 +49,10 @@ public final class ReplicaSearches {
   /** Far more than ordinary searches take, and little of a deadline. */
   private static final long PATIENCE_MILLIS = 1_000;
 
-  private static final long RETRY_AFTER_MILLIS = 100;
+  /** A node that was silent while another one answered at once is asked last for so long. */
+private static final long AVOIDED_SECONDS = 10;
+
+private static final long RETRY_AFTER_MILLIS = 100;
 
   /** How it ended with one node: with a result, or with a failure. */
   private record Answer(Member node, Result result, @Nullable Failure failure) {}
@@ -72,11 +78,12 @@ public final class ReplicaSearches {
   private final Members members;
   private final Forwarding.Peer peers;
 
-  /** It avoids a node that was silent while another one answered at once. */
-  private final NodeCover cover;
+  private final MonotonicClock monotonic;
+private final Map<String, Timeout> avoided = new ConcurrentHashMap<>();
+private final NodeCover cover;
 
   public ReplicaSearches(Members members, Forwarding.Peer peers, MonotonicClock monotonic) {
-    this.cover = new NodeCover(members, monotonic);
+    this.monotonic = monotonic; this.cover = new NodeCover(members, monotonic);
     this.members = members;
     this.peers = peers;
   }
@@ -99,7 +106,7 @@ public final class ReplicaSearches {
     }
     List<Member> nodes = new ArrayList<>(members.of(partition.replicas()).reversed());
     nodes.sort(
-        Comparator.comparing(cover::isAvoided).thenComparing(node -> !node.equals(members.self())));
+        Comparator.comparing(this::isAvoided).thenComparing(node -> !node.equals(members.self())));
     if (nodes.isEmpty() || nodes.equals(List.of(members.self()))) {
       return Result.of(here.search(context));
     }
@@ -121,17 +128,19 @@ public final class ReplicaSearches {
 
   /** Whether the replica on this node would be asked first. */
   boolean beginsHere(PartitionDescriptor partition) {
-    return partition.isOn(members.self().nodeId()) && !cover.isAvoided(members.self());
+    return partition.isOn(members.self().nodeId()) && !isAvoided(members.self());
   }
 
-  NodeCover cover() {
+  private boolean isAvoided(Member node) { Timeout end = avoided.get(node.nodeId()); return end != null && !end.isExpired(); }
+
+NodeCover cover() {
     return cover;
   }
 
   /** Asks one node, briefly. Empty if it fails, or is slow. */
   Optional<Result> attempt(Member node, PartitionSearch request, CallContext whole) {
     try (CallContext.Part part = whole.part(Math.min(PATIENCE_MILLIS, whole.millisLeft() / 4))) {
-      return Optional.of(Result.of(call(node, request, part.context())));
+      return Optional.of(Result.of(cover.call(node, () -> call(node, request, part.context()))));
     } catch (Exception e) {
       if (!whole.isOver() && isOfPartition(CallErrors.toFailure(e))) {
         cover.avoid(node);
@@ -169,7 +178,7 @@ public final class ReplicaSearches {
       if (failure == null) {
         // If the winner was slow too, it is the search that takes long.
         if (!slow.contains(answer.node())) {
-          silent.subList(0, silent.indexOf(answer.node())).forEach(cover::avoid);
+          Timeout end = monotonic.after(AVOIDED_SECONDS, TimeUnit.SECONDS); silent.subList(0, silent.indexOf(answer.node())).forEach(node -> avoided.put(node.nodeId(), end));
         }
         return answer.result();
       }
@@ -188,7 +197,7 @@ public final class ReplicaSearches {
   /** Whether those that have refused will answer sooner than those that are silent. */
   private boolean isBetterToRetry(List<Member> silent, List<Failure> failures) {
     return failures.stream().anyMatch(CallContext::isMomentary)
-        || (!failures.isEmpty() && silent.stream().allMatch(cover::isAvoided));
+        || (!failures.isEmpty() && silent.stream().allMatch(this::isAvoided));
   }
 
   /** What helps the caller most, where replicas fail for different reasons. */

@@ -83,7 +83,7 @@ class ForwardingTest {
   }
 
   @Test
-  void fewNodesCoverManyPartitionsAndASilentOneIsLeftOutForAWhile() {
+  void fewNodesCoverManyPartitionsAndASilentOneIsLeftOutForAWhile() throws Exception {
     Map<String, PartitionDescriptor> parts =
         new TreeMap<>(
             Map.of(
@@ -114,6 +114,13 @@ class ForwardingTest {
 
     now.addAndGet(11_000);
     assertThat(forwarding.cover().of(parts.keySet(), parts::get)).isEqualTo(best);
+assertThat(forwarding.cover().of(parts.keySet(), parts::get)).as("one probe").doesNotContainKey(node("n3"));
+
+var _ = forwarding.cover().call(node("n3"), () -> REPLY);
+assertThat(forwarding.cover().of(parts.keySet(), parts::get)).isEqualTo(best);
+var _ = forwarding.cover().call(node("n3"), () -> {
+assertThat(forwarding.cover().of(parts.keySet(), parts::get)).as("while it is busy").doesNotContainKey(node("n3"));
+return REPLY; });
   }
 
   @Test

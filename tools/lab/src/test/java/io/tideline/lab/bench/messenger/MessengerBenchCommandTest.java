@@ -1,5 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
+import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -20,7 +22,7 @@ class MessengerBenchCommandTest {
 
   private static final String TINY =
       "--scale 0.05 --seconds 0.02 --rounds 1 --first-minute 0 --connections 2"
-          + " --jvm-option=-XX:TieredStopAtLevel=1 --output json";
+          + " --jvm-option=-XX:TieredStopAtLevel=1 --output json --workloads " + Stream.of(Workload.values()).map(Workload::toString).collect(Collectors.joining(","));
 
   @ParameterizedTest
   @ValueSource(strings = {"", " --nodes 3 --partitions 4 --callers 8"})

@@ -1,6 +1,5 @@
 package io.tideline.server.raft;
 
-import io.tideline.server.clock.Scheduler;
 import com.alipay.remoting.rpc.protocol.RpcCommandCode;
 import com.alipay.remoting.rpc.protocol.RpcProtocol;
 import com.alipay.remoting.rpc.protocol.RpcProtocolV2;
@@ -19,6 +18,7 @@ import com.alipay.sofa.jraft.rpc.impl.core.ReadIndexRequestProcessor;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.raft.barrier.ReadBarriers;
 import io.tideline.server.raft.election.MemberProcessors;
 import io.tideline.server.raft.election.OrderedAppendProcessor;
@@ -35,7 +35,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -146,7 +145,11 @@ final class RaftPort implements AutoCloseable {
   @Override
   public void close() {
     server.shutdown();
-    try { awaitPortReleased(); } catch (InterruptedException e) { Thread.currentThread().interrupt(); }
+    try {
+      awaitPortReleased();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** The transport closes its socket in the background; a host that starts anew needs the port. */

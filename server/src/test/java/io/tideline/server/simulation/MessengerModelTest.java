@@ -65,7 +65,8 @@ final class MessengerModelTest {
           case SWEPT_CHANGE_MISSED -> "SYNC of ";
           case ERASURE_KEEPS_REACTIONS -> "HISTORY of ";
           case RESUMED_CHANGES_SKIP_ONE -> "the change stream's copy";
-          case BARRIER_REUSED, NOTICE_OF_ANOTHER_TERM -> throw new AssertionError("needs a torture");
+          case BARRIER_REUSED, NOTICE_OF_ANOTHER_TERM ->
+              throw new AssertionError("needs a torture");
         };
     SeededBug.plant(bug);
     assertThatThrownBy(() -> run(GATE_SEEDS, directory)).cause().hasMessageContaining(symptom);

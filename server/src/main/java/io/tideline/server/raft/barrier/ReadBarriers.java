@@ -14,6 +14,7 @@ import io.tideline.server.raft.election.MemberNode;
 import io.tideline.server.raft.jraft.JRaftProcess;
 import io.tideline.server.raft.transport.ChannelSecurity;
 import io.tideline.server.raft.transport.SharedClient;
+import io.tideline.server.round.ProcessorLoad;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -46,6 +47,9 @@ public final class ReadBarriers {
 
   /** The pause before further ones. */
   private static final long FLUSH_MILLIS = 8;
+
+  /** The same on a busy machine, where a first voter rarely answers within that. */
+  private static final long BUSY_FLUSH_MILLIS = 40;
 
   /** Then JRaft's read index takes over, which has a timeout of its own. */
   private static final long TIMEOUT_MILLIS = 1_000;
@@ -147,7 +151,7 @@ public final class ReadBarriers {
       scheduler.sleep(FIRST_FLUSH_MILLIS);
       while (isFlushWanted.getAndSet(false)) {
         flush();
-        scheduler.sleep(FLUSH_MILLIS);
+        scheduler.sleep(ProcessorLoad.MACHINE.isBusy() ? BUSY_FLUSH_MILLIS : FLUSH_MILLIS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

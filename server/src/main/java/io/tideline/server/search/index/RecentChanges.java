@@ -1,16 +1,16 @@
 package io.tideline.server.search.index;
 
-import java.util.Objects;
-import java.util.function.Supplier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.lucene.util.BytesRef;
 import org.jspecify.annotations.Nullable;
 
@@ -50,12 +50,14 @@ final class RecentChanges {
   final class Append {
     private final byte[] timeline;
     private final long sequenceId;
-    private final int cost; private final int wordBytesMax;
+    private final int cost;
+    private final int wordBytesMax;
 
     /** Once a search has read the message. After an edit, no search is given this one. */
     private volatile @Nullable WordHashes words;
 
-    private Append(byte[] timeline, long sequenceId, int cost, int wordBytesMax) { this.wordBytesMax = wordBytesMax;
+    private Append(byte[] timeline, long sequenceId, int cost, int wordBytesMax) {
+      this.wordBytesMax = wordBytesMax;
       this.timeline = timeline;
       this.sequenceId = sequenceId;
       this.cost = cost;
@@ -70,12 +72,13 @@ final class RecentChanges {
     }
 
     /** Its words, which it keeps if they fit the heap that is counted for them. */
-WordHashes words(Supplier<WordHashes> analysis) {
-WordHashes known = Objects.requireNonNullElseGet(words, analysis);
-words = known.bytes() <= wordBytesMax ? known : null;
-return known; }
+    WordHashes words(Supplier<WordHashes> analysis) {
+      WordHashes known = Objects.requireNonNullElseGet(words, analysis);
+      words = known.bytes() <= wordBytesMax ? known : null;
+      return known;
+    }
 
-boolean isRuledOut(Predicate<WordHashes> mayMatch) {
+    boolean isRuledOut(Predicate<WordHashes> mayMatch) {
       WordHashes known = words;
       return known != null && !mayMatch.test(known);
     }
@@ -157,7 +160,9 @@ boolean isRuledOut(Predicate<WordHashes> mayMatch) {
             : SEARCH_COST_MAX + 1;
     timeline.cost += cost;
     if (timeline.cost <= SEARCH_COST_MAX) {
-      int wordBytes = WORD_BYTES_PER_BYTE * change.value().length; timeline.appends.add(new Append(timeline.key, change.sequenceId(), cost, wordBytes)); heapBytes += APPEND_BYTES + wordBytes;
+      int wordBytes = WORD_BYTES_PER_BYTE * change.value().length;
+      timeline.appends.add(new Append(timeline.key, change.sequenceId(), cost, wordBytes));
+      heapBytes += APPEND_BYTES + wordBytes;
     }
   }
 

@@ -40,10 +40,13 @@ final class RowSegments {
       for (RecentChanges.Append append : appends) {
         List<IndexableField> document =
             append.isRuledOut(mayMatch) ? null : read(append, rows, documents);
-         if (document != null && mayMatch.test(append.words(() -> new WordHashes(schema, document)))) {
+        if (document != null
+            && mayMatch.test(append.words(() -> new WordHashes(schema, document)))) {
           segments.add(
               MemoryIndex.fromDocument(document, analyzer).createSearcher().getIndexReader());
-        } else if (append.isRuledOut(mayMatch)) { ruledOut.accept(append); }
+        } else if (append.isRuledOut(mayMatch)) {
+          ruledOut.accept(append);
+        }
       }
     }
     return segments;

@@ -30,9 +30,11 @@ public final class WordHashes {
     this.sorted = hashes.build().sorted().toArray();
   }
 
-  int bytes() { return Integer.BYTES * sorted.length; }
+  int bytes() {
+    return Integer.BYTES * sorted.length;
+  }
 
-/** False only if the document lacks this term of a text field. */
+  /** False only if the document lacks this term of a text field. */
   public boolean mayHave(Term term) {
     return Arrays.binarySearch(sorted, term.hashCode()) >= 0;
   }

@@ -1,6 +1,5 @@
 package io.tideline.server.service.routing;
 
-import io.tideline.server.service.error.FailureException;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_WRONG_CLUSTER;
@@ -26,6 +25,7 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.Outcomes;
 import io.tideline.server.slowlog.Phase;
 import java.util.ArrayList;
@@ -159,20 +159,28 @@ public final class Forwarding {
     MemoryOnly.beforeWaiting();
     partitions.forEach(partition -> context.watch().usesPartition(partition.partitionId()));
     byte[] reply;
-long millis = Math.clamp(context.millisLeft(), 1, ATTEMPT_MILLIS);
+    long millis = Math.clamp(context.millisLeft(), 1, ATTEMPT_MILLIS);
     context.watch().begin(Phase.FORWARDING);
     try {
       CompletableFuture<byte[]> call =
           peers.call(
               node, method, request.toByteArray(), millis, PeerCalls.NO_LIMIT, context.isSmall());
       reply = cover.call(node, () -> context.awaitRead(call));
-} catch (ExecutionException | FailureException e) {
- context.refuseIfOver();
- Optional<Failure> told = e.getCause() instanceof PeerCallException failed ? ErrorMapper.fromStatus(failed.status()) : Optional.empty();
- if (told.isEmpty() || mayGoOn(told.get().reason(), true)) { cover.avoid(node); partitions.forEach(partition -> avoid(partition, node)); }
- throw e;
-} finally { context.watch().end(Phase.FORWARDING); }
-return parse(reply, method, parser, context);
+    } catch (ExecutionException | FailureException e) {
+      context.refuseIfOver();
+      Optional<Failure> told =
+          e.getCause() instanceof PeerCallException failed
+              ? ErrorMapper.fromStatus(failed.status())
+              : Optional.empty();
+      if (told.isEmpty() || mayGoOn(told.get().reason(), true)) {
+        cover.avoid(node);
+        partitions.forEach(partition -> avoid(partition, node));
+      }
+      throw e;
+    } finally {
+      context.watch().end(Phase.FORWARDING);
+    }
+    return parse(reply, method, parser, context);
   }
 
   private <R> R parse(

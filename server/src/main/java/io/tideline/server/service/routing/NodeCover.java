@@ -1,6 +1,5 @@
 package io.tideline.server.service.routing;
 
-import java.util.concurrent.Callable;
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
 import io.tideline.manager.PartitionDescriptor;
@@ -16,12 +15,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Chooses few other nodes that together have a replica of many partitions: a greedy set cover. A node counts less the more calls it has under way, so a slow one gets few.
+ * Chooses few other nodes that together have a replica of many partitions: a greedy set cover. A
+ * node counts less the more calls it has under way, so a slow one gets few.
  *
  * <p>Threading: safe for many threads.
  */
@@ -32,7 +33,7 @@ public final class NodeCover {
   private final Members members;
   private final MonotonicClock monotonic;
   private final Map<String, Timeout> avoided = new ConcurrentHashMap<>();
-private final Multiset<Member> underWay = ConcurrentHashMultiset.create();
+  private final Multiset<Member> underWay = ConcurrentHashMultiset.create();
 
   public NodeCover(Members members, MonotonicClock monotonic) {
     this.members = members;
@@ -40,20 +41,31 @@ private final Multiset<Member> underWay = ConcurrentHashMultiset.create();
   }
 
   /** Makes a call to a chosen node. An answer ends its avoidance. */
-public byte[] call(Member node, Callable<byte[]> call) throws Exception {
-  underWay.add(node);
-  try { byte[] reply = call.call(); avoided.remove(node.nodeId()); return reply; } finally { underWay.remove(node); }
-}
+  public byte[] call(Member node, Callable<byte[]> call) throws Exception {
+    underWay.add(node);
+    try {
+      byte[] reply = call.call();
+      avoided.remove(node.nodeId());
+      return reply;
+    } finally {
+      underWay.remove(node);
+    }
+  }
 
-/** Leaves out a node that has failed, but for one probe every few seconds. */
-public void avoid(Member node) { avoided.put(node.nodeId(), nextProbe()); }
+  /** Leaves out a node that has failed, but for one probe every few seconds. */
+  public void avoid(Member node) {
+    avoided.put(node.nodeId(), nextProbe());
+  }
 
-private boolean admits(Member node) {
-  Timeout probe = avoided.get(node.nodeId());
-  return probe == null || (probe.isExpired() && avoided.replace(node.nodeId(), probe, nextProbe()));
-}
+  private boolean admits(Member node) {
+    Timeout probe = avoided.get(node.nodeId());
+    return probe == null
+        || (probe.isExpired() && avoided.replace(node.nodeId(), probe, nextProbe()));
+  }
 
-private Timeout nextProbe() { return monotonic.after(AVOIDED_SECONDS, TimeUnit.SECONDS); }
+  private Timeout nextProbe() {
+    return monotonic.after(AVOIDED_SECONDS, TimeUnit.SECONDS);
+  }
 
   /** Gives each chosen node at least two parts. The remaining parts are best asked for alone. */
   public <T> Map<Member, List<T>> of(
@@ -61,19 +73,23 @@ private Timeout nextProbe() { return monotonic.after(AVOIDED_SECONDS, TimeUnit.S
     Map<Member, Set<T>> held = new LinkedHashMap<>();
     for (T part : parts) {
       for (Member holder : members.of(partition.apply(part).replicas())) {
-        if (!holder.equals(members.self()) ) {
+        if (!holder.equals(members.self())) {
           held.computeIfAbsent(holder, _ -> new LinkedHashSet<>()).add(part);
         }
       }
     }
     Map<Member, List<T>> chosen = new LinkedHashMap<>();
     held.entrySet().removeIf(one -> one.getValue().size() < 2 || !admits(one.getKey()));
-while (!held.isEmpty()) {
-var best = Collections.max(held.entrySet(), Comparator.comparingDouble(one -> one.getValue().size() / (1.0 + underWay.count(one.getKey()))));
-List<T> taken = List.copyOf(best.getValue());
-chosen.put(best.getKey(), taken);
-held.values().forEach(others -> taken.forEach(others::remove));
-held.values().removeIf(others -> others.size() < 2);
+    while (!held.isEmpty()) {
+      var best =
+          Collections.max(
+              held.entrySet(),
+              Comparator.comparingDouble(
+                  one -> one.getValue().size() / (1.0 + underWay.count(one.getKey()))));
+      List<T> taken = List.copyOf(best.getValue());
+      chosen.put(best.getKey(), taken);
+      held.values().forEach(others -> taken.forEach(others::remove));
+      held.values().removeIf(others -> others.size() < 2);
     }
     return chosen;
   }

@@ -179,7 +179,8 @@ public final class PartitionSearches {
     BiConsumer<Integer, PartitionResult> keep =
         (place, result) -> {
           if (room.addAndGet(-result.getSerializedSize()) >= 0) {
-            context.reserve(result.getSerializedSize()); found.put(shares.get(place).partition().partitionId(), result);
+            context.reserve(result.getSerializedSize());
+            found.put(shares.get(place).partition().partitionId(), result);
           }
         };
     if (shares.size() > 1) {

@@ -1,8 +1,5 @@
 package io.tideline.server.service.search;
 
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import io.tideline.server.clock.Timeout;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_WRONG_CLUSTER;
 
@@ -14,6 +11,7 @@ import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.PartitionSearch;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
@@ -28,8 +26,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -50,9 +50,9 @@ public final class ReplicaSearches {
   private static final long PATIENCE_MILLIS = 1_000;
 
   /** A node that was silent while another one answered at once is asked last for so long. */
-private static final long AVOIDED_SECONDS = 10;
+  private static final long AVOIDED_SECONDS = 10;
 
-private static final long RETRY_AFTER_MILLIS = 100;
+  private static final long RETRY_AFTER_MILLIS = 100;
 
   /** How it ended with one node: with a result, or with a failure. */
   private record Answer(Member node, Result result, @Nullable Failure failure) {}
@@ -79,11 +79,12 @@ private static final long RETRY_AFTER_MILLIS = 100;
   private final Forwarding.Peer peers;
 
   private final MonotonicClock monotonic;
-private final Map<String, Timeout> avoided = new ConcurrentHashMap<>();
-private final NodeCover cover;
+  private final Map<String, Timeout> avoided = new ConcurrentHashMap<>();
+  private final NodeCover cover;
 
   public ReplicaSearches(Members members, Forwarding.Peer peers, MonotonicClock monotonic) {
-    this.monotonic = monotonic; this.cover = new NodeCover(members, monotonic);
+    this.monotonic = monotonic;
+    this.cover = new NodeCover(members, monotonic);
     this.members = members;
     this.peers = peers;
   }
@@ -131,9 +132,12 @@ private final NodeCover cover;
     return partition.isOn(members.self().nodeId()) && !isAvoided(members.self());
   }
 
-  private boolean isAvoided(Member node) { Timeout end = avoided.get(node.nodeId()); return end != null && !end.isExpired(); }
+  private boolean isAvoided(Member node) {
+    Timeout end = avoided.get(node.nodeId());
+    return end != null && !end.isExpired();
+  }
 
-NodeCover cover() {
+  NodeCover cover() {
     return cover;
   }
 
@@ -178,7 +182,10 @@ NodeCover cover() {
       if (failure == null) {
         // If the winner was slow too, it is the search that takes long.
         if (!slow.contains(answer.node())) {
-          Timeout end = monotonic.after(AVOIDED_SECONDS, TimeUnit.SECONDS); silent.subList(0, silent.indexOf(answer.node())).forEach(node -> avoided.put(node.nodeId(), end));
+          Timeout end = monotonic.after(AVOIDED_SECONDS, TimeUnit.SECONDS);
+          silent
+              .subList(0, silent.indexOf(answer.node()))
+              .forEach(node -> avoided.put(node.nodeId(), end));
         }
         return answer.result();
       }

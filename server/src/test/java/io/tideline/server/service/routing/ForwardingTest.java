@@ -114,13 +114,23 @@ class ForwardingTest {
 
     now.addAndGet(11_000);
     assertThat(forwarding.cover().of(parts.keySet(), parts::get)).isEqualTo(best);
-assertThat(forwarding.cover().of(parts.keySet(), parts::get)).as("one probe").doesNotContainKey(node("n3"));
+    assertThat(forwarding.cover().of(parts.keySet(), parts::get))
+        .as("one probe")
+        .doesNotContainKey(node("n3"));
 
-var _ = forwarding.cover().call(node("n3"), () -> REPLY);
-assertThat(forwarding.cover().of(parts.keySet(), parts::get)).isEqualTo(best);
-var _ = forwarding.cover().call(node("n3"), () -> {
-assertThat(forwarding.cover().of(parts.keySet(), parts::get)).as("while it is busy").doesNotContainKey(node("n3"));
-return REPLY; });
+    var _ = forwarding.cover().call(node("n3"), () -> REPLY);
+    assertThat(forwarding.cover().of(parts.keySet(), parts::get)).isEqualTo(best);
+    var _ =
+        forwarding
+            .cover()
+            .call(
+                node("n3"),
+                () -> {
+                  assertThat(forwarding.cover().of(parts.keySet(), parts::get))
+                      .as("while it is busy")
+                      .doesNotContainKey(node("n3"));
+                  return REPLY;
+                });
   }
 
   @Test

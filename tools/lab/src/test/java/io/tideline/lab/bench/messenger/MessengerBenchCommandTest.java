@@ -1,7 +1,5 @@
 package io.tideline.lab.bench.messenger;
 
-import java.util.stream.Stream;
-import java.util.stream.Collectors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -12,6 +10,8 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.TestSurroundings;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,7 +22,8 @@ class MessengerBenchCommandTest {
 
   private static final String TINY =
       "--scale 0.05 --seconds 0.02 --rounds 1 --first-minute 0 --connections 2"
-          + " --jvm-option=-XX:TieredStopAtLevel=1 --output json --workloads " + Stream.of(Workload.values()).map(Workload::toString).collect(Collectors.joining(","));
+          + " --jvm-option=-XX:TieredStopAtLevel=1 --output json --workloads "
+          + Stream.of(Workload.values()).map(Workload::toString).collect(Collectors.joining(","));
 
   @ParameterizedTest
   @ValueSource(strings = {"", " --nodes 3 --partitions 4 --callers 8"})

@@ -44,7 +44,7 @@ final class RecentChanges {
   private static final int APPEND_BYTES = 64;
 
   /** Chinese has about two hashes for three bytes; English has one for five. */
-  private static final int WORD_BYTES_PER_BYTE = 2;
+  private static final int WORD_BYTES_PER_BYTE = 3;
 
   /** A message that the reader lacks. Threading: safe for many threads. */
   final class Append {

@@ -57,6 +57,10 @@ public final class NodeCover {
     avoided.put(node.nodeId(), nextProbe());
   }
 
+  public boolean avoids(Member node) {
+    return avoided.containsKey(node.nodeId());
+  }
+
   private boolean admits(Member node) {
     Timeout probe = avoided.get(node.nodeId());
     return probe == null
@@ -72,20 +76,26 @@ public final class NodeCover {
       Collection<T> parts, Function<T, PartitionDescriptor> partition) {
     Map<Member, Set<T>> held = new LinkedHashMap<>();
     for (T part : parts) {
-      for (Member holder : members.of(partition.apply(part).replicas())) {
-        if (!holder.equals(members.self())) {
+      List<Member> holders = members.of(partition.apply(part).replicas());
+      for (Member holder : holders) {
+        // A sole replica must get all of the time in one attempt.
+        if (holders.size() > 1 && !holder.equals(members.self())) {
           held.computeIfAbsent(holder, _ -> new LinkedHashSet<>()).add(part);
         }
       }
     }
     Map<Member, List<T>> chosen = new LinkedHashMap<>();
-    held.entrySet().removeIf(one -> one.getValue().size() < 2 || !admits(one.getKey()));
+    held.values().removeIf(some -> some.size() < 2);
     while (!held.isEmpty()) {
       var best =
           Collections.max(
               held.entrySet(),
               Comparator.comparingDouble(
                   one -> one.getValue().size() / (1.0 + underWay.count(one.getKey()))));
+      if (!admits(best.getKey())) {
+        held.remove(best.getKey());
+        continue;
+      }
       List<T> taken = List.copyOf(best.getValue());
       chosen.put(best.getKey(), taken);
       held.values().forEach(others -> taken.forEach(others::remove));

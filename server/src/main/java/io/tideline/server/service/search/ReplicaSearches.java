@@ -107,7 +107,9 @@ public final class ReplicaSearches {
     }
     List<Member> nodes = new ArrayList<>(members.of(partition.replicas()).reversed());
     nodes.sort(
-        Comparator.comparing(this::isAvoided).thenComparing(node -> !node.equals(members.self())));
+        Comparator.comparing(this::isAvoided)
+            .thenComparing(node -> !node.equals(members.self()))
+            .thenComparing(cover::avoids));
     if (nodes.isEmpty() || nodes.equals(List.of(members.self()))) {
       return Result.of(here.search(context));
     }
@@ -183,9 +185,10 @@ public final class ReplicaSearches {
         // If the winner was slow too, it is the search that takes long.
         if (!slow.contains(answer.node())) {
           Timeout end = monotonic.after(AVOIDED_SECONDS, TimeUnit.SECONDS);
-          silent
-              .subList(0, silent.indexOf(answer.node()))
-              .forEach(node -> avoided.put(node.nodeId(), end));
+          for (Member node : silent.subList(0, silent.indexOf(answer.node()))) {
+            avoided.put(node.nodeId(), end);
+            cover.avoid(node);
+          }
         }
         return answer.result();
       }

@@ -94,7 +94,7 @@ class ForwardingTest {
                 "c",
                 partition("n3", "n4"),
                 "d",
-                partition("n4")));
+                partition("n1", "n4")));
     Map<Member, List<String>> best = Map.of(node("n3"), List.of("a", "b", "c"));
     assertThat(forwarding.cover().of(parts.keySet(), parts::get)).isEqualTo(best);
 

@@ -26,7 +26,7 @@ final class ReplicaReads {
   private static final long PASSING_MILLIS = 20;
 
   /** A partition that refuses for longer is down, and waiting would only delay its callers. */
-  private static final long PASSES_WITHIN_MILLIS = 1_000;
+  private static final long PASSES_WITHIN_MILLIS = 2_000;
 
   /**
    * How long a session waits for what it has seen to be applied here, before the leader is asked. A

@@ -82,7 +82,7 @@ class ReplicaReadsTest {
   void aHandOverIsWorthWaitingForButATimeoutOrALastingRefusalIsNot() {
     assertThat(hintAfter("timed out")).isEqualTo(100);
     assertThat(hintAfter(RaftGroup.PASSING)).isEqualTo(20);
-    clock.advance(1_001);
+    clock.advance(2_001);
     assertThat(hintAfter(RaftGroup.PASSING)).isEqualTo(100);
 
     CompletableFuture<ReadOutcome> read = reads.read(Freshness.LINEARIZABLE);

@@ -55,6 +55,9 @@ public final class CallContext {
   /** How long it does so in all. Then whoever called may want to ask another node. */
   static final long MOMENTS_MILLIS_MAX = 500;
 
+  /** The same for {@link #failsByRow}. A hand-over on a saturated machine takes about a second. */
+  static final long ROW_MOMENTS_MILLIS_MAX = 2_000;
+
   /** Part of the caller's time for that: a node that says nothing for longer is taken for dead. */
   private static final int MOMENTS_SHARE = 4;
 
@@ -101,6 +104,8 @@ public final class CallContext {
 
   /** When the caller is to hear of partitions without a leader. */
   private volatile @Nullable Timeout momentsEnd;
+
+  private volatile long momentsMillisMax = MOMENTS_MILLIS_MAX;
 
   /** Times those waits. Set before another thread knows of the call. */
   private Scheduler scheduler = Scheduler.REAL;
@@ -434,13 +439,22 @@ public final class CallContext {
   private void beginMoments() {
     momentsEnd =
         scheduler.after(
-            Math.min(MOMENTS_MILLIS_MAX, millisUntil(callerDeadline) / MOMENTS_SHARE),
+            Math.min(momentsMillisMax, millisUntil(callerDeadline) / MOMENTS_SHARE),
             TimeUnit.MILLISECONDS);
   }
 
   /** Of a call that may work for seconds: {@link #waitsOut} counts from its first refusal. */
   public void mayTakeLong() {
     isLong = true;
+  }
+
+  /**
+   * Of a call that would succeed with failed rows. Its caller asks no other node, so it waits
+   * longer.
+   */
+  public void failsByRow() {
+    mayTakeLong();
+    momentsMillisMax = ROW_MOMENTS_MILLIS_MAX;
   }
 
   /** Whether a partition is without a leader for a moment only. */

@@ -107,6 +107,7 @@ public final class ConversationCalls {
         versions.isActiveHere(ClusterVersion.V0_5)
             ? OptionalLong.of(clock.millis())
             : OptionalLong.empty();
+    context.failsByRow();
     while (true) {
       StoreDescriptor store = stores.require(request.getStore(), context);
       Selection selected = selection.apply(store);

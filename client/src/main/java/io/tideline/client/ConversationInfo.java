@@ -10,11 +10,13 @@ public final class ConversationInfo {
   private final long memberCount;
   private final boolean isLarge;
   private final Optional<Duration> ttl;
+  private final Optional<Duration> timer;
 
   ConversationInfo(ListMembersResponse wire) {
     this.memberCount = wire.getMemberCount();
     this.isLarge = wire.getLarge();
-    this.ttl = Optional.of(Duration.ofMillis(wire.getTtlMs())).filter(age -> !age.isZero());
+    this.ttl = WireEntries.ttlOf(wire.getTtlMs());
+    this.timer = WireEntries.ttlOf(wire.getTimerMs());
   }
 
   public long memberCount() {
@@ -31,6 +33,11 @@ public final class ConversationInfo {
     return ttl;
   }
 
+  /** See {@link Messenger#setTimer}; empty if it is off. */
+  public Optional<Duration> timer() {
+    return timer;
+  }
+
   @Override
   public String toString() {
     return "ConversationInfo[memberCount="
@@ -39,6 +46,8 @@ public final class ConversationInfo {
         + isLarge
         + ", ttl="
         + ttl
+        + ", timer="
+        + timer
         + "]";
   }
 }

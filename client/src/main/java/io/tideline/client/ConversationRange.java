@@ -1,7 +1,7 @@
 package io.tideline.client;
 
 /**
- * The part of a conversation that belongs to a user: ids in {@code (after, through]}.
+ * A part of a conversation, such as that of a user: ids in {@code (after, through]}.
  *
  * @param after the last id before the user joined; 0 if all from the first belongs to him
  * @param through the last id before the user left; {@link Long#MAX_VALUE} while he is a member

@@ -2,6 +2,7 @@ package io.tideline.client;
 
 import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.TimelineId;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** One piece of news for a device. */
 public final class DeviceEvent {
 
-  /** What has happened. */
+  /** What has happened, for a device without state. {@link Type} covers all events. */
   public enum Kind {
     /** The entry is a new message. It may be edited, recalled or withheld already. */
     MESSAGE,
@@ -21,25 +22,57 @@ public final class DeviceEvent {
     REWOUND,
     /** The application has appended the entry to the inbox itself. */
     DIRECT,
-    /** A kind that this client is too old to know. */
+    /**
+     * An event of {@linkplain DeviceOptions#withState state}, or one that this client is too old to
+     * know.
+     */
     UNKNOWN
   }
 
-  private final Kind kind;
+  /** Every {@link Kind}, and the events of state. It may grow, so give a switch a default. */
+  public enum Type {
+    MESSAGE,
+    CHANGED,
+    DELETED,
+    REWOUND,
+    DIRECT,
+    /**
+     * {@link DeviceEvent#state} replaces what the device knows of the conversation. It may repeat.
+     */
+    STATE,
+    /** Events through this id were left out. Drop those messages, and read them as history. */
+    SKIPPED,
+    /** The conversation is no longer the user's. Drop it with its messages. */
+    GONE,
+    /** Each conversation is unconfirmed until it gets a STATE. */
+    LIST_STARTED,
+    /** Drop the conversations that are still unconfirmed. */
+    LIST_ENDED,
+    /** A type that this client is too old to know. */
+    UNKNOWN
+  }
+
+  private final Type type;
   private final String conversation;
   private final long sequenceId;
   private final Optional<Entry> entry;
   private final boolean isWithheld;
   private final Optional<Instant> expireTime;
+  private final long ttlMillis;
+  private final Optional<ConversationView> state;
 
-  DeviceEvent(io.tideline.proto.v1.DeviceEvent wire) {
+  DeviceEvent(String store, io.tideline.proto.v1.DeviceEvent wire) {
     this(
         wire.getKind(),
         nameOf(wire.getConversation()),
         wire.getSequenceId(),
         wire.hasEntry() ? WireEntries.fromWire(wire.getEntry()) : null,
         wire.getEntry().getWithheld(),
-        wire.getExpireTimeMs());
+        wire.getExpireTimeMs(),
+        wire.getEntry().getTtlMs(),
+        wire.hasState()
+            ? new ConversationView(store, nameOf(wire.getConversation()), wire.getState())
+            : null);
   }
 
   /**
@@ -51,15 +84,22 @@ public final class DeviceEvent {
       long sequenceId,
       @Nullable Entry entry,
       boolean isWithheld,
-      long expireMillis) {
-    this.kind =
+      long expireMillis,
+      long ttlMillis,
+      @Nullable ConversationView state) {
+    this.type =
         switch (kind == null ? DeviceEventKind.UNRECOGNIZED : kind) {
-          case DEVICE_EVENT_KIND_MESSAGE -> Kind.MESSAGE;
-          case DEVICE_EVENT_KIND_CHANGED -> Kind.CHANGED;
-          case DEVICE_EVENT_KIND_DELETED -> Kind.DELETED;
-          case DEVICE_EVENT_KIND_REWOUND -> Kind.REWOUND;
-          case DEVICE_EVENT_KIND_DIRECT -> Kind.DIRECT;
-          case DEVICE_EVENT_KIND_UNSPECIFIED, UNRECOGNIZED -> Kind.UNKNOWN;
+          case DEVICE_EVENT_KIND_MESSAGE -> Type.MESSAGE;
+          case DEVICE_EVENT_KIND_CHANGED -> Type.CHANGED;
+          case DEVICE_EVENT_KIND_DELETED -> Type.DELETED;
+          case DEVICE_EVENT_KIND_REWOUND -> Type.REWOUND;
+          case DEVICE_EVENT_KIND_DIRECT -> Type.DIRECT;
+          case DEVICE_EVENT_KIND_STATE -> Type.STATE;
+          case DEVICE_EVENT_KIND_SKIPPED -> Type.SKIPPED;
+          case DEVICE_EVENT_KIND_GONE -> Type.GONE;
+          case DEVICE_EVENT_KIND_LIST_STARTED -> Type.LIST_STARTED;
+          case DEVICE_EVENT_KIND_LIST_ENDED -> Type.LIST_ENDED;
+          case DEVICE_EVENT_KIND_UNSPECIFIED, UNRECOGNIZED -> Type.UNKNOWN;
         };
     this.conversation = conversation;
     this.sequenceId = sequenceId;
@@ -67,17 +107,31 @@ public final class DeviceEvent {
     this.isWithheld = isWithheld;
     this.expireTime =
         expireMillis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(expireMillis));
+    this.ttlMillis = ttlMillis;
+    this.state = Optional.ofNullable(state);
   }
 
   static String nameOf(TimelineId conversation) {
     return conversation.getFieldsCount() == 0 ? "" : WireNames.fromWire(conversation);
   }
 
-  public Kind kind() {
-    return kind;
+  public Type type() {
+    return type;
   }
 
-  /** Empty with DIRECT. */
+  /** As {@link #type}, but UNKNOWN for the events of state. */
+  public Kind kind() {
+    return switch (type) {
+      case MESSAGE -> Kind.MESSAGE;
+      case CHANGED -> Kind.CHANGED;
+      case DELETED -> Kind.DELETED;
+      case REWOUND -> Kind.REWOUND;
+      case DIRECT -> Kind.DIRECT;
+      case STATE, SKIPPED, GONE, LIST_STARTED, LIST_ENDED, UNKNOWN -> Kind.UNKNOWN;
+    };
+  }
+
+  /** Empty with DIRECT, LIST_STARTED and LIST_ENDED. */
   public String conversation() {
     return conversation;
   }
@@ -87,7 +141,7 @@ public final class DeviceEvent {
     return sequenceId;
   }
 
-  /** As the conversation has it; empty with DELETED and REWOUND. */
+  /** As the conversation has it; only with MESSAGE, CHANGED and DIRECT. */
   public Optional<Entry> entry() {
     return entry;
   }
@@ -97,21 +151,32 @@ public final class DeviceEvent {
     return isWithheld;
   }
 
-  /** When the device should remove the message, by the conversation's TTL. */
+  /** When the device should remove the message, by its own TTL or the conversation's. */
   public Optional<Instant> expireTime() {
     return expireTime;
+  }
+
+  /** The age at which the entry is deleted, if it was sent with a TTL or under a timer. */
+  public Optional<Duration> ttl() {
+    return WireEntries.ttlOf(ttlMillis);
+  }
+
+  /** Only with STATE. */
+  public Optional<ConversationView> state() {
+    return state;
   }
 
   @Override
   public String toString() {
     return "DeviceEvent[kind="
-        + kind
+        + type
         + ", conversation="
         + conversation
         + ", sequenceId="
         + sequenceId
         + ", entry="
         + entry
+        + state.map(view -> ", state=" + view).orElse("")
         + "]";
   }
 }

@@ -1,7 +1,10 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.v1.SyncInboxRequestOrBuilder;
 import io.tideline.proto.v1.SyncInboxResponse;
+import io.tideline.proto.v1.SyncInboxResponseOrBuilder;
+import java.io.IOException;
 import java.util.List;
 
 /** What is new for a device. */
@@ -11,17 +14,39 @@ public final class DevicePage {
   private final DevicePosition position;
   private final boolean hasMore;
 
-  DevicePage(SyncInboxResponse wire) {
+  DevicePage(SyncInboxRequestOrBuilder request, SyncInboxResponse wire) {
     this(
-        wire.getEventsList().stream().map(DeviceEvent::new).toList(),
-        wire.getPosition(),
-        wire.getHasMore());
+        request,
+        wire.getEventsList().stream()
+            .map(event -> new DeviceEvent(request.getStore(), event))
+            .toList(),
+        wire);
   }
 
-  DevicePage(List<DeviceEvent> events, ByteString position, boolean hasMore) {
+  /**
+   * @param request with the position before this page
+   * @param rest the reply's other fields
+   */
+  DevicePage(
+      SyncInboxRequestOrBuilder request,
+      List<DeviceEvent> events,
+      SyncInboxResponseOrBuilder rest) {
+    if (request.getWithState() && !rest.getWithState()) {
+      throw OlderNodes.refusal("a device with state", "0.6").toException();
+    }
     this.events = List.copyOf(events);
-    this.position = DevicePosition.of(position);
-    this.hasMore = hasMore;
+    this.position = DevicePosition.of(positionAfter(request.getPosition(), rest));
+    this.hasMore = rest.getHasMore();
+  }
+
+  private static ByteString positionAfter(ByteString previous, SyncInboxResponseOrBuilder reply) {
+    try {
+      return reply.getPosition().isEmpty()
+          ? PositionPatch.apply(previous, reply.getPositionPatch())
+          : reply.getPosition();
+    } catch (IOException e) {
+      throw EntryReader.unreadable(e);
+    }
   }
 
   /** In order within each conversation. */

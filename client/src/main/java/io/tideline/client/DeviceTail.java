@@ -60,8 +60,8 @@ public final class DeviceTail implements AutoCloseable {
   }
 
   private Optional<DevicePage> read(SyncInboxResponse reply) {
-    DevicePage page = new DevicePage(reply);
-    request.setPosition(reply.getPosition());
+    DevicePage page = new DevicePage(request, reply);
+    request.setPosition(page.position().bytes);
     return Optional.of(page);
   }
 }

@@ -41,6 +41,7 @@ final class EntryReader {
       io.tideline.proto.v1.Entry.CHANGE_TYPE_FIELD_NUMBER << 3 | VARINT;
   private static final int WITHHELD =
       io.tideline.proto.v1.Entry.WITHHELD_FIELD_NUMBER << 3 | VARINT;
+  private static final int TTL = io.tideline.proto.v1.Entry.TTL_MS_FIELD_NUMBER << 3 | VARINT;
   private static final int FIELD =
       io.tideline.proto.v1.Message.FIELDS_FIELD_NUMBER << 3 | DELIMITED;
   private static final int FIELD_NAME = 1 << 3 | DELIMITED;
@@ -64,6 +65,7 @@ final class EntryReader {
   private boolean isJson;
 
   private boolean isWithheld;
+  private long ttlMillis;
 
   EntryReader(ByteString reply) {
     this.reply = reply;
@@ -94,6 +96,7 @@ final class EntryReader {
     long target = 0;
     int change = 0;
     isWithheld = false;
+    ttlMillis = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case SEQUENCE_ID -> sequenceId = in.readSInt64();
@@ -104,6 +107,7 @@ final class EntryReader {
         case RECALLED -> recalled = in.readBool();
         case TARGET -> target = in.readSInt64();
         case WITHHELD -> isWithheld = in.readBool();
+        case TTL -> ttlMillis = in.readInt64();
         case CHANGE -> change = in.readEnum();
         default -> skip(tag);
       }
@@ -123,6 +127,11 @@ final class EntryReader {
   /** Of the entry that was read last. */
   boolean isWithheld() {
     return isWithheld;
+  }
+
+  /** Of the entry that was read last; 0 for none. */
+  long ttlMillis() {
+    return ttlMillis;
   }
 
   /** Reads a TimelineId if it is one short text, as most are. Else null, and nothing is read. */

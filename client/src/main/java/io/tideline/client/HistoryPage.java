@@ -1,7 +1,11 @@
 package io.tideline.client;
 
 import io.tideline.proto.v1.ReadHistoryResponse;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /** Messages of a conversation that a user may see. */
 public final class HistoryPage {
@@ -9,6 +13,7 @@ public final class HistoryPage {
   private final List<Entry> entries;
   private final long nextBeforeSequenceId;
   private final List<Long> withheldIds;
+  private final Map<Long, Duration> ttls = new HashMap<>();
 
   HistoryPage(ReadHistoryResponse wire) {
     this.entries = wire.getEntriesList().stream().map(WireEntries::fromWire).toList();
@@ -18,6 +23,9 @@ public final class HistoryPage {
             .filter(entry -> entry.getWithheld())
             .map(entry -> entry.getSequenceId())
             .toList();
+    for (io.tideline.proto.v1.Entry entry : wire.getEntriesList()) {
+      WireEntries.ttlOf(entry.getTtlMs()).ifPresent(ttl -> ttls.put(entry.getSequenceId(), ttl));
+    }
   }
 
   /** Newest first, recalled ones included. */
@@ -37,6 +45,11 @@ public final class HistoryPage {
   /** Whether the entry lacks its content, because it was edited after the user had left. */
   public boolean isWithheld(Entry entry) {
     return withheldIds.contains(entry.sequenceId());
+  }
+
+  /** As {@link DeviceEvent#ttl}. */
+  public Optional<Duration> ttl(Entry entry) {
+    return Optional.ofNullable(ttls.get(entry.sequenceId()));
   }
 
   @Override

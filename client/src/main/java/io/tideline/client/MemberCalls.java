@@ -8,6 +8,7 @@ import io.tideline.proto.v1.ListMembersResponse;
 import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.QueryMembersResponse;
 import io.tideline.proto.v1.SetConversationTtlRequest;
+import io.tideline.proto.v1.SetMessageTimerRequest;
 import io.tideline.proto.v1.UpdateMemberRequest;
 import io.tideline.proto.v1.UpdateMemberResponse;
 import java.time.Duration;
@@ -122,6 +123,17 @@ record MemberCalls(StoreCalls calls, MessageKeys requestIds) {
             .setPageToken(pageToken)
             .setLimit(limit)
             .build());
+  }
+
+  void setTimer(TimelineKey conversation, Duration timer) {
+    calls.write(
+        MemberServiceGrpc.getSetMessageTimerMethod(),
+        SetMessageTimerRequest.newBuilder()
+            .setStore(conversation.store())
+            .setTimeline(WireValues.toWire(conversation.identifier()))
+            .setTimerMs(Limits.notNegative("timer", timer).toMillis())
+            .build(),
+        conversation);
   }
 
   void setTtl(TimelineKey conversation, Duration ttl, boolean removeOlder) {

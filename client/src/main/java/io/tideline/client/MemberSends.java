@@ -7,22 +7,22 @@ import java.util.concurrent.CompletableFuture;
 /** Appends whose sender must be a member, and the wait for their delivery. */
 record MemberSends(ClientCore core, CallSettings settings) {
 
-  AppendResult send(AppendItem item, String sender) {
+  AppendResult send(AppendItem item, String sender, long ttlMillis) {
     AppendItem sent = core.prepare(item);
     return Caller.await(
-        sendAsync(sent, sender),
+        sendAsync(sent, sender, ttlMillis),
         true,
         interrupted -> {
           throw interrupted.withAppendItem(sent);
         });
   }
 
-  CompletableFuture<AppendResult> sendAsync(AppendItem item, String sender) {
+  CompletableFuture<AppendResult> sendAsync(AppendItem item, String sender, long ttlMillis) {
     AppendItem sent = core.prepare(item);
     return core.caller()
         .call(
             WireBatches.APPEND,
-            () -> request(sent, sender),
+            () -> request(sent, sender, ttlMillis),
             BatchCall.kind(sent),
             sent.timeline().store(),
             sent.timeline(),
@@ -31,20 +31,24 @@ record MemberSends(ClientCore core, CallSettings settings) {
               settings.saw(response.getSessionToken());
               return WireEntries.fromWire(response);
             },
-            failure -> explain(failure.failure()).withAppendItem(sent).toException());
+            failure -> explain(failure.failure(), ttlMillis).withAppendItem(sent).toException());
   }
 
-  private byte[] request(AppendItem item, String sender) {
-    return WireBatches.single(item, core.caller().clock().epochMillis(), WireNames.toWire(sender));
+  private byte[] request(AppendItem item, String sender, long ttlMillis) {
+    return WireBatches.single(
+        item, core.caller().clock().epochMillis(), WireNames.toWire(sender), ttlMillis);
   }
 
   /** An older node discards a member's message, and misses the plain one. */
-  private static Failure explain(Failure failure) {
-    return failure.code() == ErrorCode.REQUIRED && failure.field().equals("message")
-        ? OlderNodes.refusal("a send")
-            .withVerdict(false, failure.isOutcomeUnknown())
-            .withAttempts(failure.attempts())
-        : failure;
+  private static Failure explain(Failure failure, long ttlMillis) {
+    if (failure.code() != ErrorCode.REQUIRED || !failure.field().equals("message")) {
+      return failure;
+    }
+    Failure refusal =
+        ttlMillis == 0
+            ? OlderNodes.refusal("a send")
+            : OlderNodes.refusal("a send with a TTL", "0.6");
+    return refusal.withVerdict(false, failure.isOutcomeUnknown()).withAttempts(failure.attempts());
   }
 
   void awaitDelivery(TimelineKey conversation, long sequenceId) {

@@ -7,6 +7,7 @@ import io.tideline.client.search.SearchSpec;
 import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.DescribeBacklogRequest;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +34,7 @@ public final class Messenger {
 
   static final String TEXT = "text";
 
-  /** The server's default for events and entries. */
+  /** The server's default for entries. */
   private static final int PAGE_LIMIT = 100;
 
   private final ClientCore core;
@@ -165,6 +166,14 @@ public final class Messenger {
     members.setTtl(conversation(conversation), ttl, removeOlder);
   }
 
+  /**
+   * Makes each later message disappear at this age; {@link Duration#ZERO} switches that off.
+   * Earlier messages keep the life that they were sent with. Needs cluster version 0.6.
+   */
+  public void setTimer(String conversation, Duration timer) {
+    members.setTimer(conversation(conversation), timer);
+  }
+
   // --- Messages. ---
 
   /**
@@ -174,26 +183,39 @@ public final class Messenger {
    *     key of {@link TidelineException#appendItem}
    */
   public AppendResult send(String conversation, String sender, Message message) {
-    return sends.send(item(conversation, message), sender);
+    return send(conversation, sender, message, SendOptions.defaults());
   }
 
   /** Sends once, however often it is repeated with this key within the dedup window. */
   public AppendResult send(String conversation, String sender, Message message, String messageKey) {
-    return sends.send(item(conversation, message).withMessageKey(messageKey), sender);
+    return send(conversation, sender, message, SendOptions.defaults().withMessageKey(messageKey));
+  }
+
+  /** Sends with a TTL, a message key, or both. */
+  public AppendResult send(
+      String conversation, String sender, Message message, SendOptions options) {
+    return sends.send(item(conversation, message, options), sender, options.ttlMillis);
   }
 
   public CompletableFuture<AppendResult> sendAsync(
       String conversation, String sender, Message message) {
-    return sends.sendAsync(item(conversation, message), sender);
+    return sendAsync(conversation, sender, message, SendOptions.defaults());
   }
 
   public CompletableFuture<AppendResult> sendAsync(
       String conversation, String sender, Message message, String messageKey) {
-    return sends.sendAsync(item(conversation, message).withMessageKey(messageKey), sender);
+    return sendAsync(
+        conversation, sender, message, SendOptions.defaults().withMessageKey(messageKey));
   }
 
-  private AppendItem item(String conversation, Message message) {
-    return AppendItem.of(conversation(conversation), message);
+  public CompletableFuture<AppendResult> sendAsync(
+      String conversation, String sender, Message message, SendOptions options) {
+    return sends.sendAsync(item(conversation, message, options), sender, options.ttlMillis);
+  }
+
+  private AppendItem item(String conversation, Message message, SendOptions options) {
+    AppendItem item = AppendItem.of(conversation(conversation), message);
+    return options.messageKey == null ? item : item.withMessageKey(options.messageKey);
   }
 
   /** Waits until all that the conversation has now is delivered, edits and recalls included. */
@@ -238,6 +260,36 @@ public final class Messenger {
     return client.cursors().commit(conversation(conversation), user, sequenceId);
   }
 
+  /**
+   * Deletes messages for this user alone, and for good. They leave the user's history, search, list
+   * and counts, and their devices with state. Needs cluster version 0.6.
+   *
+   * @throws TidelineException NOT_A_MEMBER; OUT_OF_RANGE beyond the last id; TOO_MANY above 1,000
+   *     ids, or if the user would have more than 1,000 separate ranges hidden in the conversation
+   */
+  public void hide(String conversation, String user, Collection<Long> sequenceIds) {
+    of(user).hide(conversation(conversation), sequenceIds, 0);
+  }
+
+  public void hide(String conversation, String user, long... sequenceIds) {
+    hide(conversation, user, Arrays.stream(sequenceIds).boxed().toList());
+  }
+
+  /** As {@link #hide(String, String, Collection)}, for all messages through this id. */
+  public void clear(String conversation, String user, long throughSequenceId) {
+    of(user).hide(conversation(conversation), List.of(), throughSequenceId);
+  }
+
+  /**
+   * Gives up a conversation that the user has left, so that they are a stranger to it. Needs
+   * cluster version 0.6.
+   *
+   * @throws TidelineException CONDITION_FAILED if they are still a member
+   */
+  public void forget(String conversation, String user) {
+    of(user).forget(conversation(conversation));
+  }
+
   // --- What a user sees. ---
 
   /**
@@ -246,7 +298,7 @@ public final class Messenger {
    * @throws TidelineException INVALID_TOKEN for a position of another user or store
    */
   public DevicePage sync(String user, DevicePosition position) {
-    return sync(user, position, PAGE_LIMIT);
+    return sync(user, position, DeviceOptions.defaults());
   }
 
   /** As {@link #sync(String, DevicePosition)}, with a limit of 1 to 1,000. */
@@ -254,13 +306,32 @@ public final class Messenger {
     return Caller.await(syncAsync(user, position, limit), false);
   }
 
+  /**
+   * As {@link #sync(String, DevicePosition)}, for example with the events for a {@link
+   * DeviceState}.
+   *
+   * @throws TidelineException FEATURE_NOT_ACTIVE if it asks for state before cluster version 0.6
+   */
+  public DevicePage sync(String user, DevicePosition position, DeviceOptions options) {
+    return Caller.await(syncAsync(user, position, options), false);
+  }
+
   public CompletableFuture<DevicePage> syncAsync(String user, DevicePosition position, int limit) {
-    return atInbox(user).sync(position, limit);
+    return syncAsync(user, position, DeviceOptions.defaults().withLimit(limit));
+  }
+
+  public CompletableFuture<DevicePage> syncAsync(
+      String user, DevicePosition position, DeviceOptions options) {
+    return atInbox(user).sync(position, options);
   }
 
   /** The pages of {@link #sync} as they come. Close it. */
   public DeviceTail tail(String user, DevicePosition position) {
-    return atInbox(user).tail(position, PAGE_LIMIT);
+    return tail(user, position, DeviceOptions.defaults());
+  }
+
+  public DeviceTail tail(String user, DevicePosition position, DeviceOptions options) {
+    return atInbox(user).tail(position, options);
   }
 
   /**
@@ -284,22 +355,32 @@ public final class Messenger {
 
   /** The conversations that the user is or was in, newest first, fetched in pages. */
   public Iterable<Conversation> conversations(String user) {
-    return atMemberships(user).conversations(null);
+    return conversations(user, ListOptions.defaults());
   }
 
   /** Those whose membership record matches. */
   public Iterable<Conversation> conversations(String user, Filter membershipFilter) {
-    return atMemberships(user).conversations(membershipFilter);
+    return conversations(user, ListOptions.defaults().withFilter(membershipFilter));
+  }
+
+  /** Prefer this with {@link ListOptions#asDelivered} for users with many conversations. */
+  public Iterable<Conversation> conversations(String user, ListOptions options) {
+    return atList(user, options).conversations(options);
   }
 
   /** The number for a badge. The user's own messages are not unread. */
   public UnreadTotal unread(String user) {
-    return atMemberships(user).unread(null);
+    return unread(user, ListOptions.defaults());
   }
 
   /** Counts only conversations whose membership record matches, such as those not muted. */
   public UnreadTotal unread(String user, Filter membershipFilter) {
-    return atMemberships(user).unread(membershipFilter);
+    return unread(user, ListOptions.defaults().withFilter(membershipFilter));
+  }
+
+  /** Prefer this with {@link ListOptions#asDelivered} for users with many conversations. */
+  public UnreadTotal unread(String user, ListOptions options) {
+    return atList(user, options).unread(options);
   }
 
   /** Finds what was typed into a {@link Query#searchBox}, in the field "text". */
@@ -342,6 +423,11 @@ public final class Messenger {
         .stream()
         .map(PartitionBacklog::new)
         .toList();
+  }
+
+  /** The index of what was delivered lies with the inbox. */
+  private UserCalls atList(String user, ListOptions options) {
+    return options.isAsDelivered ? atInbox(user) : atMemberships(user);
   }
 
   private UserCalls atInbox(String user) {

@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import io.tideline.proto.v1.TotalUnreadResponse;
+import java.util.List;
 
 /** What a user has not read, over all conversations that they are in. */
 public final class UnreadTotal {
@@ -13,6 +14,12 @@ public final class UnreadTotal {
     this.messages = wire.getMessages();
     this.conversations = wire.getConversations();
     this.isCapped = wire.getCapped();
+  }
+
+  UnreadTotal(List<Conversation> rows) {
+    this.messages = rows.stream().mapToLong(Conversation::unreadCount).sum();
+    this.conversations = (int) rows.stream().filter(row -> row.unreadCount() > 0).count();
+    this.isCapped = rows.stream().anyMatch(Conversation::unreadCapped);
   }
 
   public long messages() {

@@ -3,6 +3,8 @@ package io.tideline.client;
 import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.tideline.proto.v1.EraseUserRequest;
+import io.tideline.proto.v1.ForgetConversationRequest;
+import io.tideline.proto.v1.HideMessagesRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.ListUserConversationsRequest;
@@ -10,9 +12,9 @@ import io.tideline.proto.v1.ReadHistoryRequest;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.TotalUnreadRequest;
 import io.tideline.proto.v1.UserServiceGrpc;
+import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** A messenger's calls about one user. */
 record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
@@ -26,26 +28,32 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
     return new UserCalls(core, routed, user);
   }
 
-  CompletableFuture<DevicePage> sync(DevicePosition position, int limit) {
+  CompletableFuture<DevicePage> sync(DevicePosition position, DeviceOptions options) {
+    SyncInboxRequest request = request(position, options);
     return core.caller()
         .read(
-            SYNC, request(position, limit), calls.store(), calls.settings(), WireDevicePages::read);
+            SYNC,
+            request,
+            calls.store(),
+            calls.settings(),
+            reply -> WireDevicePages.read(request, reply));
   }
 
-  DeviceTail tail(DevicePosition position, int limit) {
+  DeviceTail tail(DevicePosition position, DeviceOptions options) {
     // A stream opens in the background, where NOW would skip what is sent meanwhile.
-    DevicePage first = position.isNow ? Caller.await(sync(position, limit), false) : null;
-    SyncInboxRequest request = request(first == null ? position : first.position(), limit);
+    DevicePage first = position.isNow ? Caller.await(sync(position, options), false) : null;
+    SyncInboxRequest request = request(first == null ? position : first.position(), options);
     return new DeviceTail(core, calls.settings(), request).begin(first);
   }
 
-  private SyncInboxRequest request(DevicePosition position, int limit) {
-    return SyncInboxRequest.newBuilder()
+  private SyncInboxRequest request(DevicePosition position, DeviceOptions options) {
+    return options
+        .toWire()
         .setStore(calls.store())
         .setUser(user)
         .setPosition(position.bytes)
         .setFromNow(position.isNow)
-        .setLimit(limit)
+        .setPositionPatches(true)
         .build();
   }
 
@@ -61,19 +69,20 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
     return new HistoryPage(calls.read(UserServiceGrpc.getReadHistoryMethod(), request));
   }
 
-  Iterable<Conversation> conversations(@Nullable Filter filter) {
-    return () -> new PageIterator<>(pageToken -> conversationPage(filter, pageToken));
+  Iterable<Conversation> conversations(ListOptions options) {
+    return () -> new PageIterator<>(pageToken -> conversationPage(options, pageToken));
   }
 
   private PageIterator.ListingPage<Conversation> conversationPage(
-      @Nullable Filter filter, ByteString pageToken) {
+      ListOptions options, ByteString pageToken) {
     ListUserConversationsRequest.Builder request =
         ListUserConversationsRequest.newBuilder()
             .setStore(calls.store())
             .setUser(user)
+            .setAsDelivered(options.isAsDelivered)
             .setPageToken(pageToken);
-    if (filter != null) {
-      request.setMembershipFilter(WireValues.toWire(filter));
+    if (options.filter != null) {
+      request.setMembershipFilter(WireValues.toWire(options.filter));
     }
     RepeatedPage page =
         new RepeatedPage(
@@ -92,13 +101,40 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
             reply -> WireConversations.read(calls.store(), reply, settings::saw));
   }
 
-  UnreadTotal unread(@Nullable Filter filter) {
+  UnreadTotal unread(ListOptions options) {
     TotalUnreadRequest.Builder request =
-        TotalUnreadRequest.newBuilder().setStore(calls.store()).setUser(user);
-    if (filter != null) {
-      request.setMembershipFilter(WireValues.toWire(filter));
+        TotalUnreadRequest.newBuilder()
+            .setStore(calls.store())
+            .setUser(user)
+            .setAsDelivered(options.isAsDelivered);
+    if (options.filter != null) {
+      request.setMembershipFilter(WireValues.toWire(options.filter));
     }
     return new UnreadTotal(calls.read(UserServiceGrpc.getTotalUnreadMethod(), request.build()));
+  }
+
+  void hide(TimelineKey conversation, Collection<Long> sequenceIds, long throughSequenceId) {
+    HideMessagesRequest request =
+        HideMessagesRequest.newBuilder()
+            .setStore(calls.store())
+            .setUser(user)
+            .setTimeline(WireValues.toWire(conversation.identifier()))
+            .addAllSequenceIds(sequenceIds)
+            .setThroughSequenceId(throughSequenceId)
+            .build();
+    var reply = calls.write(UserServiceGrpc.getHideMessagesMethod(), request, conversation);
+    calls.settings().saw(reply.getSessionToken());
+  }
+
+  void forget(TimelineKey conversation) {
+    ForgetConversationRequest request =
+        ForgetConversationRequest.newBuilder()
+            .setStore(calls.store())
+            .setUser(user)
+            .setTimeline(WireValues.toWire(conversation.identifier()))
+            .build();
+    var reply = calls.write(UserServiceGrpc.getForgetConversationMethod(), request, conversation);
+    calls.settings().saw(reply.getSessionToken());
   }
 
   ErasureReport erase(boolean withMessages, Consumer<String> progress) {

@@ -30,6 +30,7 @@ import io.grpc.MethodDescriptor;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.AppendResponse;
 import io.tideline.proto.v1.BatchAppendResponse;
+import io.tideline.proto.v1.ExpiringMessage;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.MemberMessage;
 import io.tideline.proto.v1.TimedMessage;
@@ -117,7 +118,7 @@ final class WireBatches {
 
   /** A {@code BatchAppendItem}. */
   static byte[] item(AppendItem item) {
-    return encode(item, OF_ITEM, "", 0, null);
+    return encode(item, OF_ITEM, "", 0, null, 0);
   }
 
   /**
@@ -126,25 +127,28 @@ final class WireBatches {
    * @param now what the clock shows that first attempts are noted by
    */
   static byte[] single(AppendItem item, long now) {
-    return single(item, now, null);
+    return single(item, now, null, 0);
   }
 
   /** As above; with a sender, of a member's message. That has no time of its own. */
-  static byte[] single(AppendItem item, long now, @Nullable IdentifierValue sender) {
+  static byte[] single(
+      AppendItem item, long now, @Nullable IdentifierValue sender, long ttlMillis) {
     long sendMillis = item.firstAttemptTime().isPresent() ? now : 0;
-    return encode(item, OF_SINGLE, item.timeline().store(), sendMillis, sender);
+    return encode(item, OF_SINGLE, item.timeline().store(), sendMillis, sender, ttlMillis);
   }
 
   /**
    * @param store empty for an item of a batch
    * @param sendMillis 0 for none
+   * @param ttlMillis of a member's message; 0 for none
    */
   private static byte[] encode(
       AppendItem item,
       Numbers numbers,
       String store,
       long sendMillis,
-      @Nullable IdentifierValue sender) {
+      @Nullable IdentifierValue sender,
+      long ttlMillis) {
     List<Value> timeline = item.timeline().identifier().values();
     String key = item.messageKey().orElse("");
     long firstMillis = item.firstAttemptTime().orElse(Instant.EPOCH).toEpochMilli();
@@ -159,10 +163,15 @@ final class WireBatches {
             : fieldSize(messageSize) + computeInt64Size(APPEND_TIME_MS_FIELD_NUMBER, appendMillis);
     int memberSize =
         sender == null ? 0 : fieldSize(messageSize) + fieldSize(sender.getSerializedSize());
-    // The tag of a member's message has two bytes.
+    int expiringSize =
+        ttlMillis == 0
+            ? 0
+            : fieldSize(memberSize)
+                + computeInt64Size(ExpiringMessage.TTL_MS_FIELD_NUMBER, ttlMillis);
+    // The tags of a member's and an expiring message have two bytes.
     int contentSize =
         sender != null
-            ? 1 + fieldSize(memberSize)
+            ? 1 + fieldSize(ttlMillis == 0 ? memberSize : expiringSize)
             : fieldSize(appendMillis == 0 ? messageSize : timedSize);
     int size =
         (store.isEmpty() ? 0 : computeStringSize(AppendRequest.STORE_FIELD_NUMBER, store))
@@ -199,10 +208,18 @@ final class WireBatches {
         out.writeInt64(AppendRequest.SEND_TIME_MS_FIELD_NUMBER, sendMillis);
       }
       if (sender != null) {
-        begin(out, AppendRequest.MEMBER_MESSAGE_FIELD_NUMBER, memberSize);
+        if (ttlMillis == 0) {
+          begin(out, AppendRequest.MEMBER_MESSAGE_FIELD_NUMBER, memberSize);
+        } else {
+          begin(out, AppendRequest.EXPIRING_MESSAGE_FIELD_NUMBER, expiringSize);
+          begin(out, ExpiringMessage.MEMBER_MESSAGE_FIELD_NUMBER, memberSize);
+        }
         begin(out, MemberMessage.MESSAGE_FIELD_NUMBER, messageSize);
         writeMessage(out, item.message());
         out.writeMessage(MemberMessage.SENDER_FIELD_NUMBER, sender);
+        if (ttlMillis != 0) {
+          out.writeInt64(ExpiringMessage.TTL_MS_FIELD_NUMBER, ttlMillis);
+        }
       } else if (appendMillis != 0) {
         begin(out, numbers.timed(), timedSize);
         begin(out, TimedMessage.MESSAGE_FIELD_NUMBER, messageSize);

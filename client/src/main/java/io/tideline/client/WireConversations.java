@@ -64,6 +64,20 @@ final class WireConversations {
     }
   }
 
+  /** Of a row that is parsed already. */
+  static Conversation fromWire(TimelineKey timeline, io.tideline.proto.v1.Conversation wire) {
+    return new Conversation(
+        timeline,
+        wire.hasLastMessage() ? WireEntries.fromWire(wire.getLastMessage()) : null,
+        wire.getUnreadCount(),
+        wire.getUnreadCapped(),
+        wire.getCursorSequenceId(),
+        WireValues.fromWire(wire.getMeta()),
+        WireValues.fromWire(wire.getMembership()),
+        WireEntries.fromWire(wire.getCoverage()),
+        wire.hasError() ? MultiRead.failure(wire.getError(), timeline.store()) : null);
+  }
+
   private ConversationPage page(Consumer<ByteString> session) throws IOException {
     List<Conversation> conversations = new ArrayList<>();
     ByteString nextPageToken = ByteString.EMPTY;

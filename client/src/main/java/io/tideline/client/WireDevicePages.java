@@ -6,6 +6,7 @@ import static io.tideline.client.EntryReader.VARINT;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.tideline.proto.v1.DeviceEventKind;
+import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.TimelineId;
 import java.io.IOException;
@@ -18,6 +19,8 @@ final class WireDevicePages {
   private static final int EVENTS = SyncInboxResponse.EVENTS_FIELD_NUMBER << 3 | DELIMITED;
   private static final int POSITION = SyncInboxResponse.POSITION_FIELD_NUMBER << 3 | DELIMITED;
   private static final int HAS_MORE = SyncInboxResponse.HAS_MORE_FIELD_NUMBER << 3 | VARINT;
+  private static final int PATCH = SyncInboxResponse.POSITION_PATCH_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int WITH_STATE = SyncInboxResponse.WITH_STATE_FIELD_NUMBER << 3 | VARINT;
   private static final int KIND = io.tideline.proto.v1.DeviceEvent.KIND_FIELD_NUMBER << 3 | VARINT;
   private static final int CONVERSATION =
       io.tideline.proto.v1.DeviceEvent.CONVERSATION_FIELD_NUMBER << 3 | DELIMITED;
@@ -27,34 +30,37 @@ final class WireDevicePages {
       io.tideline.proto.v1.DeviceEvent.ENTRY_FIELD_NUMBER << 3 | DELIMITED;
   private static final int EXPIRE_TIME_MS =
       io.tideline.proto.v1.DeviceEvent.EXPIRE_TIME_MS_FIELD_NUMBER << 3 | VARINT;
+  private static final int STATE =
+      io.tideline.proto.v1.DeviceEvent.STATE_FIELD_NUMBER << 3 | DELIMITED;
 
   private WireDevicePages() {}
 
-  static DevicePage read(ByteString reply) {
+  static DevicePage read(SyncInboxRequest request, ByteString reply) {
     try {
-      return page(new EntryReader(reply));
+      return page(request, new EntryReader(reply));
     } catch (IOException e) {
       throw EntryReader.unreadable(e);
     }
   }
 
-  private static DevicePage page(EntryReader reader) throws IOException {
+  private static DevicePage page(SyncInboxRequest request, EntryReader reader) throws IOException {
     CodedInputStream in = reader.in();
     List<DeviceEvent> events = new ArrayList<>();
-    ByteString position = ByteString.EMPTY;
-    boolean hasMore = false;
+    SyncInboxResponse.Builder rest = SyncInboxResponse.newBuilder();
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
-        case EVENTS -> events.add(event(reader));
-        case POSITION -> position = in.readBytes();
-        case HAS_MORE -> hasMore = in.readBool();
+        case EVENTS -> events.add(event(request.getStore(), reader));
+        case POSITION -> rest.setPosition(in.readBytes());
+        case HAS_MORE -> rest.setHasMore(in.readBool());
+        case PATCH -> rest.setPositionPatch(in.readBytes());
+        case WITH_STATE -> rest.setWithState(in.readBool());
         default -> reader.skip(tag);
       }
     }
-    return new DevicePage(events, position, hasMore);
+    return new DevicePage(request, events, rest);
   }
 
-  private static DeviceEvent event(EntryReader reader) throws IOException {
+  private static DeviceEvent event(String store, EntryReader reader) throws IOException {
     CodedInputStream in = reader.in();
     int outer = reader.enter();
     int kind = 0;
@@ -62,6 +68,7 @@ final class WireDevicePages {
     long sequenceId = 0;
     Entry entry = null;
     long expireMillis = 0;
+    io.tideline.proto.v1.ConversationView state = null;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case KIND -> kind = in.readEnum();
@@ -69,6 +76,7 @@ final class WireDevicePages {
         case SEQUENCE_ID -> sequenceId = in.readSInt64();
         case ENTRY -> entry = reader.entry();
         case EXPIRE_TIME_MS -> expireMillis = in.readInt64();
+        case STATE -> state = reader.parse(io.tideline.proto.v1.ConversationView.parser());
         default -> reader.skip(tag);
       }
     }
@@ -79,7 +87,9 @@ final class WireDevicePages {
         sequenceId,
         entry,
         entry != null && reader.isWithheld(),
-        expireMillis);
+        expireMillis,
+        entry == null ? 0 : reader.ttlMillis(),
+        state == null ? null : new ConversationView(store, conversation, state));
   }
 
   private static String conversation(EntryReader reader) throws IOException {

@@ -2,6 +2,7 @@ package io.tideline.client;
 
 import io.tideline.proto.v1.AppendResponse;
 import io.tideline.proto.v1.SyncPosition;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -50,6 +51,11 @@ final class WireEntries {
           case CHANGE_TYPE_DELETED -> ChangeType.DELETED;
           case UNRECOGNIZED -> ChangeType.UNKNOWN;
         };
+  }
+
+  /** On the wire, 0 stands for none. */
+  static Optional<Duration> ttlOf(long millis) {
+    return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
   }
 
   static CoverageStatus fromWire(io.tideline.proto.v1.CoverageStatus status) {

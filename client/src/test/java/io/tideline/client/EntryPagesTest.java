@@ -9,6 +9,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.ScanResponse;
+import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.SyncResponse;
 import io.tideline.proto.v1.TimelineId;
@@ -63,9 +64,26 @@ final class EntryPagesTest {
   @Test
   void devicePagesAreReadAlike() throws InvalidProtocolBufferException {
     for (int i = 0; i < REPLIES / 10; i++) {
-      ByteString bytes = drawn(SyncInboxResponse.newBuilder()).toByteString();
-      DevicePage expected = new DevicePage(SyncInboxResponse.parseFrom(bytes));
-      assertThat(partsOf(WireDevicePages.read(bytes)))
+      var drawn = SyncInboxResponse.newBuilder().mergeFrom(drawn(SyncInboxResponse.newBuilder()));
+      // Random patches, ranges and errors are not valid.
+      drawn.clearPositionPatch().getEventsBuilderList().stream()
+          .filter(event -> event.hasState())
+          .forEach(
+              event ->
+                  event
+                      .setConversation(name())
+                      .getStateBuilder()
+                      .clearRemoved()
+                      .getRowBuilder()
+                      .clearError());
+      ByteString bytes = drawn.build().toByteString();
+      SyncInboxRequest request =
+          SyncInboxRequest.newBuilder()
+              .setStore("rooms")
+              .setWithState(drawn.getWithState())
+              .build();
+      DevicePage expected = new DevicePage(request, SyncInboxResponse.parseFrom(bytes));
+      assertThat(partsOf(WireDevicePages.read(request, bytes)))
           .as("seed %d", seed)
           .isEqualTo(partsOf(expected));
     }
@@ -79,7 +97,9 @@ final class EntryPagesTest {
             .map(
                 event ->
                     List.of(
-                        event.kind(),
+                        event.type(),
+                        event.ttl(),
+                        event.state().map(ConversationView::row),
                         event.conversation(),
                         event.sequenceId(),
                         event.entry(),
@@ -111,16 +131,8 @@ final class EntryPagesTest {
   }
 
   private static Conversation conversation(io.tideline.proto.v1.Conversation wire) {
-    return new Conversation(
-        new TimelineKey("rooms", WireValues.fromWire(wire.getTimeline())),
-        wire.hasLastMessage() ? WireEntries.fromWire(wire.getLastMessage()) : null,
-        wire.getUnreadCount(),
-        wire.getUnreadCapped(),
-        wire.getCursorSequenceId(),
-        WireValues.fromWire(wire.getMeta()),
-        WireValues.fromWire(wire.getMembership()),
-        WireEntries.fromWire(wire.getCoverage()),
-        null);
+    return WireConversations.fromWire(
+        new TimelineKey("rooms", WireValues.fromWire(wire.getTimeline())), wire);
   }
 
   private TimelineId name() {

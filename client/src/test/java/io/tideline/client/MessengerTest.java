@@ -26,6 +26,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the messenger does beyond single calls, against a fake server. */
 class MessengerTest {
@@ -72,6 +74,13 @@ class MessengerTest {
         .hasMessageContaining("FEATURE_NOT_ACTIVE");
     assertThatThrownBy(() -> client.stores().create(spec))
         .hasMessageContaining("created without changes");
+    DeviceOptions state = DeviceOptions.defaults().withState();
+    assertThatThrownBy(() -> chat.sync("ana", DevicePosition.START, state))
+        .hasMessageContaining("state needs cluster version 0.6");
+    try (DeviceTail tail = chat.tail("ana", DevicePosition.START, state)) {
+      assertThatThrownBy(() -> tail.next(Duration.ofMinutes(1)))
+          .hasMessageContaining("state needs cluster version 0.6");
+    }
   }
 
   @Test
@@ -149,6 +158,51 @@ class MessengerTest {
     }
     client.close();
     assertThat(tail.isClosed()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', abcdef", "0201025859, abXYdef", "0001000500015a, bcdefZ", "00060158, X"})
+  void aPatchMakesTheWholePosition(String patch, String expected) {
+    answerWithPatch("SyncInbox", patch);
+    assertThat(chat.sync("ana", position("abcdef")).position()).isEqualTo(position(expected));
+    assertThat(server.services().received("SyncInbox", SyncInboxRequest.class))
+        .extracting(SyncInboxRequest::getPositionPatches)
+        .containsExactly(true);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"070000", "030400", "00000258", "01", "ffffffffffffffffff010000"})
+  void aPatchThatDoesNotFitIsRefused(String patch) {
+    answerWithPatch("SyncInbox", patch);
+    assertThatThrownBy(() -> chat.sync("ana", position("abcdef")))
+        .hasMessageContaining("cannot be read");
+  }
+
+  @Test
+  void aTailResumesFromItsPatchedPosition() throws InterruptedException {
+    answerWithPatch("TailInbox", "01000158");
+    try (DeviceTail tail = chat.tail("ana", position("ab"))) {
+      for (String expected : List.of("aXb", "aXXb")) {
+        assertThat(tail.next(Duration.ofMinutes(1)).orElseThrow().position())
+            .isEqualTo(position(expected));
+      }
+    }
+    assertThat(server.services().received("TailInbox", SyncInboxRequest.class))
+        .extracting(request -> request.getPosition().toStringUtf8())
+        .startsWith("ab", "aXb");
+  }
+
+  private void answerWithPatch(String method, String hex) {
+    server
+        .services()
+        .script(
+            method,
+            request ->
+                SyncInboxResponse.newBuilder().setPositionPatch(ByteString.fromHex(hex)).build());
+  }
+
+  private static DevicePosition position(String text) {
+    return DevicePosition.of(ByteString.copyFromUtf8(text));
   }
 
   @Test

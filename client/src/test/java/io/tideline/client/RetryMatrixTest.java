@@ -175,6 +175,16 @@ class RetryMatrixTest {
             WriteKind.REPEATABLE,
             c -> c.messenger("chat").setTtl("room", Duration.ZERO)),
         new Operation(
+            "SetMessageTimer",
+            WriteKind.REPEATABLE,
+            c -> c.messenger("chat").setTimer("room", Duration.ZERO)),
+        new Operation(
+            "HideMessages", WriteKind.REPEATABLE, c -> c.messenger("chat").hide("room", "ana", 1)),
+        new Operation(
+            "ForgetConversation",
+            WriteKind.REPEATABLE,
+            c -> c.messenger("chat").forget("room", "ana")),
+        new Operation(
             "EraseUser", WriteKind.REPEATABLE, c -> c.messenger("chat").eraseUser("ana", false)),
         new Operation(
             "DeleteConsumer", WriteKind.REPEATABLE, c -> c.changes("chat").deleteConsumer("push")),

@@ -1,0 +1,138 @@
+package io.tideline.client;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One conversation of a {@link DeviceState}. Not thread-safe.
+ *
+ * <p>Time only hides messages, and events drop them: the TTL may have been raised while the device
+ * was offline.
+ */
+final class HeldConversation {
+
+  /** Where the server stops counting. */
+  private static final int UNREAD_MAX = 1_000;
+
+  private record Held(Entry entry, Optional<Duration> ttl) {
+    Held(DeviceEvent event) {
+      this(event.entry().orElseThrow(), event.ttl());
+    }
+
+    boolean hasReached(Optional<Duration> age, Instant now) {
+      return age.isPresent() && !entry.appendTime().plus(age.get()).isAfter(now);
+    }
+  }
+
+  private final String user;
+  private final NavigableMap<Long, Held> messages = new TreeMap<>();
+
+  /** The last STATE. The fields below also cover the events since. */
+  private @Nullable ConversationView state;
+
+  private @Nullable Held last;
+  private int unreadCount;
+
+  HeldConversation(String user) {
+    this.user = user;
+  }
+
+  void set(ConversationView next) {
+    Entry lastMessage = next.row().lastMessage();
+    state = next;
+    last = lastMessage == null ? null : new Held(lastMessage, next.lastMessageTtl());
+    unreadCount = next.row().unreadCount();
+    next.removed().forEach(ids -> drop(ids.after(), ids.through()));
+  }
+
+  void add(DeviceEvent event) {
+    Held message = new Held(event);
+    messages.put(event.sequenceId(), message);
+    if (!message.entry().recalled()) {
+      last = message;
+    }
+    if (counts(message)) {
+      unreadCount++;
+    }
+  }
+
+  void replace(DeviceEvent event) {
+    Held message = new Held(event);
+    messages.replace(event.sequenceId(), message);
+    if (last != null && last.entry().sequenceId() == event.sequenceId()) {
+      last = message;
+    }
+  }
+
+  void drop(long after, long through) {
+    messages.subMap(after, false, through, true).clear();
+  }
+
+  List<Entry> messages(Instant now) {
+    return messages.values().stream()
+        .filter(one -> !hasExpired(one, now))
+        .map(Held::entry)
+        .toList();
+  }
+
+  Optional<ConversationView> view(Instant now) {
+    if (state == null) {
+      return Optional.empty();
+    }
+    Conversation row = state.row();
+    Optional<Held> shown = lastAt(now);
+    boolean isRecounted = hasOldestAgedOut(state, now);
+    long unread =
+        isRecounted
+            ? Math.min(unreadCount, unread(row).filter(one -> !hasExpired(one, now)).count())
+            : Math.max(0, unreadCount - unread(row).filter(one -> hasExpired(one, now)).count());
+    Conversation present =
+        new Conversation(
+            row.timeline(),
+            shown.map(Held::entry).orElse(null),
+            (int) Math.min(unread, UNREAD_MAX),
+            unread > UNREAD_MAX || (row.unreadCapped() && (!isRecounted || unread == unreadCount)),
+            row.cursorSequenceId(),
+            row.meta(),
+            row.membership(),
+            row.coverage(),
+            row.error());
+    return Optional.of(new ConversationView(state, present, shown.flatMap(Held::ttl)));
+  }
+
+  private Optional<Held> lastAt(Instant now) {
+    if (last == null || !hasExpired(last, now)) {
+      return Optional.ofNullable(last);
+    }
+    return messages.descendingMap().values().stream()
+        .filter(one -> !one.entry().recalled() && !hasExpired(one, now))
+        .findFirst();
+  }
+
+  /** If so, those that the device never got are gone too, because they were older. */
+  private boolean hasOldestAgedOut(ConversationView view, Instant now) {
+    Held oldest = messages.isEmpty() ? last : messages.firstEntry().getValue();
+    return oldest != null && oldest.hasReached(view.ttl(), now);
+  }
+
+  private Stream<Held> unread(Conversation row) {
+    return messages.tailMap(row.cursorSequenceId(), false).values().stream().filter(this::counts);
+  }
+
+  private boolean counts(Held message) {
+    return state != null
+        && !message.entry().recalled()
+        && !Value.of(user).equals(message.entry().message().get(state.senderField()));
+  }
+
+  private boolean hasExpired(Held message, Instant now) {
+    return message.hasReached(message.ttl(), now)
+        || (state != null && message.hasReached(state.ttl(), now));
+  }
+}

@@ -5,6 +5,7 @@ import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.Message;
+import io.tideline.client.MetaUpdate;
 import io.tideline.client.ReadConsistency;
 import io.tideline.client.Removal;
 import io.tideline.client.TidelineClient;
@@ -48,6 +49,9 @@ public final class Im {
 
   /** The cluster's limit for the reader of a cursor. */
   private static final int USER_BYTES_MAX = 128;
+
+  /** Fits on a line. */
+  private static final int TITLE_CODE_POINTS_MAX = 80;
 
   /** Room for the longest emoji and for words like "thanks"; no spaces or control characters. */
   private static final Pattern REACTION = Pattern.compile("[^\\p{Z}\\p{Cc}]{1,16}");
@@ -206,6 +210,43 @@ public final class Im {
    */
   public void leave(String conversation, String user) {
     changeMembers(delivery -> delivery.leave(conversation, user));
+  }
+
+  /** Gives a conversation a title for all members; an empty one removes it. */
+  public void rename(String conversation, String user, String title) {
+    requireMember(conversation, user);
+    int length = title.codePointCount(0, title.length());
+    if (length > TITLE_CODE_POINTS_MAX) {
+      throw new IllegalArgumentException(
+          "the title has " + length + " characters; give at most " + TITLE_CODE_POINTS_MAX);
+    }
+    var _ =
+        client
+            .meta()
+            .update(
+                ImStores.conversation(conversation),
+                MetaUpdate.builder().set(ImStores.TITLE, title).createIfAbsent().build());
+  }
+
+  /** Leaves a conversation out of the user's badge, or counts it again. */
+  public void mute(String conversation, String user, boolean isMuted) {
+    MetaUpdate.Builder update =
+        isMuted
+            ? MetaUpdate.builder().set(ImStores.MUTED, true)
+            : MetaUpdate.builder().remove(ImStores.MUTED);
+    byCluster.messenger().updateMember(conversation, user, update.build());
+  }
+
+  /** Makes later messages disappear at this age; zero switches that off. */
+  public void setTimer(String conversation, String user, Duration timer) {
+    requireMember(conversation, user);
+    byCluster.messenger().setTimer(conversation, timer);
+  }
+
+  private void requireMember(String conversation, String user) {
+    if (!isMember(conversation, user)) {
+      throw new IllegalArgumentException(user + " is not in " + conversation);
+    }
   }
 
   // --- Messages. ---

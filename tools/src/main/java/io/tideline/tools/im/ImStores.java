@@ -34,6 +34,12 @@ final class ImStores {
   /** Meta only: for each user the conversations he is or was in. */
   static final String MEMBERSHIPS = "im_memberships";
 
+  /** In a conversation's meta. */
+  static final String TITLE = "title";
+
+  /** In a membership record, while the user has muted the conversation. */
+  static final String MUTED = "muted";
+
   /** Longer than most holidays; a device that comes later reads the conversations. */
   static final Duration INBOX_TTL = Duration.ofDays(14);
 

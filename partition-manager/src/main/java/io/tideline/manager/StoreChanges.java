@@ -176,7 +176,10 @@ final class StoreChanges {
     var facts = store.facts().toBuilder();
     if (present.hasDelivery() && !options.hasDelivery()) {
       facts.setLastDelivery(present.getDelivery());
-    } else if (options.hasDelivery() && !present.hasDelivery() && facts.hasLastDelivery()) {
+    } else if (options.hasDelivery()
+        && (present.hasDelivery()
+            ? !present.getDelivery().getInboxStore().equals(options.getDelivery().getInboxStore())
+            : facts.hasLastDelivery())) {
       orderRepair(facts);
     }
     return Outcomes.done(
@@ -184,7 +187,10 @@ final class StoreChanges {
             store.with(facts.setOptions(options).setOptionsRevision(store.optionsRevision() + 1))));
   }
 
-  /** While a store does not deliver, nothing guards its membership records. */
+  /**
+   * While a store does not deliver, nothing guards its membership records. Another inbox store
+   * lacks the users' indexes.
+   */
   private static void orderRepair(StoreRecord.Builder facts) {
     if (facts.getClusterVersion() >= ClusterVersion.V0_6.number()) {
       facts.setMembershipRepairs(facts.getMembershipRepairs() + 1);

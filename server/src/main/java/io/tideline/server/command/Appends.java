@@ -170,7 +170,12 @@ final class Appends {
       return new AppendResult.TimeExpired(appendMillis, expiredBefore);
     }
     long idleMillis = timeline.head().exists() ? context.stamp - timeline.head().lastMillis() : 0;
-    long sequenceId = context.append(timeline, appendMillis, append.kind(), append.value());
+    long sequenceId =
+        context.append(
+            timeline,
+            appendMillis,
+            append.kind(),
+            context.conversations().timed(append.timeline(), append.value()));
     if (key != null) {
       // Still known when exactly the window has passed, however old the entry's own time is.
       long expiresAt =

@@ -11,6 +11,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.ids.TimeIds;
@@ -142,6 +143,9 @@ final class ApplyContext implements AutoCloseable {
   /** What {@link Retention} has read for this entry, in bytes. */
   long countedBytes;
 
+  /** How many messages {@link Expiries} has looked at for this entry. */
+  int expiredCount;
+
   private final Map<ByteKey, Timeline> timelines;
   private final Map<ByteKey, DedupRecord> dedups = new HashMap<>();
   private final Map<ByteKey, RememberedUpdate> updates = new HashMap<>();
@@ -258,6 +262,10 @@ final class ApplyContext implements AutoCloseable {
 
   void noteLoaded(byte[] timeline) {
     loaded.add(new ByteKey(timeline));
+  }
+
+  boolean hasLoaded() {
+    return !loaded.isEmpty();
   }
 
   /** Whether a load in this log entry has named the timeline. */

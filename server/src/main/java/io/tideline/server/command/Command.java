@@ -3,6 +3,7 @@ package io.tideline.server.command;
 import io.tideline.proto.internal.v1.ConsumerWrite;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DeliveryWrite;
+import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.CursorsResult;
@@ -125,6 +126,19 @@ public sealed interface Command {
           value,
           appendTimeMillis,
           member);
+    }
+
+    /** As {@link Revision#withTtl}. */
+    public Append withTtl(long ttlMillis) {
+      return new Append(
+          timeline,
+          messageKey,
+          expectedLastSequenceId,
+          firstAttemptTimeMillis,
+          kind,
+          Revision.withTtl(value, ttlMillis),
+          appendTimeMillis,
+          sender);
     }
   }
 

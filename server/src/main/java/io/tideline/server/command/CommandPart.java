@@ -7,6 +7,8 @@ import io.tideline.proto.internal.v1.InboxAppend;
 import io.tideline.proto.internal.v1.InboxSearch;
 import io.tideline.proto.internal.v1.MemberList;
 import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.internal.v1.Notice;
+import io.tideline.proto.internal.v1.Notices;
 import io.tideline.server.command.delivery.MembershipRecords;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,6 +104,20 @@ public record CommandPart(byte[] timeline, Command command) {
               write.toBuilder().setPublish(MemberList.newBuilder().addMembers(member)));
         }
       }
+      case NOTIFY -> {
+        Notices shared = write.getNotify().toBuilder().clearNotices().build();
+        for (Notice notice : write.getNotify().getNoticesList()) {
+          parts.accept(
+              notice.getUser().toByteArray(),
+              write.toBuilder().setNotify(shared.toBuilder().addNotices(notice)));
+        }
+      }
+      case FIELDS_CHANGED ->
+          parts.accept(write.getFieldsChanged().getUser().toByteArray(), write.toBuilder());
+      case FIELDS_SETTLED ->
+          parts.accept(
+              MembershipRecords.key(write.getFieldsSettled().getUser(), write.getConversation()),
+              write.toBuilder());
       case REPAIR_ROW ->
           parts.accept(write.getRepairRow().getUser().toByteArray(), write.toBuilder());
       case REPAIR_MEMBERSHIP ->

@@ -1,7 +1,5 @@
 package io.tideline.server.command;
 
-import io.tideline.lsm.Direction;
-import io.tideline.lsm.RowCursor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationOutcome.Status;
 import io.tideline.proto.internal.v1.ConversationState;
@@ -30,7 +28,9 @@ final class ConversationWrites {
       throws IOException {
     // A load brings its TTLs before the store has delivery.
     ConversationOutcome.Builder outcome =
-        context.conversations().areDelivered() || command.write().hasSetTtlMs()
+        context.conversations().areDelivered()
+                || command.write().hasSetTtlMs()
+                || command.write().hasSetTimerMs()
             ? new ConversationWrites(context, command.timeline()).apply(command.write())
             : ConversationOutcome.newBuilder().setStatus(Status.NO_DELIVERY);
     return new CommandResult.ConversationWritten(outcome.build());
@@ -45,6 +45,14 @@ final class ConversationWrites {
       case CHANGE -> {
         return members.changeOnce(write.getChange());
       }
+      case HIDE -> {
+        return members.hide(write.getHide());
+      }
+      case FORGET_FOR -> {
+        return members.forgetFor(write.getForgetFor());
+      }
+      case SET_TIMER_MS -> setTimer(write.getSetTimerMs());
+      case INDEX_MEMBERS -> indexMembers();
       case ADOPT -> members.adopt(write.getAdopt());
       case FORGET -> members.forget(write.getForget());
       case SET_TTL_MS -> setTtl(write.getSetTtlMs());
@@ -58,7 +66,12 @@ final class ConversationWrites {
   }
 
   private static boolean isRefusedWhenClosed(ConversationWrite write) {
-    return write.hasChange() || write.hasAdopt() || write.hasSetTtlMs();
+    return write.hasChange()
+        || write.hasAdopt()
+        || write.hasSetTtlMs()
+        || write.hasSetTimerMs()
+        || write.hasHide()
+        || write.hasForgetFor();
   }
 
   private void setTtl(long ttlMillis) throws IOException {
@@ -73,38 +86,25 @@ final class ConversationWrites {
       context.conversations().noteCapped(conversation, 0, head.trimmedThrough());
       expire();
       context.conversations().noteDue(conversation);
+      OwedNotices.toMembers(context, conversation, OwedNotices.ALL);
+    }
+  }
+
+  private void setTimer(long timerMillis) throws IOException {
+    if (timerMillis != records.state().getTimerMs()) {
+      records.putState(records.state().toBuilder().setTimerMs(timerMillis));
+      OwedNotices.toMembers(context, conversation, OwedNotices.PRESENT);
     }
   }
 
   private void expire() throws IOException {
-    long ttlMillis = records.state().getTtlMs();
-    long through = ttlMillis == 0 ? 0 : lastRowUntil(context.now - ttlMillis);
-    if (through != 0 && context.conversations().areDelivered()) {
-      TimelineStateMachine.trim(context, conversation, through);
-    }
+    new Expiries(context, conversation).expire();
   }
 
-  /** The id of the last retained row of an earlier log entry that is no newer; 0 for none. */
-  private long lastRowUntil(long millis) throws IOException {
-    long found = 0;
-    long low = firstUntrimmed();
-    long high = context.timeline(conversation).before.lastSequenceId() + 1;
-    while (low < high) {
-      long middle = low + ((high - low) >>> 1);
-      try (RowCursor rows = context.view.scan(conversation, middle, high, Direction.FORWARD)) {
-        if (rows.next() && rows.timestampMillis() <= millis) {
-          found = rows.sequenceId();
-          low = found + 1;
-        } else {
-          high = middle;
-        }
-      }
+  private void indexMembers() throws IOException {
+    if (records.hasState() && !records.indexMembers()) {
+      context.conversations().noteDue(conversation); // The courier then asks for the next part.
     }
-    return found;
-  }
-
-  private long firstUntrimmed() throws IOException {
-    return Math.max(0, context.head(conversation).trimmedThrough()) + 1;
   }
 
   private void settle(Settlement done) throws IOException {
@@ -127,11 +127,14 @@ final class ConversationWrites {
     if (due.getHasUnpublished()) {
       due.setHasUnpublished(records.settleMembers(done.getMembersVersion()));
     }
+    boolean owesNotices = OwedNotices.settle(due, done.getNoticeVersion());
+    boolean isScheduled = new Expiries(context, conversation).scheduleOldest();
     if (due.getDeliveredThrough() < context.head(conversation).lastSequenceId()
         || due.getWithdrawThrough() != 0
         || due.getRecheckVersion() != 0
         || due.getHasUnpublished()
-        || hasRowsToExpire()) {
+        || owesNotices
+        || !isScheduled) {
       records.putDue(due);
     } else {
       records.deleteDue();
@@ -150,19 +153,10 @@ final class ConversationWrites {
     return head.appendedCount() - (last + 1 - next - skipped.countAbove(next));
   }
 
-  private boolean hasRowsToExpire() throws IOException {
-    if (records.state().getTtlMs() == 0) {
-      return false;
-    }
-    try (RowCursor rows =
-        context.view.scan(conversation, firstUntrimmed(), Long.MAX_VALUE, Direction.FORWARD)) {
-      return rows.next();
-    }
-  }
-
   /** It makes no state: the conversation may have been erased since it was listed. */
   private void recheck() throws IOException {
     if (records.hasState()) {
+      records.putState(OwedNotices.enabled(context, records.state().toBuilder()));
       records.putDue(
           context.conversations().due(conversation).setRecheckVersion(context.commandNumber()));
     }

@@ -7,6 +7,7 @@ import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.server.command.delivery.DeliveryDefaults;
 import io.tideline.server.command.delivery.PendingRecords;
+import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.AppendResult;
 import java.io.IOException;
 import java.util.HashMap;
@@ -90,6 +91,11 @@ final class Conversations {
     return entries < entriesMax ? null : new AppendResult.Backlogged(entries, entriesMax);
   }
 
+  /** The value of a new message, with the conversation's timer. */
+  byte[] timed(byte[] timeline, byte[] value) throws IOException {
+    return areTracked() ? Revision.withTtl(value, records(timeline).state().getTimerMs()) : value;
+  }
+
   /** Delivery has yet to read the rows above this id, so no cap or sweep may remove them. */
   long removableThrough(byte[] timeline) throws IOException {
     return areDelivered() && isTracked(timeline)
@@ -147,7 +153,7 @@ final class Conversations {
     }
   }
 
-  private boolean isTracked(byte[] timeline) throws IOException {
+  boolean isTracked(byte[] timeline) throws IOException {
     return areTracked() && records(timeline).hasState();
   }
 }

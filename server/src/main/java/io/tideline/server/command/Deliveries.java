@@ -2,7 +2,9 @@ package io.tideline.server.command;
 
 import com.google.common.hash.HashCode;
 import com.google.protobuf.ByteString;
-import io.tideline.lsm.WriteBatch;
+import com.google.protobuf.UnsafeByteOperations;
+import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.CopyPlaces;
 import io.tideline.proto.internal.v1.CopyWithdrawal;
 import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.DeliveryWrite;
@@ -10,13 +12,18 @@ import io.tideline.proto.internal.v1.InboxAppend;
 import io.tideline.proto.internal.v1.InboxItem;
 import io.tideline.proto.internal.v1.InboxMark;
 import io.tideline.proto.internal.v1.InboxSearch;
+import io.tideline.proto.internal.v1.IndexEntry;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.MembershipRepair;
 import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.internal.v1.Notice;
+import io.tideline.proto.internal.v1.Notices;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.delivery.IndexEntries;
 import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.command.delivery.PendingMarks;
 import io.tideline.server.command.delivery.RepairStamp;
 import io.tideline.server.command.delivery.TaggedKeys;
 import io.tideline.server.command.format.ProtoFormat;
@@ -24,10 +31,7 @@ import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,18 +48,24 @@ final class Deliveries {
   /** For fewer, the hint costs more than it saves. */
   private static final int PREFETCH_INBOXES_MIN = 4;
 
+  /**
+   * A copy that comes later than this after its original is found by its place, not by its time.
+   * Part of the format.
+   */
+  private static final long PROMPT_MILLIS_MAX = 5_000;
+
   private final ApplyContext context;
   private final Withdrawals withdrawals;
 
-  /** The marks that this log entry has written. */
-  private final Map<ByteKey, InboxMark> marks = new HashMap<>();
+  private final PendingMarks marks;
 
   /** Rows of the present command. */
   private int appendedCount;
 
   Deliveries(ApplyContext context) {
     this.context = context;
-    this.withdrawals = new Withdrawals(context);
+    this.marks = new PendingMarks(context.view, context.out);
+    this.withdrawals = new Withdrawals(context, marks);
   }
 
   CommandResult apply(DeliveryWrite write) throws IOException {
@@ -67,8 +77,12 @@ final class Deliveries {
         if (write.getWithdraw().getDeleteAll()) {
           closeMarks(write);
         }
-        outcome.addAllUnfinished(withdrawals.search(write.getConversation(), write.getWithdraw()));
+        outcome.addAllUnfinished(
+            withdrawals.search(write.getConversation(), hash(write), write.getWithdraw()));
       }
+      case NOTIFY -> takeNotices(write);
+      case FIELDS_CHANGED -> noteFields(write);
+      case FIELDS_SETTLED -> settleFields(write);
       case PUBLISH -> publish(write, outcome);
       case REPAIR_ROW -> withdrawals.repair(write.getRepairRow());
       case REPAIR_MEMBERSHIP -> repairMembership(write);
@@ -95,13 +109,13 @@ final class Deliveries {
         context.view.prefetchHeads(inboxes.subList(i, end));
         context.view.prefetchRecords(RecordTables.TAGGED, keys.subList(i, end));
       }
-      InboxMark before = mark(keys.get(i));
+      InboxMark before = marks.mark(keys.get(i));
       InboxMark.Builder mark = before.toBuilder();
       if (before.getThrough() < append.getPrevious()
           || !fill(inboxes.get(i), append, values, mark)) {
         outcome.addBehindBuilder().setUser(append.getUsers(i)).setThrough(mark.getThrough());
       }
-      putMark(keys.get(i), before, mark.build());
+      marks.put(inboxes.get(i), keys.get(i), before, mark.build());
     }
   }
 
@@ -118,6 +132,10 @@ final class Deliveries {
       if (item.getSequenceId() > mark.getThrough() && !isErased) {
         if (!add(inbox, item, values.get(i))) {
           return false;
+        }
+        if (!item.getOnlyChanges()) {
+          IndexEntries.addMessage(mark, UnsafeByteOperations.unsafeWrap(user), item);
+          notePlace(user, inbox.head(), item, mark);
         }
         mark.setThrough(item.getSequenceId());
       }
@@ -155,9 +173,13 @@ final class Deliveries {
       byte[] user = search.getUser().toByteArray();
       if (context.head(user).exists() || context.erasedAtMillis(user) == 0) {
         byte[] key = TaggedKeys.mark(user, conversation);
-        InboxMark before = mark(key);
+        InboxMark before = marks.mark(key);
         long through = Math.max(before.getThrough(), withdrawal.getThrough());
-        putMark(key, before, InboxMark.newBuilder().setThrough(through).build());
+        marks.put(
+            user,
+            key,
+            before,
+            before.toBuilder().clearFollows().clearFollowEpoch().setThrough(through).build());
       }
     }
   }
@@ -173,19 +195,74 @@ final class Deliveries {
     return TaggedKeys.hash(write.getDeliveryId(), write.getConversation().toByteArray());
   }
 
-  private InboxMark mark(byte[] key) throws IOException {
-    InboxMark written = marks.get(new ByteKey(key));
-    if (written != null) {
-      return written;
+  /** Notes where the inbox's last row lies, for {@link Withdrawals}. */
+  private void notePlace(
+      byte[] user, ApplyContext.Head inbox, InboxItem item, InboxMark.Builder mark)
+      throws IOException {
+    if (!context.isActive(ClusterVersion.V0_6)) {
+      return;
     }
-    Optional<byte[]> stored = context.view.record(RecordTables.TAGGED, key);
-    return stored.isPresent() ? InboxMark.parseFrom(stored.get()) : InboxMark.getDefaultInstance();
+    long row = inbox.lastSequenceId();
+    CopyPlaces.Builder places = mark.getPlaces().toBuilder();
+    if (!mark.hasPlaces() && mark.getThrough() != 0) {
+      places
+          .setLateThrough(mark.getThrough())
+          .setLastRow(row - 1); // Earlier copies may be anywhere.
+    }
+    long delayMillis = inbox.lastMillis() - item.getTimeMs();
+    if (delayMillis <= PROMPT_MILLIS_MAX) {
+      places.setDelayMs(Math.max(places.getDelayMs(), delayMillis));
+    } else {
+      if (places.getLateThrough() == 0
+          || (places.getLastRow() < row - 1
+              && places.getLastRow() < context.view.firstRetainedSequenceId(user).orElse(0L))) {
+        places.setLateAfter(mark.getThrough()).setFirstRow(row);
+      }
+      places.setLateThrough(item.getSequenceId()).setLastRow(row);
+    }
+    mark.setPlaces(places);
   }
 
-  private void putMark(byte[] key, InboxMark before, InboxMark mark) {
-    if (!mark.equals(before)) {
-      marks.put(new ByteKey(key), mark);
-      context.out.putRecord(RecordTables.TAGGED, key, mark.toByteArray(), WriteBatch.NEVER);
+  private void takeNotices(DeliveryWrite write) throws IOException {
+    Notices all = write.getNotify();
+    HashCode conversation = hash(write);
+    for (Notice notice : all.getNoticesList()) {
+      byte[] user = notice.getUser().toByteArray();
+      byte[] key = TaggedKeys.mark(user, conversation);
+      InboxMark before = marks.mark(key);
+      // A repair removes the very version that it has found wrong.
+      long knownVersion = before.getIndex().getVersion() - (notice.getErased() ? 1 : 0);
+      if (all.getVersion() > knownVersion
+          && (before.hasIndex() || erasedAtMillis(user) <= all.getTimeMs())) {
+        IndexEntry entry =
+            IndexEntries.noticed(
+                before, write, notice, context.head(user).lastMillis(), context.commandNumber());
+        marks.put(user, key, before, before.toBuilder().setIndex(entry).build());
+      }
+    }
+  }
+
+  /** A stranger has no entry, and a new member's first notice is still to come. */
+  private void noteFields(DeliveryWrite write) throws IOException {
+    byte[] user = write.getFieldsChanged().getUser().toByteArray();
+    byte[] key = TaggedKeys.mark(user, hash(write));
+    InboxMark before = marks.mark(key);
+    if (!before.getIndex().getConversation().isEmpty()) {
+      marks.put(
+          user,
+          key,
+          before,
+          before.toBuilder()
+              .setIndex(before.getIndex().toBuilder().setChangeNumber(context.commandNumber()))
+              .build());
+    }
+  }
+
+  private void settleFields(DeliveryWrite write) throws IOException {
+    byte[] key = MembershipRecords.key(write.getFieldsSettled().getUser(), write.getConversation());
+    MetaRecord present = context.meta(key);
+    if (present == null || present.version() == write.getFieldsSettled().getVersion()) {
+      context.out.deleteRecord(RecordTables.DUE, key);
     }
   }
 

@@ -9,6 +9,7 @@ import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.format.FormatException;
 import io.tideline.server.command.format.ProtoFormat;
+import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.DeleteTimelineResult;
 import io.tideline.server.command.result.EditResult;
 import io.tideline.server.command.result.Effect;
@@ -60,6 +61,7 @@ final class Edits {
     if (value == null) {
       return new EditResult.Conflict();
     }
+    value = Revision.withTtl(value, Revision.ttlMillis(row.value()));
     boolean changes = row.kind() != replace.kind() || !Arrays.equals(row.value(), value);
     Effect effect = replace.requestFingerprint().isPresent() ? Effect.of(changes) : Effect.UNKNOWN;
     long changeId = announce(context, replace, changes, effect);
@@ -250,6 +252,7 @@ final class Edits {
             : Optional.empty();
     if (rest.isPresent()) {
       var _ = context.putNextMeta(timeline, present, ProtoFormat.encode(rest.get()));
+      MembershipRecords.noteFieldsChanged(context.out, timeline);
     } else {
       context.deleteMeta(timeline, present);
     }

@@ -18,6 +18,7 @@ import io.tideline.proto.v1.UpdateMode;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.EditResult;
 import io.tideline.server.command.result.Effect;
@@ -203,6 +204,9 @@ public final class FieldUpdates {
     }
     if (row == null) {
       result.setRevision(context.putNextMeta(timeline, meta, value).revision());
+      if (update.getOfMembership()) {
+        MembershipRecords.noteFieldsChanged(context.out, timeline);
+      }
     } else {
       result.setChangeSequenceId(replace(row, value));
       result.setRevision(Integer.toUnsignedLong(entryRevision));

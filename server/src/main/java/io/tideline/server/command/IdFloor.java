@@ -69,6 +69,16 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
     return view instanceof FlooredView floored ? floored.floor() : NONE;
   }
 
+  /** A number that rises with the views of a timeline, also through splits and restores. */
+  public static long versionOf(ReadView view) throws IOException {
+    return read(view).commandNumber(view.state().position().index(), 0);
+  }
+
+  /** The view that {@link #attachTo} was given. */
+  public static ReadView detached(ReadView view) {
+    return view instanceof FlooredView floored ? floored.view() : view;
+  }
+
   /** The view for a reader, who finds this floor with {@link #of}. */
   public ReadView attachTo(ReadView view) {
     return isRaised() ? new FlooredView(view, this) : view;

@@ -3,6 +3,7 @@ package io.tideline.server.command;
 import io.tideline.server.command.format.BinaryReader;
 import io.tideline.server.command.format.BinaryWriter;
 import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.Revision;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;

@@ -5,7 +5,9 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.DueWork;
+import io.tideline.proto.internal.v1.Hiding;
 import io.tideline.proto.internal.v1.MemberList;
+import io.tideline.proto.internal.v1.MemberPeriod;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.MembersChange;
 import io.tideline.proto.internal.v1.NamedMember;
@@ -20,6 +22,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Changes the members of a conversation. Lifetime: one command. */
 final class MemberChanges {
@@ -83,8 +86,7 @@ final class MemberChanges {
     }
     Map<ByteString, MemberState> leavers = new LinkedHashMap<>();
     for (ByteString user : change.getRemoveList()) {
-      records
-          .member(user)
+      Optional.ofNullable(current(user))
           .filter(MemberIds::isPresent)
           .ifPresent(member -> leavers.put(user, member));
     }
@@ -96,7 +98,7 @@ final class MemberChanges {
           context.append(
               context.timeline(conversation),
               EntryKind.ENTRY_KIND_MESSAGE_VALUE,
-              change.getEntry().toByteArray());
+              context.conversations().timed(conversation, change.getEntry().toByteArray()));
     }
     long keptMeta = leavers.isEmpty() ? 0 : keepMeta();
     leavers.forEach(
@@ -121,11 +123,11 @@ final class MemberChanges {
   }
 
   private void join(ByteString user, long last, boolean withHistory) throws IOException {
-    Optional<MemberState> before = records.member(user);
+    Optional<MemberState> before = Optional.ofNullable(current(user));
     if (before.filter(MemberIds::isPresent).isPresent()) {
       if (withHistory
           && context.isActive(ClusterVersion.V0_6)
-          && !Sight.of(before.get()).isWhole()) {
+          && !Sight.granted(before.get()).isWhole()) {
         put(user, before.get().toBuilder().setHistoryThrough(last));
       }
       return;
@@ -134,6 +136,10 @@ final class MemberChanges {
     MemberState.Builder member =
         MemberPeriods.joined(before.orElse(MemberState.getDefaultInstance()), last, delivered)
             .setJoinTimeMs(context.stamp);
+    if (member.getForgottenVersion() != 0) {
+      // Their devices may have stopped following a large group. The time tells the joins apart.
+      member.setJoinTimeMs(Math.max(context.stamp, before.orElseThrow().getJoinTimeMs() + 1));
+    }
     put(user, withHistory ? member.setHistoryThrough(last) : member);
     memberCount++;
   }
@@ -167,6 +173,56 @@ final class MemberChanges {
     }
   }
 
+  ConversationOutcome.Builder hide(Hiding hiding) throws IOException {
+    MemberState before = current(hiding.getUser());
+    if (before == null || Sight.isForgotten(before)) {
+      return outcome().setStatus(ConversationOutcome.Status.NOT_A_MEMBER);
+    }
+    long last = context.head(conversation).lastSequenceId();
+    long top = Math.min(last, MemberIds.lastId(before));
+    if (hiding.getRangesList().stream().anyMatch(range -> range.getThrough() > top)) {
+      return outcome().setStatus(ConversationOutcome.Status.BEYOND_LAST).setSequenceId(top);
+    }
+    MemberState.Builder member = MemberPeriods.hidden(before, hiding.getRangesList());
+    if (member.getHiddenCount() > MemberPeriods.HIDDEN_MAX) {
+      return outcome()
+          .setStatus(ConversationOutcome.Status.TOO_MANY_RANGES)
+          .setChangedCount(member.getHiddenCount());
+    }
+    if (!member.getHiddenList().equals(before.getHiddenList())) {
+      for (MemberPeriod range : hiding.getRangesList()) {
+        MemberPeriod known = member.hasNewlyHidden() ? member.getNewlyHidden() : range;
+        member
+            .getNewlyHiddenBuilder()
+            .setAfter(Math.min(known.getAfter(), range.getAfter()))
+            .setThrough(Math.max(known.getThrough(), range.getThrough()));
+      }
+      put(hiding.getUser(), member);
+      finish(changedState(), last);
+    }
+    return outcome();
+  }
+
+  ConversationOutcome.Builder forgetFor(ByteString user) throws IOException {
+    MemberState before = current(user);
+    if (before != null && MemberIds.isPresent(before)) {
+      return outcome().setStatus(ConversationOutcome.Status.STILL_A_MEMBER);
+    }
+    if (before != null && !Sight.isForgotten(before)) {
+      put(user, MemberPeriods.forgotten(before, context.commandNumber()));
+      finish(changedState(), context.head(conversation).lastSequenceId());
+    }
+    return outcome();
+  }
+
+  /** A member's record, without the hidden ids whose copies are withdrawn already. */
+  private @Nullable MemberState current(ByteString user) throws IOException {
+    MemberState member = records.member(user).orElse(null);
+    return member != null && member.hasNewlyHidden() && !records.isUnpublished(user)
+        ? member.toBuilder().clearNewlyHidden().build()
+        : member;
+  }
+
   private void put(ByteString user, MemberState.Builder member) {
     records.putMember(user, member.setVersion(context.commandNumber()).build());
     changedCount++;
@@ -189,7 +245,7 @@ final class MemberChanges {
       state.setLargeAfter(last);
       due.setRecheckVersion(context.commandNumber());
     }
-    records.putState(state);
+    records.putState(OwedNotices.enabled(context, state));
     records.putDue(due);
   }
 }

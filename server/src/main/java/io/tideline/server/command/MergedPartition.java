@@ -5,6 +5,7 @@ import io.tideline.lsm.EnginePart;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.command.delivery.RepairStamp;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.ids.TimeIds;
@@ -78,6 +79,7 @@ public final class MergedPartition {
       TimeIds.merge(ofLeft, ofRight, batch);
       ErasureMarks.merge(ofLeft, ofRight, boundary, batch);
       RepairStamp.merge(ofLeft, ofRight, batch);
+      ExpiryRecords.merge(ofRight, batch);
       put(batch, SealRecord.RECORD_KEY, new SealRecord(mergeId, LogPosition.START).encode());
     }
     merged.apply(batch);

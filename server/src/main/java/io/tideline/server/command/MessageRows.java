@@ -7,6 +7,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.server.command.ChangePage.Stretch;
 import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.Revision;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.lsm.ReadView;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
@@ -7,6 +8,9 @@ import io.tideline.server.command.format.BinaryReader;
 import io.tideline.server.command.format.BinaryWriter;
 import io.tideline.server.command.format.FormatException;
 import io.tideline.server.command.format.ProtoFormat;
+import io.tideline.server.command.format.RecordTables;
+import java.io.IOException;
+import java.util.Optional;
 
 /**
  * The options of a store as its partitions have them.
@@ -37,6 +41,13 @@ public record PartitionOptions(StoreOptions store, long revision, ClusterVersion
   /** How ids are given. */
   public SequenceMode sequenceMode() {
     return store.getSequenceMode();
+  }
+
+  /** Whether a partition applies what follows a view by the rules of a version. */
+  public static boolean isActiveIn(ReadView view, ClusterVersion version) throws IOException {
+    Optional<byte[]> stored = view.record(RecordTables.PARTITION, PartitionState.RECORD_KEY);
+    return stored.isPresent()
+        && PartitionState.decode(stored.get()).options().version().isAtLeast(version);
   }
 
   /** Whether a partition that has these is to be given others. */

@@ -3,6 +3,7 @@ package io.tideline.server.command;
 import com.google.common.primitives.Bytes;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
+import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;
 import java.io.IOException;

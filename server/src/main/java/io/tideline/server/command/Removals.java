@@ -6,6 +6,7 @@ import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.Revision;
 import java.util.List;
 
 /** Tells the commands that only remove data, and so are the way out of a full disk. */
@@ -33,7 +34,8 @@ public final class Removals {
               || isLeave(write);
       case Command.ReplaceEntry replace -> isRecall(replace);
       case Command.UpdateFields update -> isRecall(update);
-      case Command.Deliver deliver -> deliver.write().hasWithdraw() || isLeave(deliver.write());
+      case Command.Deliver deliver ->
+          deliver.write().hasWithdraw() || deliver.write().hasNotify() || isLeave(deliver.write());
       default -> false;
     };
   }
@@ -41,7 +43,7 @@ public final class Removals {
   /** Whether a rewrite of the files may free space after these commands. A TTL may be a new one. */
   public static boolean mayFreeSpace(List<Command> commands) {
     for (Command command : commands) {
-      if ((isRemoval(command) && !isSettlement(command))
+      if ((isRemoval(command) && !isBookkeeping(command))
           || (command instanceof Command.SetOptions set && set.options().store().getTtlMs() > 0)) {
         return true;
       }
@@ -61,9 +63,11 @@ public final class Removals {
             .noneMatch(member -> MemberIds.isPresent(member.getState()));
   }
 
-  private static boolean isSettlement(Command command) {
-    return command instanceof Command.WriteConversation(ConversationWrite write)
-        && write.hasSettle();
+  /** No removal is complete without these, but they free nothing. */
+  private static boolean isBookkeeping(Command command) {
+    return (command instanceof Command.WriteConversation(ConversationWrite write)
+            && write.hasSettle())
+        || (command instanceof Command.Deliver deliver && deliver.write().hasNotify());
   }
 
   private static boolean isRecall(Command.UpdateFields command) {

@@ -2,9 +2,11 @@ package io.tideline.server.command;
 
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.LogPosition;
+import io.tideline.lsm.ReadView;
 import io.tideline.server.command.changes.RecentChanges;
 import io.tideline.server.command.result.CommandResult;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +65,11 @@ public interface StateMachine {
   /** Empty unless its commands read tables. Any thread. */
   default Optional<CommandPrefetch> prefetch() {
     return Optional.empty();
+  }
+
+  /** What a reader gets of a view, by the time that has surely passed. Any thread. */
+  default ReadView forReader(ReadView view, InstantSource passed) {
+    return idFloor().attachTo(view);
   }
 
   /** The ids that the partition must not give. Any thread. */

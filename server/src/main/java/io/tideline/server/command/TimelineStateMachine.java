@@ -15,8 +15,10 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.changes.ConsumerRecords;
 import io.tideline.server.command.changes.RecentChanges;
 import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.command.delivery.UnexpiredView;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.DeleteMetaResult;
 import io.tideline.server.command.result.PutMetaResult;
@@ -27,6 +29,7 @@ import io.tideline.server.receipt.Receipts;
 import io.tideline.server.receipt.Secrets;
 import io.tideline.server.receipt.Seed;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -118,6 +121,13 @@ public final class TimelineStateMachine implements StateMachine {
   public Optional<PartitionOptions> options() {
     PartitionState present = state;
     return present == null ? Optional.empty() : Optional.of(present.options());
+  }
+
+  @Override
+  public ReadView forReader(ReadView view, InstantSource passed) {
+    PartitionState present = state;
+    boolean hasDelivery = present != null && present.options().store().hasDelivery();
+    return floor.attachTo(hasDelivery ? new UnexpiredView(view, passed.millis()) : view);
   }
 
   @Override
@@ -342,6 +352,8 @@ public final class TimelineStateMachine implements StateMachine {
       }
       changes.finish();
       context.conversations().noteAppends();
+      Expiries.schedule(context);
+      OwedNotices.follow(context);
     }
     return results;
   }
@@ -487,6 +499,7 @@ public final class TimelineStateMachine implements StateMachine {
     if (put.ofMembership()) {
       Message before = present == null ? null : Message.parseFrom(present.value());
       value = ProtoFormat.encode(MembershipRecords.written(before, Message.parseFrom(value)));
+      MembershipRecords.noteFieldsChanged(context.out, put.timeline());
     }
     MetaRecord meta = context.putNextMeta(put.timeline(), present, value);
     return new PutMetaResult.Done(meta.revision(), meta.version(), context.stamp);

@@ -130,6 +130,7 @@
  *            value format u8 | time i64 | throughSequenceId i64 | indexOffset i64                 (little-endian)
  *            key 06; from cluster version 0.6 on
  *            value format u8 | id i64, the highest time id, if identifiers have several fields    (little-endian)
+ *            key 31; from cluster version 0.6 on; empty, once a conversation has had an expiry
  *            key 20
  *            value format u8 | salt bytes | appliedTime i64, of the last erasure                  (little-endian)
  *            key 21 | hash of an erased identifier or prefix

@@ -1,11 +1,14 @@
 package io.tideline.server.courier;
 
+import com.google.common.collect.Sets;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.server.command.delivery.ConversationRecords;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,6 +58,9 @@ final class Conversation {
   /** The entries after those of {@link #due}, through this id, are reactions that wait. */
   private long heldThrough;
 
+  /** Members who were erased, and are about to leave the roster. */
+  private Set<NamedMember> erased = Set.of();
+
   boolean isEvicted;
 
   Conversation(Source source, ByteString name, Due due, Step step) throws IOException {
@@ -99,8 +105,9 @@ final class Conversation {
       }
     }
     legs.removeIf(leg -> leg instanceof MembershipLeg && !leg.isBusy && !leg.isReady());
+    boolean keepsLegs = due.goal().covers(next.goal().withDelivered(0).withoutNotices());
     due = next;
-    if (!hasOnlyEntries) {
+    if (!keepsLegs) {
       findLegs(step);
     }
     return true;
@@ -119,6 +126,41 @@ final class Conversation {
   private boolean leavesCopiesAlone(Due next, long after, Step step) throws IOException {
     Stretch stretch = Stretch.read(step.view(source), key, next, after, TO_FIRST_MESSAGE);
     return stretch.through() == next.lastId() && stretch.leavesCopiesAlone();
+  }
+
+  /** Takes erased users off the roster. */
+  void forget(List<NamedMember> members) {
+    erased = Sets.union(erased, Set.copyOf(members)).immutableCopy();
+    source.settlements.forget(name, members);
+  }
+
+  /**
+   * The commands that tell members how it stands.
+   *
+   * @param members as the step's view has them
+   */
+  List<DeliveryWrite> notices(List<NamedMember> members, Step step) throws IOException {
+    if (!source.route.hasNotices()
+        && due.state().getNoticeVersion() == 0
+        && due.goal().noticeVersion() == 0) {
+      return List.of();
+    }
+    return writes.notices(
+        step.view(source),
+        erased.isEmpty() ? members : members.stream().filter(it -> !erased.contains(it)).toList(),
+        step.timeMillis);
+  }
+
+  /** Which records hold the members with an id above this one. */
+  MemberPage.Of membersAfter(long id, Step step) throws IOException {
+    if (!due.state().hasActive() || due.state().getActive().hasNextUser()) {
+      return MemberPage.Of.ALL;
+    }
+    return ConversationRecords.state(step.view(source), key)
+            .filter(now -> now.hasActive() && now.getActive().getLeftThrough() <= id)
+            .isPresent()
+        ? MemberPage.Of.ACTIVE
+        : MemberPage.Of.ALL;
   }
 
   void sentReactions(Step step) {
@@ -177,7 +219,11 @@ final class Conversation {
     if (first.rest() == null) {
       members.forEach(
           (leg, all) ->
-              step.rosters.keep(leg, new MemberPage(all, null), due.state().getMembersVersion()));
+              step.rosters.keep(
+                  leg,
+                  MemberPage.Of.ALL,
+                  new MemberPage(all, null),
+                  due.state().getMembersVersion()));
       return;
     }
     byte[] user = first.rest().start();

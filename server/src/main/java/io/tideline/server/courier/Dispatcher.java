@@ -39,6 +39,7 @@ final class Dispatcher implements ChangeListener {
   private final Residents residents;
   private final Intake intake = new Intake();
   private final Map<Long, Source> sources = new ConcurrentHashMap<>();
+  private final Map<Long, FieldRelay> relays = new ConcurrentHashMap<>();
   private final Map<String, LongAdder> sentRows = new ConcurrentHashMap<>();
 
   private Lanes lanes;
@@ -67,6 +68,10 @@ final class Dispatcher implements ChangeListener {
 
   @Override
   public void applied(long partitionId, List<Command> commands) {
+    FieldRelay relay = relays.get(partitionId);
+    if (relay != null) {
+      relay.applied(commands);
+    }
     Source source = sources.get(partitionId);
     if (source == null || commands.isEmpty()) {
       return; // A new source begins with a walk.
@@ -123,6 +128,7 @@ final class Dispatcher implements ChangeListener {
       } catch (RuntimeException defect) {
         LOG.error("delivery has failed, and starts again from what is settled", defect);
         List.copyOf(sources.keySet()).forEach(id -> close(id, step));
+        relays.clear();
         lanes = new Lanes(scheduler);
         tickMillis = step.nowMillis + UNUSED_TICK_MILLIS;
         return UNUSED_TICK_MILLIS;
@@ -135,7 +141,8 @@ final class Dispatcher implements ChangeListener {
     if (ticks) {
       tickMillis = step.nowMillis + (routes.isEmpty() ? UNUSED_TICK_MILLIS : TICK_MILLIS);
       findSources(step);
-      sources.values().forEach(source -> source.releaseReactions(step));
+      sources.values().forEach(source -> source.tick(step));
+      tickRelays(step);
     }
     tasks.forEach(task -> task.accept(step));
     long next = Math.min(tickMillis, intake.takeIfDue(step));
@@ -204,6 +211,29 @@ final class Dispatcher implements ChangeListener {
       }
     }
     lost.forEach(id -> close(id, step));
+  }
+
+  private void tickRelays(Step step) {
+    Set<Long> led = new HashSet<>();
+    for (Route route : routes.values()) {
+      if (!route.isOpen() || !route.hasNotices()) {
+        continue;
+      }
+      for (PartitionDescriptor partition : route.membershipStore().partitions()) {
+        long term = cluster.ledTerm(partition.partitionId());
+        if (term != 0 && led.add(partition.partitionId())) {
+          relays
+              .compute(
+                  partition.partitionId(),
+                  (id, known) ->
+                      known != null && known.term == term && known.route.equals(route)
+                          ? known
+                          : new FieldRelay(id, term, route))
+              .tick(step);
+        }
+      }
+    }
+    relays.keySet().retainAll(led);
   }
 
   private void close(long partitionId, Step step) {

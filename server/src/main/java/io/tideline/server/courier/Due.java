@@ -34,7 +34,13 @@ record Due(DueWork work, ConversationState state, Progress goal, long entries) {
         work,
         state,
         new Progress(
-            last, work.getWithdrawThrough(), state.getMembersVersion(), work.getRecheckVersion()),
+            last,
+            work.getWithdrawThrough(),
+            state.getMembersVersion(),
+            work.getRecheckVersion(),
+            Math.max(
+                work.getNoticeVersion(),
+                work.getMovedCount() == 0 ? 0 : work.getMovedList().getLast().getVersion())),
         head == null ? 0 : Math.max(0, head.appendedCount() - work.getDeliveredCount()));
   }
 
@@ -57,7 +63,16 @@ record Due(DueWork work, ConversationState state, Progress goal, long entries) {
     return lastId() > work.getDeliveredThrough()
         || goal.withdrawn() != 0
         || goal.recheckVersion() != 0
+        || goal.noticeVersion() != 0
         || work.getHasUnpublished();
+  }
+
+  /** The time of the last retained entry through an id; 0 for none. */
+  static long timeThrough(ReadView view, byte[] conversation, long sequenceId) throws IOException {
+    try (RowCursor rows =
+        view.scan(conversation, Long.MIN_VALUE, sequenceId + 1, Direction.BACKWARD)) {
+      return rows.next() ? rows.timestampMillis() : 0;
+    }
   }
 
   /** The time of the first retained entry after an id. */

@@ -1,5 +1,6 @@
 package io.tideline.server.courier;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
@@ -7,21 +8,26 @@ import io.tideline.server.command.delivery.TaggedKeys;
 import io.tideline.server.command.format.RecordTables;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Some conversations of the table DUE, in key order.
  *
+ * @param expiries the next ones of conversations with or without work
  * @param next where the next page begins; null after the last
  */
-record DuePage(List<ByteString> conversations, @Nullable ByteString next) {
+record DuePage(
+    List<ByteString> conversations, Map<ByteString, Long> expiries, @Nullable ByteString next) {
   /** Takes some milliseconds to work through. */
   private static final int RECORDS_MAX = 500;
 
   /** An empty {@code from} stands for the first conversation. */
   static DuePage read(ReadView view, ByteString from) throws IOException {
     List<ByteString> found = new ArrayList<>();
+    Map<ByteString, Long> expiries = new LinkedHashMap<>();
     try (RecordCursor records =
         view.records(RecordTables.DUE, from.isEmpty() ? null : from.toByteArray(), null)) {
       for (int count = 1; records.next(); count++) {
@@ -29,12 +35,15 @@ record DuePage(List<ByteString> conversations, @Nullable ByteString next) {
         byte[] conversation = TaggedKeys.timeline(key);
         if (conversation.length == key.length) {
           found.add(ByteString.copyFrom(conversation));
+        } else if (TaggedKeys.isNextExpiry(conversation, key)) {
+          expiries.put(ByteString.copyFrom(conversation), Longs.fromByteArray(records.value()));
         }
         if (count == RECORDS_MAX) {
-          return new DuePage(found, ByteString.copyFrom(TaggedKeys.membersEnd(conversation)));
+          return new DuePage(
+              found, expiries, ByteString.copyFrom(TaggedKeys.membersEnd(conversation)));
         }
       }
     }
-    return new DuePage(found, null);
+    return new DuePage(found, expiries, null);
   }
 }

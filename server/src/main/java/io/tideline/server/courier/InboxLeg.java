@@ -1,33 +1,29 @@
 package io.tideline.server.courier;
 
 import com.google.protobuf.ByteString;
-import io.tideline.manager.StoreDescriptor;
+import io.tideline.lsm.ReadView;
 import io.tideline.proto.internal.v1.CopyWithdrawal;
 import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.DeliveryWrite;
-import io.tideline.proto.internal.v1.InboxAppend;
 import io.tideline.proto.internal.v1.InboxBehind;
 import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.internal.v1.MovedCursor;
 import io.tideline.proto.internal.v1.NamedMember;
-import io.tideline.proto.v1.OriginKind;
-import io.tideline.server.command.ChangeIndex;
-import io.tideline.server.command.IdFloor;
+import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.command.delivery.MemberNotices;
 import io.tideline.server.command.delivery.MemberPeriods;
 import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings a conversation to the inboxes of one partition. A round has up to three passes over the
+ * Brings a conversation to the inboxes of one partition. A round has up to four passes over the
  * members, each page by page.
  *
  * <p>Invariant: a withdrawal counts only after the inbox's mark has passed the copy. In the other
@@ -41,6 +37,9 @@ final class InboxLeg extends Leg {
   private static final int TURN_ITEMS_MAX = 256;
   private static final int TURN_ROWS_MAX = 4_000;
 
+  /** Former members in a page that are worth an index of the others. */
+  private static final int FORMER_MEMBERS_MIN = 32;
+
   private static final long NOT_BEHIND = Long.MAX_VALUE;
 
   private enum Pass {
@@ -48,18 +47,12 @@ final class InboxLeg extends Leg {
     ENTRIES,
     /** Withdraws the copies of trimmed entries. */
     TRIM,
-    /**
-     * Checks marks, has a large group followed, and tells those who return of the changes that they
-     * have missed. Or it clears the inboxes of a closed conversation.
-     */
-    MEMBERS
-  }
+    /** See {@link MemberTurn}. */
+    MEMBERS,
 
-  /**
-   * @param missedThrough the last CHANGE entry of an absence that has ended; 0 if a later row tells
-   *     of it, or there is none
-   */
-  private record Check(long mark, boolean follows, long missedThrough) {}
+    /** Tells of cursors, meta, trims and TTLs. */
+    NOTICES
+  }
 
   private final boolean isForerunner;
   private @Nullable InboxLeg forerunner;
@@ -135,11 +128,15 @@ final class InboxLeg extends Leg {
       round = isClosed ? conversation.due() : Objects.requireNonNull(nextRound());
       roundMillis = step.nowMillis;
       begin(round.state().getClosed() && rechecks(round) ? Pass.MEMBERS : Pass.ENTRIES);
+      if (pass == Pass.ENTRIES && position >= round.lastId()) {
+        passAfter(round).ifPresent(this::begin); // An empty turn would miss the lane's batch.
+      }
     }
     switch (pass) {
       case ENTRIES -> planEntries(step, round);
       case TRIM -> planTrim(step, round);
       case MEMBERS -> planMembers(step, round);
+      case NOTICES -> planNotices(step, round);
     }
   }
 
@@ -149,7 +146,7 @@ final class InboxLeg extends Leg {
       return;
     }
     boolean copies = position < due.largeAfter();
-    List<NamedMember> members = copies ? members(step) : List.of();
+    List<NamedMember> members = copies ? members(position, step) : List.of();
     Stretch stretch =
         Stretch.read(
             step.view(conversation.source),
@@ -159,15 +156,15 @@ final class InboxLeg extends Leg {
             limits(step, due, members));
     turnThrough = stretch.through();
     if (!stretch.withdrawn().isEmpty()) {
-      members = copies ? members : members(step);
-      NavigableSet<Long> ids = stretch.withdrawn().navigableKeySet();
-      withdrawal =
-          conversation.writes.withdrawal(
-              mayHaveCopies(members, ids.first() - 1, ids.last()),
-              CopyWithdrawal.newBuilder()
-                  .addAllSequenceIds(ids)
-                  .setFromTimeMs(Collections.min(stretch.withdrawn().values())),
-              due);
+      members = members(Math.min(position, stretch.withdrawn().firstKey() - 1), step);
+      withdrawal = new ArrayList<>();
+      for (CopyWithdrawal.Builder search :
+          stretch.searches(conversation.source.route.hasNotices())) {
+        List<Long> ids = search.getSequenceIdsList();
+        withdrawal.addAll(
+            conversation.writes.withdrawal(
+                mayHaveCopies(members, ids.getFirst() - 1, ids.getLast()), search, due));
+      }
     } else if (copies && !stretch.rows().isEmpty() && stretch.leavesCopiesAlone()) {
       conversation.sentReactions(step);
     }
@@ -183,7 +180,12 @@ final class InboxLeg extends Leg {
   private Stretch.Limits limits(Step step, Due due, List<NamedMember> members) {
     int receivers = 1;
     for (NamedMember member : members) {
-      receivers += Turn.lastId(member.getState()) > position ? 1 : 0;
+      receivers += MemberIds.lastId(member.getState()) > position ? 1 : 0;
+    }
+    if (members.size() - receivers + 1 >= SmallLimit.FORMER_MEMBERS.or(FORMER_MEMBERS_MIN)
+        && !due.state().hasActive()
+        && conversation.source.route.hasNotices()) {
+      conversation.source.settlements.indexMembers(conversation.name);
     }
     long inboxTtl = conversation.source.route.inboxStore().options().getTtlMs();
     return new Stretch.Limits(
@@ -196,7 +198,7 @@ final class InboxLeg extends Leg {
     long through = Math.min(due.goal().withdrawn(), due.copiesThrough());
     outbox.addAll(
         conversation.writes.withdrawal(
-            mayHaveCopies(members(step), done.withdrawn(), through),
+            mayHaveCopies(members(done.withdrawn(), step), done.withdrawn(), through),
             CopyWithdrawal.newBuilder()
                 .setThrough(through)
                 .setFromTimeMs(due.work().getWithdrawFromTimeMs()),
@@ -228,82 +230,68 @@ final class InboxLeg extends Leg {
             page,
             MemberPage.MEMBERS_MAX);
     nextPage = read.rest();
-    Writes writes = conversation.writes;
-    if (due.state().getClosed()) {
-      List<ByteString> all = read.members().stream().map(NamedMember::getUser).toList();
-      outbox.addAll(
-          writes.withdrawal(
-              all, CopyWithdrawal.newBuilder().setDeleteAll(true).setThrough(due.lastId()), due));
-      return;
-    }
-    Map<Check, List<ByteString>> checks = new LinkedHashMap<>();
-    boolean checksMarks = rechecks || due.state().hasLargeAfter();
-    for (NamedMember member : read.members()) {
-      if (rechecks || member.getState().getVersion() > done.membersVersion()) {
-        Check check = checkOf(member.getState(), step, due);
-        if (check.follows || check.missedThrough > 0 || (checksMarks && check.mark > 0)) {
-          checks.computeIfAbsent(check, _ -> new ArrayList<>()).add(member.getUser());
-        }
-      }
-    }
-    // An inbox skips what is older than its erasure.
-    long joinedMillis =
-        read.members().stream().mapToLong(it -> it.getState().getJoinTimeMs()).max().orElse(0);
-    long rowMillis = Math.max(step.timeMillis, joinedMillis);
-    // A device may have listed a new membership store before it was filled.
-    StoreDescriptor memberships = writes.route().memberships();
-    long epoch =
-        Math.max(
-            IdFloor.read(step.view(conversation.source)).timeMillis(),
-            memberships == null ? 0 : memberships.createTimeMillis());
-    checks.forEach(
-        (check, some) -> {
-          InboxAppend.Builder append =
-              InboxAppend.newBuilder().setPrevious(check.mark).setThrough(check.mark);
-          if (check.follows) {
-            append
-                .setFollowEpoch(epoch)
-                .setFollow(
-                    writes.item(
-                        writes
-                            .origin(due.largeAfter(), rowMillis)
-                            .setKind(OriginKind.ORIGIN_KIND_FOLLOW)));
-          } else if (check.missedThrough > 0) {
-            // A recall may have moved the mark to this id, so the inbox would skip an item.
-            append
-                .setFollowEpoch(Long.MIN_VALUE + check.missedThrough)
-                .setFollow(
-                    writes.item(
-                        writes
-                            .origin(check.missedThrough, rowMillis)
-                            .setKind(OriginKind.ORIGIN_KIND_CHANGES)));
-          }
-          outbox.addAll(writes.appends(some, append));
-        });
+    List<NamedMember> members =
+        read.members().stream()
+            .filter(
+                it ->
+                    rechecks
+                        || due.state().getClosed()
+                        || it.getState().getVersion() > done.membersVersion())
+            .toList();
+    outbox.addAll(new MemberTurn(conversation, due, rechecks, step).commands(members));
   }
 
-  private Check checkOf(MemberState member, Step step, Due due) throws IOException {
-    long mark = MemberIds.lastOwed(member, Math.min(due.lastId(), due.largeAfter()));
-    boolean follows = Turn.lastId(member) > due.largeAfter();
-    long joinedAfter = member.getPeriodsList().getLast().getAfter();
-    if (follows || member.getPeriodsCount() == 1 || joinedAfter > due.lastId()) {
-      return new Check(mark, follows, 0);
+  private void planNotices(Step step, Due due) throws IOException {
+    ReadView view = step.view(conversation.source);
+    List<NamedMember> members = new ArrayList<>();
+    if (done.noticeVersion() < due.work().getNoticeVersion()) {
+      long after = due.work().getNoticeAfter();
+      MemberPage read =
+          MemberPage.read(
+              view,
+              conversation.membersAfter(after, step),
+              conversation.key,
+              page,
+              MemberPage.MEMBERS_MAX);
+      nextPage = read.rest();
+      read.members().stream()
+          .filter(
+              it ->
+                  MemberIds.lastId(it.getState()) > after
+                      && !MemberNotices.readsDirectly(it.getState(), due.state()))
+          .forEach(members::add);
     }
-    long changed =
-        ChangeIndex.read(step.view(conversation.source), conversation.key).lastThrough(joinedAfter);
-    return new Check(mark, false, changed > mark ? changed : 0);
+    for (MovedCursor moved : due.work().getMovedList()) {
+      if (nextPage == null && isOwed(moved)) {
+        ConversationRecords.member(view, conversation.key, moved.getUser().toByteArray())
+            .ifPresent(
+                state ->
+                    members.add(
+                        NamedMember.newBuilder().setUser(moved.getUser()).setState(state).build()));
+      }
+    }
+    outbox.addAll(conversation.notices(members, step));
+  }
+
+  private boolean isOwed(MovedCursor moved) {
+    return moved.getVersion() > done.noticeVersion()
+        && users.contains(moved.getUser().toByteArray());
   }
 
   private boolean rechecks(Due due) {
     return done.recheckVersion() < due.goal().recheckVersion();
   }
 
-  /** A later roster than the round's does as well: who got an id never changes. */
-  private List<NamedMember> members(Step step) throws IOException {
+  /**
+   * At least those with an id above this one. A later roster than the round's does as well: who got
+   * an id never changes.
+   */
+  private List<NamedMember> members(long after, Step step) throws IOException {
     MemberPage read =
         step.rosters.page(
             step.view(conversation.source),
             this,
+            conversation.membersAfter(after, step),
             page,
             conversation.due().state().getMembersVersion());
     if (read.rest() != null) {
@@ -354,22 +342,43 @@ final class InboxLeg extends Leg {
   }
 
   private void endPage(Due due) {
-    Progress goal = due.goal();
     if (nextPage != null) {
       beginPage(nextPage);
-    } else if (pass == Pass.ENTRIES
-        && done.withdrawn() < Math.min(goal.withdrawn(), due.copiesThrough())) {
-      begin(Pass.TRIM);
-    } else if (pass != Pass.MEMBERS
-        && !isForerunner
-        && (rechecks(due)
-            || (due.work().getHasUnpublished() && done.membersVersion() < goal.membersVersion()))) {
-      begin(Pass.MEMBERS);
+      return;
+    }
+    Optional<Pass> next = passAfter(due);
+    if (next.isPresent()) {
+      begin(next.get());
     } else {
-      done = done.max(goal);
+      done = done.max(due.goal());
       waitingSinceMillis = roundMillis;
       round = null;
     }
+  }
+
+  /** The next pass that has work. */
+  private Optional<Pass> passAfter(Due due) {
+    Progress goal = due.goal();
+    if (pass == Pass.ENTRIES
+        && done.withdrawn() < Math.min(goal.withdrawn(), due.copiesThrough())) {
+      return Optional.of(Pass.TRIM);
+    }
+    if (isForerunner || pass == Pass.NOTICES) {
+      return Optional.empty();
+    }
+    if (pass != Pass.MEMBERS
+        && (rechecks(due)
+            || (due.work().getHasUnpublished() && done.membersVersion() < goal.membersVersion()))) {
+      return Optional.of(Pass.MEMBERS);
+    }
+    // A recheck has told all members.
+    boolean owesNotices =
+        done.noticeVersion() < goal.noticeVersion()
+            && !rechecks(due)
+            && !due.state().getClosed()
+            && (done.noticeVersion() < due.work().getNoticeVersion()
+                || due.work().getMovedList().stream().anyMatch(this::isOwed));
+    return owesNotices ? Optional.of(Pass.NOTICES) : Optional.empty();
   }
 
   private void begin(Pass next) {

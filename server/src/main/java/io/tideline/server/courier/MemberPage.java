@@ -25,9 +25,15 @@ record MemberPage(List<NamedMember> members, @Nullable UserRange rest) {
   /** Long names and many periods end a page earlier. */
   private static final int BYTES_MAX = 128 << 10;
 
+  private static final byte[] ABOVE_ALL_USERS = {(byte) 0xFF};
+
   /** Which members are read. */
   enum Of {
     ALL(RecordTables.TAGGED),
+
+    /** Without most former members; see {@link Conversation#membersAfter}. */
+    ACTIVE(RecordTables.TAGGED),
+
     UNPUBLISHED(RecordTables.DUE);
 
     private final int table;
@@ -35,18 +41,21 @@ record MemberPage(List<NamedMember> members, @Nullable UserRange rest) {
     Of(int table) {
       this.table = table;
     }
+
+    private byte[] key(byte[] conversation, byte[] user) {
+      return this == ACTIVE
+          ? TaggedKeys.activeMember(conversation, user)
+          : TaggedKeys.member(conversation, user);
+    }
   }
 
   static MemberPage read(ReadView view, Of which, byte[] conversation, UserRange users, int limit)
       throws IOException {
-    byte[] end =
-        users.end().length == 0
-            ? TaggedKeys.membersEnd(conversation)
-            : TaggedKeys.member(conversation, users.end());
+    byte[] end = which.key(conversation, users.end().length == 0 ? ABOVE_ALL_USERS : users.end());
     List<NamedMember> members = new ArrayList<>();
     int bytes = 0;
     try (RecordCursor records =
-        view.records(which.table, TaggedKeys.member(conversation, users.start()), end)) {
+        view.records(which.table, which.key(conversation, users.start()), end)) {
       while (records.next()) {
         byte[] user = TaggedKeys.user(conversation, records.key());
         if (members.size() == SmallLimit.PAGE_MEMBERS.or(limit) || bytes >= BYTES_MAX) {

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes the membership records of changed members, and of all members for a recheck. */
 final class MembershipLeg extends Leg {
-  /** Entries and withdrawals are not its business. */
-  private static final Progress START = new Progress(Long.MAX_VALUE, Long.MAX_VALUE, 0, 0);
+  /** Entries, withdrawals and notices are not its business. */
+  private static final Progress START =
+      new Progress(Long.MAX_VALUE, Long.MAX_VALUE, 0, 0, Long.MAX_VALUE);
 
   private @Nullable Due round;
   private @Nullable Due published;
@@ -67,8 +68,7 @@ final class MembershipLeg extends Leg {
   void answered(DeliveryWrite write, DeliveryOutcome outcome) {
     if (outcome.getErasedUsersCount() > 0) {
       Set<ByteString> erased = new HashSet<>(outcome.getErasedUsersList());
-      conversation.source.settlements.forget(
-          conversation.name,
+      conversation.forget(
           write.getPublish().getMembersList().stream()
               .filter(it -> erased.contains(it.getUser()))
               .toList());

@@ -35,12 +35,17 @@ final class News {
         case Command.ReplaceEntry it -> add(it.timeline());
         case Command.UpdateFields it -> add(it.timeline());
         case Command.DeleteEntry it -> add(it.timeline());
+        case Command.PutMeta it -> add(it.timeline());
+        case Command.DeleteMeta it -> add(it.timeline());
+        case Command.CommitCursors it -> it.moves().forEach(move -> add(move.timeline()));
+        case Command.SetCursors it -> it.moves().forEach(move -> add(move.timeline()));
+        case Command.RemoveCursors it -> it.timelines().forEach(this::add);
         case Command.Trim it -> add(it.timeline());
         case Command.DeleteTimeline it -> add(it.timeline());
         case Command.Load it -> it.pieces().forEach(piece -> add(piece.timeline()));
         case Command.WriteConversation(ConversationWrite it) when !it.hasSettle() ->
             add(it.getConversation().toByteArray());
-        default -> {} // It changes neither entries nor members.
+        default -> {} // It changes no conversation.
       }
     }
     return wasEmpty && !conversations.isEmpty();

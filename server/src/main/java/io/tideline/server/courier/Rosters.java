@@ -15,40 +15,41 @@ final class Rosters {
   private static final int MEMBER_BYTES = 200;
   private static final int PERIOD_BYTES = 56;
 
-  private record Cached(long version, MemberPage page, long bytes) {}
+  private record Cached(MemberPage.Of which, long version, MemberPage page, long bytes) {}
 
   private final LinkedHashMap<Leg, Cached> pages = new LinkedHashMap<>(16, 0.75f, true);
   private long bytes;
 
   /** The members as of this version of them, or a later one. */
-  MemberPage page(ReadView view, Leg leg, UserRange users, long version) throws IOException {
+  MemberPage page(ReadView view, Leg leg, MemberPage.Of which, UserRange users, long version)
+      throws IOException {
     // The page of a narrower range does not know whether the leg has more members.
     boolean isFirst =
         Arrays.equals(users.start(), leg.users.start())
             && Arrays.equals(users.end(), leg.users.end());
     Cached cached = isFirst ? pages.get(leg) : null;
-    if (cached != null && cached.version >= version) {
+    if (cached != null && cached.which == which && cached.version >= version) {
       return cached.page;
     }
     MemberPage page =
-        MemberPage.read(
-            view, MemberPage.Of.ALL, leg.conversation.key, users, MemberPage.MEMBERS_MAX);
+        MemberPage.read(view, which, leg.conversation.key, users, MemberPage.MEMBERS_MAX);
     if (isFirst) {
-      keep(leg, page, version);
+      keep(leg, which, page, version);
     }
     return page;
   }
 
-  void keep(Leg leg, MemberPage page, long version) {
+  void keep(Leg leg, MemberPage.Of which, MemberPage page, long version) {
     remove(leg);
     long size = 0;
     for (NamedMember member : page.members()) {
       size +=
           MEMBER_BYTES
               + member.getUser().size()
-              + (long) PERIOD_BYTES * member.getState().getPeriodsCount();
+              + (long) PERIOD_BYTES
+                  * (member.getState().getPeriodsCount() + member.getState().getHiddenCount());
     }
-    pages.put(leg, new Cached(version, page, size));
+    pages.put(leg, new Cached(which, version, page, size));
     bytes += size;
     while (bytes > BYTES_MAX) {
       bytes -= pages.pollFirstEntry().getValue().bytes;

@@ -1,5 +1,6 @@
 package io.tideline.server.courier;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.IdentifierField;
@@ -51,6 +52,20 @@ record Route(
     return inboxes != null && memberships != null;
   }
 
+  /** Whether the cluster has the commands and fields of version 0.6. */
+  boolean hasNotices() {
+    return store.facts().getClusterVersion() >= ClusterVersion.V0_6.number();
+  }
+
+  /** Whether the walk has to watch a conversation's TTL, because no record has its next expiry. */
+  boolean polls(Due due) {
+    return due.state().getTtlMs() > 0 && !hasNotices();
+  }
+
+  String senderField() {
+    return store.options().getDelivery().getSenderField();
+  }
+
   /** Why it is not open. */
   String problem() {
     DeliveryOptions options = store.options().getDelivery();
@@ -77,6 +92,7 @@ record Route(
   /** Whether work that was planned for this route holds for the other. */
   boolean isLike(Route other) {
     return store.options().equals(other.store.options())
+        && hasNotices() == other.hasNotices()
         && isLike(inboxes, other.inboxes)
         && isLike(memberships, other.memberships);
   }

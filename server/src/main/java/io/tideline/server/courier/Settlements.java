@@ -22,6 +22,7 @@ final class Settlements {
   private final long partitionId;
   private final LinkedHashMap<ByteString, Progress> settled = new LinkedHashMap<>();
   private final LinkedHashSet<ByteString> expired = new LinkedHashSet<>();
+  private final LinkedHashSet<ByteString> unindexed = new LinkedHashSet<>();
 
   /** They go first: after a settlement, nothing would tell of these users again. */
   private final LinkedHashSet<ConversationWrite> forgotten = new LinkedHashSet<>();
@@ -29,6 +30,10 @@ final class Settlements {
   private boolean isInFlight;
   private boolean isUrgent;
   private boolean hasFailed;
+
+  /** Whether the last write has indexed members. That takes turns with the rest. */
+  private boolean hasIndexed;
+
   private long dueMillis = Long.MIN_VALUE;
 
   Settlements(long partitionId) {
@@ -53,6 +58,13 @@ final class Settlements {
     isUrgent = true;
   }
 
+  void indexMembers(ByteString conversation) {
+    if (unindexed.size() < WAITING_MAX) {
+      unindexed.add(conversation);
+    }
+    isUrgent = true;
+  }
+
   void forget(ByteString conversation, List<NamedMember> members) {
     forgotten.add(
         to(conversation).setForget(MemberList.newBuilder().addAllMembers(members)).build());
@@ -60,7 +72,7 @@ final class Settlements {
   }
 
   private boolean isEmpty() {
-    return settled.isEmpty() && expired.isEmpty() && forgotten.isEmpty();
+    return settled.isEmpty() && expired.isEmpty() && forgotten.isEmpty() && unindexed.isEmpty();
   }
 
   void sendIfDue(Step step) {
@@ -81,6 +93,11 @@ final class Settlements {
   }
 
   private List<ConversationWrite> take() {
+    // Alone in its log entry: a full disk refuses it, but takes the others.
+    hasIndexed = !unindexed.isEmpty() && (!hasIndexed || (settled.isEmpty() && expired.isEmpty()));
+    if (hasIndexed) {
+      return List.of(to(unindexed.removeFirst()).setIndexMembers(true).build());
+    }
     List<ConversationWrite> writes = new ArrayList<>();
     for (int i = 0; i < COMMANDS_MAX && !settled.isEmpty(); i++) {
       Map.Entry<ByteString, Progress> next = settled.pollFirstEntry();

@@ -3,6 +3,7 @@ package io.tideline.server.courier;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.prefetch.Prefetch;
+import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.replica.Refusal;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -33,6 +34,7 @@ final class Source {
   final LongAdder sentRows;
   final News news = new News();
   final Settlements settlements;
+  final ExpiryQueue expiries = new ExpiryQueue();
   final Walk walk;
 
   /** Stands for this source in caches that outlive it. */
@@ -86,7 +88,16 @@ final class Source {
           name -> prefetch(name, step.cluster),
           name -> look(name, null, step));
     }
+    taken.conversations().forEach(name -> schedule(name, step));
     return taken.conversations().size();
+  }
+
+  private void schedule(ByteString name, Step step) {
+    try {
+      expiries.put(name, ExpiryRecords.next(step.view(this), name.toByteArray()), step);
+    } catch (IOException | RuntimeException e) {
+      failed(name, e, step);
+    }
   }
 
   /** A hint for {@link #look}. Any thread. */
@@ -143,8 +154,11 @@ final class Source {
   }
 
   void advance(Conversation conversation, Due due, Step step) throws IOException {
-    if (due.state().getTtlMs() > 0) {
+    if (route.polls(due)) {
       walk.keepPace();
+    }
+    if (due.state().getActive().hasNextUser()) {
+      settlements.indexMembers(conversation.name);
     }
     if (conversation.advanceTo(due, step)) {
       step.changed(conversation);
@@ -160,7 +174,9 @@ final class Source {
     holding.remove(conversation);
   }
 
-  void releaseReactions(Step step) {
+  /** Proposes expiry, and releases reactions. */
+  void tick(Step step) {
+    expiries.tick(this, step);
     for (Conversation conversation : List.copyOf(holding)) {
       if (!conversation.holdsReactions(step)) {
         holding.remove(conversation);

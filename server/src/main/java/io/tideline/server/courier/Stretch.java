@@ -3,16 +3,17 @@ package io.tideline.server.courier;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
+import io.tideline.proto.internal.v1.CopyWithdrawal;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
-import java.util.OptionalLong;
-import java.util.Set;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -20,15 +21,25 @@ import org.jspecify.annotations.Nullable;
  * The ids {@code (after, through]} of a conversation, read for one turn.
  *
  * @param rows ascending; without the messages that a large group does not copy
- * @param withdrawn the entries whose copies its changes outdate, each with a time that no copy is
- *     older than
+ * @param withdrawn the entries whose copies its changes outdate
  */
-record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Long> withdrawn) {
+record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Sent> withdrawn) {
   /** How many targets a CHANGES entry may name. */
   static final int TARGETS_MAX = 100;
 
   /** Bounds the time of a turn whose rows make few items. */
   private static final int SCANNED_MAX = 10_000;
+
+  /**
+   * Messages that are further apart are searched one by one, not with all the rows between them.
+   */
+  private static final long SEARCHED_GAP_MILLIS_MAX = 60_000;
+
+  /** Between which times a message was sent. */
+  record Sent(long fromMillis, long toMillis) {
+    /** Of a message with its own TTL, which inboxes only refer to. */
+    static final Sent WITHOUT_COPIES = new Sent(-1, -1);
+  }
 
   sealed interface Row {
     long id();
@@ -44,7 +55,8 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Long
   /**
    * @param removes whether the target was recalled or deleted
    */
-  record Change(long id, long timeMillis, long target, boolean removes) implements Row {}
+  record Change(long id, long timeMillis, long target, boolean removes, boolean isExpiry)
+      implements Row {}
 
   /**
    * A stretch ends with the row that reaches one of the limits.
@@ -61,7 +73,7 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Long
     boolean copies = after < due.largeAfter();
     long through = copies ? Math.min(due.lastId(), due.largeAfter()) : due.lastId();
     List<Row> rows = new ArrayList<>();
-    Set<Long> targets = new HashSet<>();
+    Map<Long, Change> targets = new HashMap<>();
     int messages = 0;
     long bytes = 0;
     try (RowCursor cursor = view.scan(conversation, after + 1, through + 1, Direction.FORWARD)) {
@@ -70,7 +82,7 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Long
           Change change = change(cursor);
           if (change.target <= due.copiesThrough()) {
             rows.add(change);
-            targets.add(change.target);
+            targets.put(change.target, change);
           }
         } else if (copies) {
           boolean isOld = cursor.timestampMillis() < limits.copiedFromMillis;
@@ -91,10 +103,10 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Long
         }
       }
     }
-    NavigableMap<Long, Long> withdrawn = new TreeMap<>();
-    for (long target : targets) {
-      outdatedSince(view, conversation, target, after)
-          .ifPresent(time -> withdrawn.put(target, time));
+    NavigableMap<Long, Sent> withdrawn = new TreeMap<>();
+    for (Change change : targets.values()) {
+      outdated(view, conversation, change, after)
+          .ifPresent(sent -> withdrawn.put(change.target, sent));
     }
     return new Stretch(after, through, rows, withdrawn);
   }
@@ -105,26 +117,54 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Long
         row.sequenceId(),
         row.timestampMillis(),
         entry.getTargetSequenceId(),
-        entry.getChangeType() != ChangeType.CHANGE_TYPE_UPDATED);
+        entry.getChangeType() != ChangeType.CHANGE_TYPE_UPDATED,
+        entry.getTargetExpired());
   }
 
   /**
-   * Empty if the target only got reactions. For one that is gone, the row before it gives the time.
+   * Empty if the target only got reactions. For one that is gone, its neighbours give the times.
    */
-  private static OptionalLong outdatedSince(
-      ReadView view, byte[] conversation, long target, long after) throws IOException {
-    try (RowCursor row = view.scan(conversation, Long.MIN_VALUE, target + 1, Direction.BACKWARD)) {
-      if (!row.next()) {
-        return OptionalLong.of(0);
-      }
-      if (row.sequenceId() == target) {
-        Entry entry = Entry.parseFrom(row.value());
-        if (!entry.getRecalled() && entry.getEditSequenceId() <= after) {
-          return OptionalLong.empty();
-        }
-      }
-      return OptionalLong.of(row.timestampMillis());
+  private static Optional<Sent> outdated(
+      ReadView view, byte[] conversation, Change change, long after) throws IOException {
+    if (change.isExpiry) {
+      return Optional.of(Sent.WITHOUT_COPIES);
     }
+    try (RowCursor row =
+        view.scan(conversation, change.target, change.target + 1, Direction.FORWARD)) {
+      if (row.next()) {
+        Entry entry = Entry.parseFrom(row.value());
+        return entry.getRecalled() || entry.getEditSequenceId() > after
+            ? Optional.of(new Sent(row.timestampMillis(), row.timestampMillis()))
+            : Optional.empty();
+      }
+    }
+    return Optional.of(
+        new Sent(
+            Due.timeThrough(view, conversation, change.target),
+            Due.timeAfter(view, conversation, change.target).orElse(change.timeMillis)));
+  }
+
+  /**
+   * The searches for the withdrawn copies, without their inboxes.
+   *
+   * @param areBounded whether they may end by time
+   */
+  List<CopyWithdrawal.Builder> searches(boolean areBounded) {
+    List<CopyWithdrawal.Builder> searches = new ArrayList<>();
+    withdrawn.forEach(
+        (id, sent) -> {
+          if (sent.equals(Sent.WITHOUT_COPIES)) {
+            return;
+          }
+          if (searches.isEmpty()
+              || (areBounded
+                  && sent.fromMillis - searches.getLast().getToTimeMs()
+                      > SEARCHED_GAP_MILLIS_MAX)) {
+            searches.add(CopyWithdrawal.newBuilder().setFromTimeMs(sent.fromMillis));
+          }
+          searches.getLast().addSequenceIds(id).setToTimeMs(areBounded ? sent.toMillis : 0);
+        });
+    return searches;
   }
 
   /** Whether it has no message to copy, and no copy to withdraw. */

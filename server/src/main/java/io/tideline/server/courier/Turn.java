@@ -60,7 +60,7 @@ final class Turn {
 
   private void divide(NamedMember member) {
     MemberState state = member.getState();
-    if (stretch.after() >= due.largeAfter() && lastId(state) > due.largeAfter()) {
+    if (stretch.after() >= due.largeAfter() && MemberIds.lastId(state) > due.largeAfter()) {
       return; // The user's devices read the group itself.
     }
     long floor = Math.max(stretch.after(), state.getAdoptedThrough());
@@ -156,11 +156,6 @@ final class Turn {
 
   private Origin.Builder origin(Stretch.Row row) {
     return writes.origin(row.id(), row.timeMillis());
-  }
-
-  /** The last id of a former member; {@link Long#MAX_VALUE} for a present one. */
-  static long lastId(MemberState member) {
-    return end(member.getPeriods(member.getPeriodsCount() - 1));
   }
 
   private static long end(MemberPeriod period) {

@@ -38,6 +38,10 @@ record UserRange(byte[] start, byte[] end) {
     return new UserRange(user, end);
   }
 
+  boolean contains(byte[] user) {
+    return Arrays.compareUnsigned(start, user) <= 0 && endsAfter(user);
+  }
+
   boolean overlaps(UserRange other) {
     return endsAfter(other.start) && other.endsAfter(start);
   }

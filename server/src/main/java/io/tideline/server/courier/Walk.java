@@ -8,8 +8,8 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
- * Goes round a partition's table DUE while that has records. It finds the work that is not in
- * memory, proposes expiry, and measures the backlog.
+ * Goes round a partition's table DUE while that has work. It finds the work and the expiries that
+ * are not in memory, and measures the backlog.
  */
 final class Walk {
   private static final long ROUND_PAUSE_MILLIS = 2_000;
@@ -101,6 +101,7 @@ final class Walk {
     dueMillis = step.nowMillis + PAGE_PAUSE_MILLIS;
     latestMillis = Long.MIN_VALUE;
     DuePage page = DuePage.read(step.view(source), from);
+    page.expiries().forEach((name, millis) -> source.expiries.put(name, millis, step));
     long before = source.admissions();
     for (ByteString name : page.conversations()) {
       goesOn = true;
@@ -151,7 +152,7 @@ final class Walk {
   private boolean visit(ByteString name, Step step) throws IOException {
     Conversation resident = source.resident(name);
     if (resident != null
-        && resident.due().state().getTtlMs() == 0
+        && !source.route.polls(resident.due())
         && source.settlements.willSettle(name)) {
       counted.add(resident.due(), resident.status(), step.nowMillis);
       return true;
@@ -159,7 +160,7 @@ final class Walk {
     ReadView view = step.view(source);
     byte[] key = name.toByteArray();
     Due due = Objects.requireNonNull(Due.read(view, key));
-    long ttl = due.state().getTtlMs();
+    long ttl = source.route.polls(due) ? due.state().getTtlMs() : 0;
     isNeeded |= ttl > 0;
     OptionalLong oldest = ttl > 0 ? Due.timeAfter(view, key, 0) : OptionalLong.empty();
     if (oldest.isPresent() && oldest.getAsLong() < step.expiredBefore(ttl)) {

@@ -3,6 +3,7 @@ package io.tideline.server.courier;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tideline.lsm.ReadView;
 import io.tideline.proto.internal.v1.CopyWithdrawal;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.InboxAppend;
@@ -14,6 +15,10 @@ import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.IdFloor;
+import io.tideline.server.command.delivery.DeliveryWrites;
+import io.tideline.server.command.delivery.InboxRows;
+import io.tideline.server.command.delivery.MemberNotices;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +31,9 @@ record Writes(Route route, ByteString conversation) {
   /** What a row or a record takes beside its key and value. */
   private static final int ROW_BYTES = 64;
 
+  /** Of one record for each user of a command. A notice writes several. */
+  private static final int NOTICE_BYTES_MAX = 64 << 10;
+
   Origin.Builder origin(long sequenceId, long timeMillis) {
     return Origin.newBuilder()
         .setConversation(conversation)
@@ -35,22 +43,26 @@ record Writes(Route route, ByteString conversation) {
 
   /** An item without content. */
   InboxItem item(Origin.Builder origin) {
-    return item(origin, route.rows().withoutContent(origin.build()));
+    return item(origin, route.rows().withoutContent(origin.build()))
+        .setOnlyChanges(route.hasNotices() && origin.getKind() == OriginKind.ORIGIN_KIND_CHANGES)
+        .build();
   }
 
   /** The item for a message with this row value. */
   InboxItem copy(Origin.Builder origin, byte[] stored) throws IOException {
     return item(
-        origin,
-        route.rows().ofMessage(stored, origin.setKind(OriginKind.ORIGIN_KIND_COPY).build()));
+            origin,
+            route.rows().ofMessage(stored, origin.setKind(OriginKind.ORIGIN_KIND_COPY).build()))
+        .setSender(
+            route.hasNotices() ? InboxRows.senderOf(stored, route.senderField()) : ByteString.EMPTY)
+        .build();
   }
 
-  private static InboxItem item(Origin.Builder origin, byte[] row) {
+  private static InboxItem.Builder item(Origin.Builder origin, byte[] row) {
     return InboxItem.newBuilder()
         .setSequenceId(origin.getSequenceId())
         .setTimeMs(origin.getAppendTimeMs())
-        .setEntry(UnsafeByteOperations.unsafeWrap(row))
-        .build();
+        .setEntry(UnsafeByteOperations.unsafeWrap(row));
   }
 
   /** A MONOTONIC inbox takes one row from each command, so there the items form a chain. */
@@ -95,11 +107,29 @@ record Writes(Route route, ByteString conversation) {
     return users.isEmpty() ? List.of() : List.of(write().setWithdraw(what).build());
   }
 
+  List<DeliveryWrite> notices(ReadView view, List<NamedMember> members, long nowMillis)
+      throws IOException {
+    if (members.isEmpty()) {
+      return List.of();
+    }
+    MemberNotices notices =
+        new MemberNotices(view, conversation.toByteArray(), route.senderField());
+    List<DeliveryWrite> commands = new ArrayList<>();
+    for (List<NamedMember> some :
+        Lists.partition(members, NOTICE_BYTES_MAX / (ROW_BYTES + conversation.size()))) {
+      commands.add(
+          write()
+              .setNotify(notices.of(some, nowMillis).setVersion(IdFloor.versionOf(view)))
+              .build());
+    }
+    return commands;
+  }
+
   DeliveryWrite publication(List<NamedMember> members) {
     return write().setPublish(MemberList.newBuilder().addAllMembers(members)).build();
   }
 
-  private DeliveryWrite.Builder write() {
+  DeliveryWrite.Builder write() {
     return DeliveryWrite.newBuilder()
         .setDeliveryId(route.store().options().getDeliveryId())
         .setConversation(conversation);
@@ -113,6 +143,9 @@ record Writes(Route route, ByteString conversation) {
 
   /** About how many bytes a command writes. */
   static long writtenBytes(DeliveryWrite write) {
+    if (write.hasNotify()) {
+      return DeliveryWrites.writtenBytes(write);
+    }
     InboxAppend append = write.getAppend();
     return write.hasAppend()
         ? append.getUsersCount() * bytesPerUser(append, append.getUsersList())

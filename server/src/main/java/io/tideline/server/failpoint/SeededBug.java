@@ -18,6 +18,9 @@ public enum SeededBug {
   SWEPT_CHANGE_MISSED,
   /** An erased user's reactions stay. */
   ERASURE_KEEPS_REACTIONS,
+
+  /** A moved cursor tells no device. */
+  NOTICE_LOST,
   /** A change stream skips an event if its page has ended within a log entry. */
   RESUMED_CHANGES_SKIP_ONE,
   /** A read barrier also confirms the group's next read. */

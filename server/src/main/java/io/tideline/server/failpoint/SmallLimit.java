@@ -19,6 +19,20 @@ public enum SmallLimit {
   KEPT_CHANGES,
   /** Rows that one read for a device looks at. */
   DEVICE_ROWS,
+
+  /** A user's conversations without sorted records in their index. */
+  HOT_MARKS,
+
+  /** Moved cursors that a conversation names for delivery. */
+  MOVED_CURSORS,
+
+  /**
+   * Former members that delivery passes before it asks for an index, and that one command indexes.
+   */
+  FORMER_MEMBERS,
+
+  /** Messages that one log entry deletes by their TTL. */
+  EXPIRED_MESSAGES,
   /** Conversations in one step of a device's fall-back. */
   FALL_BACK_CONVERSATIONS;
 

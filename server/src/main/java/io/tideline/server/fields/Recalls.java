@@ -27,6 +27,7 @@ public final class Recalls {
         Entry.newBuilder()
             .setKind(present.getKind())
             .setRevision(present.getRevision() + 1)
+            .setTtlMs(present.getTtlMs())
             .setRecalled(true);
     if (kept.getFieldsCount() > 0) {
       recalled.setMessage(kept).setEditSequenceId(present.getEditSequenceId());

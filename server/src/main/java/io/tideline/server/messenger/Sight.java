@@ -54,6 +54,25 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
 
   /** The ids {@code (after, through]}; there may be none. */
   public record Range(long after, long through) {
+
+    /** Null unless it is a {@link #text}. */
+    public static @Nullable Range parse(String text) {
+      Matcher bounds = EARLIER.matcher(text);
+      boolean matches = bounds.matches();
+      Long from = matches ? Longs.tryParse(bounds.group(1)) : null;
+      Long to = matches ? Longs.tryParse(bounds.group(2)) : null;
+      return from == null || to == null ? null : new Range(from, to);
+    }
+
+    /** As a membership record has it. */
+    public String text() {
+      return after + "-" + through;
+    }
+
+    public MemberPeriod toPeriod() {
+      return MemberPeriod.newBuilder().setAfter(after).setThrough(through).build();
+    }
+
     public long start() {
       return after + 1;
     }
@@ -69,12 +88,29 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
     this(ranges, isMember, isWhole, ranges);
   }
 
-  /**
-   * What a present or former member sees: their periods and their history. History is never unread,
-   * and nothing is once they have left.
-   */
+  /** What a present or former member sees: what they are {@link #granted}, and have not hidden. */
   public static Sight of(MemberState member) {
-    if (member.getPeriodsCount() == 0) {
+    return member.getHiddenCount() == 0
+        ? granted(member)
+        : granted(member).without(rangesOf(member.getHiddenList()));
+  }
+
+  /** Of periods that have an end. */
+  public static List<Range> rangesOf(List<MemberPeriod> periods) {
+    return periods.stream().map(it -> new Range(it.getAfter(), it.getThrough())).toList();
+  }
+
+  /** Whether a former member has given the conversation up, and counts as a stranger. */
+  public static boolean isForgotten(MemberState member) {
+    return member.getForgottenVersion() != 0 && member.getForgottenVersion() == member.getVersion();
+  }
+
+  /**
+   * A member's periods and their history. History is never unread, and nothing is once they have
+   * left.
+   */
+  public static Sight granted(MemberState member) {
+    if (member.getPeriodsCount() == 0 || isForgotten(member)) {
       return NONE;
     }
     List<Range> periods = new ArrayList<>(member.getPeriodsCount());
@@ -120,14 +156,11 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
     ranges.add(latest);
     List<String> texts = earlier.getStringListValue().getValuesList();
     for (String text : texts.subList(Math.max(0, texts.size() - EARLIER_MAX), texts.size())) {
-      Matcher bounds = EARLIER.matcher(text);
-      boolean matches = bounds.matches();
-      Long from = matches ? Longs.tryParse(bounds.group(1)) : null;
-      Long to = matches ? Longs.tryParse(bounds.group(2)) : null;
-      if (from == null || to == null) {
+      Range range = Range.parse(text);
+      if (range == null) {
         return Optional.empty();
       }
-      ranges.add(range(from, to, lowest));
+      ranges.add(range(range.after(), range.through(), lowest));
     }
     return Optional.of(of(merged(ranges), through == null, lowest));
   }
@@ -153,7 +186,8 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
     return new Range(Math.clamp(after, lowest, top), top);
   }
 
-  private static List<Range> merged(List<Range> ranges) {
+  /** The same ids in ranges that ascend, and have ids between each two. */
+  public static List<Range> merged(List<Range> ranges) {
     List<Range> merged = new ArrayList<>();
     for (Range range : ranges.stream().sorted(Comparator.comparingLong(Range::after)).toList()) {
       if (merged.isEmpty() || merged.getLast().through() < range.after()) {
@@ -173,6 +207,47 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
       }
     }
     return true;
+  }
+
+  /** Without some {@link #merged} ranges. Its {@link #top} stays. */
+  public Sight without(List<Range> gone) {
+    return gone.isEmpty()
+        ? this
+        : new Sight(without(ranges, gone), isMember, false, without(counted, gone));
+  }
+
+  private static List<Range> without(List<Range> ranges, List<Range> gone) {
+    List<Range> rest = difference(ranges, gone);
+    long top = ranges.getLast().through();
+    if (rest.isEmpty() || rest.getLast().through() < top) {
+      rest.add(new Range(top, top));
+    }
+    return rest;
+  }
+
+  /** The ids from 1 through this one that it lacks. */
+  public List<Range> gapsThrough(long id) {
+    return merged(difference(List.of(new Range(0, id)), ranges));
+  }
+
+  private static List<Range> difference(List<Range> ranges, List<Range> gone) {
+    List<Range> rest = new ArrayList<>();
+    for (Range range : ranges) {
+      long after = range.after();
+      for (Range cut : gone) {
+        if (cut.after() >= range.through()) {
+          break;
+        }
+        if (cut.after() > after) {
+          rest.add(new Range(after, cut.after()));
+        }
+        after = Math.max(after, cut.through());
+      }
+      if (after < range.through()) {
+        rest.add(new Range(after, range.through()));
+      }
+    }
+    return rest;
   }
 
   /** The part of it that can be unread. */
@@ -220,12 +295,17 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
 
   /** The first range that does not end before an id. */
   public @Nullable Range atOrAfter(long id) {
-    for (Range range : ranges) {
-      if (range.through() >= id) {
-        return range;
+    int low = 0;
+    int high = ranges.size();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (ranges.get(middle).through() < id) {
+        low = middle + 1;
+      } else {
+        high = middle;
       }
     }
-    return null;
+    return low < ranges.size() ? ranges.get(low) : null;
   }
 
   /** The last range that begins before an id. */

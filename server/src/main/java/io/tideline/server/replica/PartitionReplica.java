@@ -168,9 +168,8 @@ public final class PartitionReplica implements Replica, AutoCloseable {
             lifecycle::stopped,
             state::knowsLeader,
             view ->
-                stateMachine
-                    .idFloor()
-                    .attachTo(leads() ? load.read(view) : load.readAsFollower(view)),
+                stateMachine.forReader(
+                    leads() ? load.read(view) : load.readAsFollower(view), context.passed()),
             context.monotonic());
     this.sealedReads = new SealedReads(stateMachine, successors);
   }

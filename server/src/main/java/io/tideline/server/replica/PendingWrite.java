@@ -61,7 +61,8 @@ final class PendingWrite<R> {
   private static int weight(Command command) {
     return switch (command) {
       case Command.DeleteTimeline c -> DELETION_WEIGHT;
-      case Command.WriteConversation c when c.write().hasClose() -> DELETION_WEIGHT;
+      case Command.WriteConversation c when c.write().hasClose() || c.write().hasIndexMembers() ->
+          DELETION_WEIGHT;
       case Command.Load c -> DELETION_WEIGHT; // It may remove as many cursors.
       // They fill an entry, for each needs one of its own.
       case Command.Split c -> Proposer.ENTRY_COMMANDS_MAX;

@@ -3,9 +3,11 @@ package io.tideline.server.replica;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CursorRecord;
 import io.tideline.server.command.LoadedPiece;
+import io.tideline.server.command.Removals;
 import io.tideline.server.command.delivery.DeliveryWrites;
+import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.format.CursorRecord;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -188,6 +191,13 @@ public final class TimelineWatchers implements ChangeListener {
     return CursorRecord.key(timeline, reader);
   }
 
+  /**
+   * What to watch for all but new entries: removals, joins and meta, and an inbox's log of changes.
+   */
+  public static byte[] stateOf(byte[] timeline) {
+    return TaggedKeys.state(timeline);
+  }
+
   /** From now on the watcher hears of changes that views made before do not show. */
   public Watch watch(long partitionId, byte[] timeline, Watcher watcher, int place) {
     count.incrementAndGet();
@@ -222,8 +232,25 @@ public final class TimelineWatchers implements ChangeListener {
     }
   }
 
+  private static void forEachState(Command command, Consumer<byte[]> action) {
+    switch (command) {
+      case Command.Deliver c -> DeliveryWrites.forEachNoticed(c.write(), action);
+      case Command.WriteConversation c when !c.write().hasSettle() -> action.accept(c.timeline());
+      case Command.ReplaceEntry c when Removals.isRemoval(c) -> action.accept(c.timeline());
+      case Command.UpdateFields c when c.sequenceId().isEmpty() || Removals.isRemoval(c) ->
+          action.accept(c.timeline());
+      case Command.DeleteEntry c -> action.accept(c.timeline());
+      case Command.Trim c -> action.accept(c.timeline());
+      case Command.DeleteTimeline c -> action.accept(c.timeline());
+      case Command.PutMeta c -> action.accept(c.timeline());
+      case Command.DeleteMeta c -> action.accept(c.timeline());
+      default -> {} // A tail finds anything else when it next reads without news.
+    }
+  }
+
   private void tell(long partitionId, List<Command> commands) {
     for (Command command : commands) {
+      forEachState(command, timeline -> changed(partitionId, stateOf(timeline)));
       switch (command) {
         case Command.Append c -> changed(partitionId, c.timeline());
         case Command.Deliver c ->

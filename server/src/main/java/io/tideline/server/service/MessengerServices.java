@@ -3,6 +3,7 @@ package io.tideline.server.service;
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.NodeDeliveryServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
+import io.tideline.proto.internal.v1.NodeInboxServiceGrpc;
 import io.tideline.proto.internal.v1.NodeMemberServiceGrpc;
 import io.tideline.proto.internal.v1.NodeRepairServiceGrpc;
 import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
@@ -14,6 +15,7 @@ import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.service.admin.ErasureCalls;
 import io.tideline.server.service.backlog.BacklogCalls;
 import io.tideline.server.service.backlog.DeliveryWaits;
+import io.tideline.server.service.conversation.UserIndexes;
 import io.tideline.server.service.device.InboxCalls;
 import io.tideline.server.service.device.MemberReads;
 import io.tideline.server.service.erase.CleanupJobs;
@@ -24,6 +26,7 @@ import io.tideline.server.service.member.ConversationTtls;
 import io.tideline.server.service.member.MemberCalls;
 import io.tideline.server.service.member.MemberQueries;
 import io.tideline.server.service.member.MemberUpdates;
+import io.tideline.server.service.member.OwnRemovals;
 import io.tideline.server.service.member.RosterListing;
 import io.tideline.server.service.member.Rosters;
 import io.tideline.server.service.person.UserHistory;
@@ -41,6 +44,7 @@ final class MessengerServices {
   private final Rosters rosters;
   private final RosterListing rosterListing;
   private final DeliveryWaits waits;
+  private final UserIndexes indexes;
   private final NodeParts node;
   private final SharedHandlers shared;
 
@@ -50,6 +54,8 @@ final class MessengerServices {
     this.cleanups = new CleanupJobs(node.jobs(), node.runner().memory(), node.monotonic());
     this.rosters = new Rosters(shared.stores, shared.forwarding);
     this.rosterListing = new RosterListing(shared.stores, shared.forwarding);
+    this.indexes =
+        new UserIndexes(shared.stores, shared.forwarding, shared.repairs, shared.metaBatches);
     this.waits =
         new DeliveryWaits(
             node.catalog(),
@@ -67,6 +73,8 @@ final class MessengerServices {
   }
 
   private List<ServerServiceDefinition> memberServices() {
+    ConversationTtls ttls =
+        new ConversationTtls(shared.stores, shared.versions, shared.forwarding, node.clock());
     return List.of(
         new ServiceTable(MemberServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(
@@ -86,9 +94,8 @@ final class MessengerServices {
                 MemberServiceGrpc.getQueryMembersMethod(),
                 new MemberQueries(shared.stores, shared.versions, rosters, shared.metaBatches)
                     ::query)
-            .on(
-                MemberServiceGrpc.getSetConversationTtlMethod(),
-                new ConversationTtls(shared.stores, shared.forwarding, node.clock())::set)
+            .on(MemberServiceGrpc.getSetConversationTtlMethod(), ttls::set)
+            .on(MemberServiceGrpc.getSetMessageTimerMethod(), ttls::setTimer)
             .on(MemberServiceGrpc.getListConversationTtlsMethod(), rosterListing::listTtls)
             .on(
                 MemberServiceGrpc.getAdoptMembersMethod(),
@@ -110,14 +117,17 @@ final class MessengerServices {
             node.courier(),
             waits,
             shared.repairs);
-    MemberReads memberReads = new MemberReads(shared.stores, shared.forwarding, node.clock());
+    MemberReads memberReads =
+        new MemberReads(shared.stores, shared.forwarding, shared.summaries, node.clock());
     InboxCalls inboxes =
         new InboxCalls(
             shared.stores,
             shared.gate,
+            shared.versions,
             shared.sync,
             shared.metas,
             memberReads,
+            indexes,
             tails,
             node.clock());
     return List.of(
@@ -134,6 +144,9 @@ final class MessengerServices {
             .build(),
         new ServiceTable(NodeMemberServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeMemberServiceGrpc.getReadAsMemberMethod(), memberReads::readAsMember)
+            .build(),
+        new ServiceTable(NodeInboxServiceGrpc.getServiceDescriptor(), node.runner(), true)
+            .on(NodeInboxServiceGrpc.getReadUserIndexMethod(), indexes::readForNode)
             .build(),
         new ServiceTable(NodeRepairServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeRepairServiceGrpc.getInspectMethod(), shared.inspections::inspect)
@@ -160,7 +173,8 @@ final class MessengerServices {
     UserHistory userHistory =
         new UserHistory(shared.stores, shared.gate, rosters, shared.reads, node.clock());
     UserLists userLists =
-        new UserLists(shared.stores, shared.gate, shared.conversations, shared.walks);
+        new UserLists(shared.stores, shared.gate, shared.conversations, shared.walks, indexes);
+    OwnRemovals removals = new OwnRemovals(shared.stores, shared.versions, shared.gate::self);
     return List.of(
         new ServiceTable(UserServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .onRead(UserServiceGrpc.getReadHistoryMethod(), userHistory::read, userHistory::read)
@@ -170,6 +184,8 @@ final class MessengerServices {
                 UserServiceGrpc.getTotalUnreadMethod(),
                 userLists::totalUnread,
                 userLists::totalUnread)
+            .on(UserServiceGrpc.getHideMessagesMethod(), removals::hide, removals::hide)
+            .on(UserServiceGrpc.getForgetConversationMethod(), removals::forget, removals::forget)
             .on(UserServiceGrpc.getEraseUserMethod(), erase::eraseUser)
             .build(),
         new ServiceTable(ErasureServiceGrpc.getServiceDescriptor(), node.runner(), false)

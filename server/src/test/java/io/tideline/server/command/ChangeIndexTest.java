@@ -20,6 +20,7 @@ import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.EditResult;

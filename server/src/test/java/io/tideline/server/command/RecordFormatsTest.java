@@ -7,6 +7,7 @@ import io.tideline.lsm.LogPosition;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.FormatException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.InboxAppend;
 import io.tideline.proto.internal.v1.InboxItem;
+import io.tideline.proto.internal.v1.Notice;
 import io.tideline.server.command.format.FormatException;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
@@ -16,6 +17,9 @@ public final class DeliveryWrites {
 
   /** Of a membership record with one period, without its timeline. */
   private static final int MEMBERSHIP_BYTES = 192;
+
+  /** What a notice may put and delete. */
+  public static final int NOTICE_RECORDS = 7;
 
   private DeliveryWrites() {}
 
@@ -43,6 +47,11 @@ public final class DeliveryWrites {
       bytes += valueBytes + rowsAndMark * (ROW_BYTES + user.size());
     }
     long recordBytes = MEMBERSHIP_BYTES + (long) write.getConversation().size();
+    for (Notice notice : write.getNotify().getNoticesList()) {
+      bytes +=
+          NOTICE_RECORDS
+              * ((long) ROW_BYTES + notice.getUser().size() + write.getConversation().size());
+    }
     return bytes + write.getPublish().getMembersCount() * recordBytes;
   }
 
@@ -51,6 +60,17 @@ public final class DeliveryWrites {
     InboxAppend append = write.getAppend();
     if (append.getItemsCount() > 0 || append.hasFollow()) {
       append.getUsersList().forEach(user -> action.accept(user.toByteArray()));
+    }
+  }
+
+  /** Names the inboxes whose log of changes may grow. */
+  public static void forEachNoticed(DeliveryWrite write, Consumer<byte[]> action) {
+    write
+        .getNotify()
+        .getNoticesList()
+        .forEach(notice -> action.accept(notice.getUser().toByteArray()));
+    if (write.hasFieldsChanged()) {
+      action.accept(write.getFieldsChanged().getUser().toByteArray());
     }
   }
 

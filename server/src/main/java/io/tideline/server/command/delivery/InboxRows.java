@@ -36,8 +36,9 @@ public record InboxRows(List<String> identifierFields) {
   }
 
   /**
-   * The row for a message: a copy, or a reference if the message is large, was edited or recalled,
-   * or has a field that a copy needs for itself. So a copy is right for former members too.
+   * The row for a message: a copy, or a reference if the message is large, has its own TTL, was
+   * edited or recalled, or has a field that a copy needs for itself. So a copy is right for former
+   * members too.
    *
    * @param stored the original's row value
    * @param origin whose kind is ignored
@@ -46,6 +47,7 @@ public record InboxRows(List<String> identifierFields) {
     Message message = stored.getMessage();
     if (stored.getRecalled()
         || stored.getEditSequenceId() != 0
+        || stored.getTtlMs() != 0
         || stored.getSerializedSize() > COPY_BYTES_MAX
         || message.containsFields(SEQUENCE_ID_FIELD)
         || identifierFields.stream().anyMatch(message::containsFields)) {
@@ -132,6 +134,23 @@ public record InboxRows(List<String> identifierFields) {
           Origin.newBuilder().setConversation(conversation).setSequenceId(id).build());
     } catch (IdentifierTooLargeException namesNoConversation) {
       return Optional.empty();
+    }
+  }
+
+  /**
+   * The encoded user that a row's value names in a field; empty for none, and in a large message.
+   */
+  public static ByteString senderOf(byte[] stored, String senderField) throws IOException {
+    Value sender =
+        stored.length > COPY_BYTES_MAX
+            ? Value.getDefaultInstance()
+            : field(Entry.parseFrom(stored), senderField);
+    try {
+      return identifierOf(sender)
+          .map(user -> ByteString.copyFrom(IdentifierCodec.encode(List.of(user))))
+          .orElse(ByteString.EMPTY);
+    } catch (IdentifierTooLargeException namesNoUser) {
+      return ByteString.EMPTY;
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tideline.server.command.delivery;
 
+import com.google.common.collect.Lists;
 import io.tideline.proto.internal.v1.MemberPeriod;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.StringList;
@@ -18,7 +19,18 @@ public final class MemberIds {
   /** The field with the store's delivery id. Versions of different stores cannot be compared. */
   public static final String DELIVERY_ID_FIELD = "delivery_id";
 
+  /** The field with the ranges that the user has hidden, so that a dump keeps them. */
+  public static final String HIDDEN_FIELD = "member_hidden";
+
+  /** Its only value if they have forgotten the conversation. */
+  public static final String ALL_HIDDEN = "all";
+
   private MemberIds() {}
+
+  /** The last id of a former member; {@link Long#MAX_VALUE} for a present one. */
+  public static long lastId(MemberState member) {
+    return end(member.getPeriods(member.getPeriodsCount() - 1));
+  }
 
   /** Whether the user is a member now. */
   public static boolean isPresent(MemberState member) {
@@ -50,9 +62,9 @@ public final class MemberIds {
     return 0;
   }
 
-  /** The fields of the user's membership record, which allow what {@link #mayRead} does. */
+  /** The fields of the user's membership record. */
   public static Map<String, Value> fields(MemberState member, long deliveryId) {
-    Sight sight = Sight.of(member);
+    Sight sight = Sight.granted(member);
     List<Sight.Range> ranges = new ArrayList<>(sight.ranges());
     Sight.Range last = ranges.removeLast();
     Map<String, Value> fields = new TreeMap<>();
@@ -63,11 +75,22 @@ public final class MemberIds {
       fields.put("through", number(last.through()));
     }
     if (!ranges.isEmpty()) {
-      StringList.Builder earlier = StringList.newBuilder();
-      ranges.forEach(range -> earlier.addValues(range.after() + "-" + range.through()));
-      fields.put("earlier", Value.newBuilder().setStringListValue(earlier).build());
+      fields.put("earlier", strings(Lists.transform(ranges, Sight.Range::text)));
+    }
+    if (Sight.isForgotten(member)) {
+      fields.put(HIDDEN_FIELD, strings(List.of(ALL_HIDDEN)));
+    } else if (member.getHiddenCount() > 0) {
+      fields.put(
+          HIDDEN_FIELD,
+          strings(Lists.transform(Sight.rangesOf(member.getHiddenList()), Sight.Range::text)));
     }
     return fields;
+  }
+
+  private static Value strings(List<String> texts) {
+    return Value.newBuilder()
+        .setStringListValue(StringList.newBuilder().addAllValues(texts))
+        .build();
   }
 
   private static long end(MemberPeriod period) {

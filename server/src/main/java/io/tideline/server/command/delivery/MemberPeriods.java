@@ -1,13 +1,20 @@
 package io.tideline.server.command.delivery;
 
+import com.google.common.collect.Lists;
 import io.tideline.proto.internal.v1.MemberPeriod;
 import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.server.messenger.Sight;
+import java.util.ArrayList;
+import java.util.List;
 
 /** What joining, leaving and adoption make of a member's periods. */
 public final class MemberPeriods {
 
   /** As many as the readers of a membership record look at. */
   public static final int PERIODS_MAX = 100;
+
+  /** Each send of a member parses their hidden ranges. */
+  public static final int HIDDEN_MAX = 1_000;
 
   private MemberPeriods() {}
 
@@ -18,6 +25,9 @@ public final class MemberPeriods {
    */
   public static MemberState.Builder joined(MemberState before, long after, long deliveredThrough) {
     MemberState.Builder member = before.toBuilder().clearKeptMetaVersion();
+    if (Sight.isForgotten(before)) {
+      member.clearPeriods();
+    }
     add(member, MemberPeriod.newBuilder().setAfter(after));
     while (member.getPeriodsCount() > PERIODS_MAX
         && member.getPeriods(0).getThrough() <= deliveredThrough) {
@@ -33,9 +43,34 @@ public final class MemberPeriods {
     return member;
   }
 
+  /** A member who has hidden these ranges too. */
+  public static MemberState.Builder hidden(MemberState before, List<MemberPeriod> ranges) {
+    List<Sight.Range> all = new ArrayList<>(Sight.rangesOf(before.getHiddenList()));
+    all.addAll(Sight.rangesOf(ranges));
+    return before.toBuilder()
+        .clearHidden()
+        .addAllHidden(Lists.transform(Sight.merged(all), Sight.Range::toPeriod));
+  }
+
+  /** A former member without any id. As an adopted one, they may have copies that are not owed. */
+  public static MemberState.Builder forgotten(MemberState before, long version) {
+    long last = MemberIds.lastId(before);
+    return MemberState.newBuilder()
+        .addPeriods(new Sight.Range(last, last).toPeriod())
+        .setAdoptedThrough(Math.max(last, before.getAdoptedThrough()))
+        .setNewlyHidden(new Sight.Range(0, last).toPeriod())
+        .setJoinTimeMs(before.getJoinTimeMs())
+        .setForgottenVersion(version);
+  }
+
   /** A member as an application has recorded them, without bounds above the last id. */
   public static MemberState.Builder adopted(MemberState recorded, long last) {
     MemberState.Builder member = MemberState.newBuilder().setAdoptedThrough(last);
+    for (MemberPeriod range : recorded.getHiddenList()) {
+      if (range.getAfter() < last) {
+        member.addHidden(range.toBuilder().setThrough(Math.min(range.getThrough(), last)));
+      }
+    }
     for (MemberPeriod period : recorded.getPeriodsList()) {
       MemberPeriod.Builder cut = period.toBuilder().setAfter(Math.min(period.getAfter(), last));
       add(member, period.hasThrough() ? cut.setThrough(Math.min(period.getThrough(), last)) : cut);

@@ -58,7 +58,7 @@ public record MemberStatus(@Nullable MemberState member, boolean hasRoster) {
    */
   public Optional<Sight> sight(Sight recorded) {
     if (member != null) {
-      return Optional.of(Sight.of(member));
+      return Sight.isForgotten(member) ? Optional.empty() : Optional.of(Sight.of(member));
     }
     return hasRoster || recorded.equals(Sight.NONE) ? Optional.empty() : Optional.of(recorded);
   }

@@ -2,10 +2,12 @@ package io.tideline.server.command.delivery;
 
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.WriteBatch;
 import io.tideline.proto.internal.v1.MemberPeriod;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.messenger.Sight;
 import java.util.Collection;
 import java.util.List;
@@ -23,7 +25,8 @@ public final class MembershipRecords {
   public static final List<String> CLUSTER_FIELDS =
       Stream.concat(
               Sight.FIELDS.stream(),
-              Stream.of(MemberIds.VERSION_FIELD, MemberIds.DELIVERY_ID_FIELD))
+              Stream.of(
+                  MemberIds.VERSION_FIELD, MemberIds.DELIVERY_ID_FIELD, MemberIds.HIDDEN_FIELD))
           .toList();
 
   /** What the record of a stranger says: no ids, and a version below that of every join. */
@@ -52,6 +55,11 @@ public final class MembershipRecords {
     // An update of its ranges, where that is allowed, makes it the application's own record.
     return zero.equals(record.getFieldsMap().get(MemberIds.VERSION_FIELD))
         && zero.equals(record.getFieldsMap().get("through"));
+  }
+
+  /** Has the courier tell the user's devices that an application has written a record. */
+  public static void noteFieldsChanged(WriteBatch out, byte[] key) {
+    out.putRecord(RecordTables.DUE, key, new byte[0], WriteBatch.NEVER);
   }
 
   public static boolean namesRanges(Collection<String> fieldNames) {
@@ -92,6 +100,7 @@ public final class MembershipRecords {
     return record.toBuilder()
         .removeFields("through")
         .removeFields("earlier")
+        .removeFields(MemberIds.HIDDEN_FIELD)
         .putAllFields(MemberIds.fields(member, deliveryId))
         .build();
   }

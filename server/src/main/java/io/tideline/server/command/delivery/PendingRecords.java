@@ -5,12 +5,16 @@ import com.google.protobuf.MessageLite;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.proto.internal.v1.ActiveMembers;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: confined to the apply thread. Lifetime: one entry of the log.
  */
 public final class PendingRecords {
+  /** Members that one command indexes, in some milliseconds. Part of the format. */
+  private static final int INDEXED_MAX = 1_000;
+
   private final ReadView view;
   private final WriteBatch out;
   private final byte[] conversation;
@@ -31,6 +38,9 @@ public final class PendingRecords {
 
   private @Nullable ConversationState state;
   private @Nullable DueWork due;
+
+  /** Null until it is asked for. */
+  private @Nullable Long nextExpiry;
 
   public PendingRecords(ReadView view, WriteBatch out, byte[] conversation) throws IOException {
     this.view = view;
@@ -71,6 +81,65 @@ public final class PendingRecords {
     out.deleteRecord(RecordTables.DUE, conversation);
   }
 
+  /** As {@link ExpiryRecords#next}. */
+  public long nextExpiry() throws IOException {
+    if (nextExpiry == null) {
+      nextExpiry = ExpiryRecords.next(view, conversation);
+    }
+    return nextExpiry;
+  }
+
+  public void putNextExpiry(long millis) throws IOException {
+    if (millis != nextExpiry()) {
+      nextExpiry = millis;
+      ExpiryRecords.putNext(view, out, conversation, millis);
+    }
+  }
+
+  /** Whether the last change of a member has yet to be settled. */
+  public boolean isUnpublished(ByteString user) throws IOException {
+    return members.containsKey(user)
+        || view.record(RecordTables.DUE, TaggedKeys.member(conversation, user.toByteArray()))
+            .isPresent();
+  }
+
+  /** Copies the next members that are active. Returns whether that was the end. */
+  public boolean indexMembers() throws IOException {
+    ActiveMembers.Builder active = state().getActive().toBuilder();
+    if (state().hasActive() && !active.hasNextUser()) {
+      return true;
+    }
+    if (!state().hasActive() && !members.isEmpty()) {
+      return false; // The view lacks those of this log entry. The courier asks again.
+    }
+    int count = SmallLimit.FORMER_MEMBERS.or(INDEXED_MAX);
+    List<NamedMember> page =
+        ConversationRecords.members(
+            view, conversation, active.getNextUser().toByteArray(), count + 1);
+    active.clearNextUser();
+    if (page.size() > count) {
+      active.setNextUser(page.removeLast().getUser());
+    }
+    for (NamedMember member : page) {
+      if (!MemberIds.isPresent(member.getState()) && !isUnpublished(member.getUser())) {
+        active.setLeftThrough(Math.max(active.getLeftThrough(), highestId(member.getState())));
+      } else if (!members.containsKey(member.getUser())) {
+        put(RecordTables.TAGGED, activeKey(member.getUser()), member.getState());
+      }
+    }
+    putState(state().toBuilder().setActive(active));
+    return !active.hasNextUser();
+  }
+
+  /** No copy of a former member has a higher id. */
+  private static long highestId(MemberState former) {
+    return Math.max(MemberIds.lastId(former), former.getAdoptedThrough());
+  }
+
+  private byte[] activeKey(ByteString user) {
+    return TaggedKeys.activeMember(conversation, user.toByteArray());
+  }
+
   public Optional<MemberState> member(ByteString user) throws IOException {
     Optional<MemberState> written = members.get(user);
     return written != null
@@ -88,32 +157,50 @@ public final class PendingRecords {
     byte[] key = TaggedKeys.member(conversation, user.toByteArray());
     put(RecordTables.TAGGED, key, member);
     put(RecordTables.DUE, key, member);
+    if (state().hasActive()) {
+      put(RecordTables.TAGGED, activeKey(user), member);
+    }
   }
 
   public void deleteMember(ByteString user) {
     members.put(user, Optional.empty());
     byte[] key = TaggedKeys.member(conversation, user.toByteArray());
     out.deleteRecord(RecordTables.TAGGED, key);
+    if (state().hasActive()) {
+      out.deleteRecord(RecordTables.TAGGED, activeKey(user));
+    }
     out.deleteRecord(RecordTables.DUE, key);
   }
 
   /** Takes the changes of members through a version as published; true if others are left. */
   public boolean settleMembers(long version) throws IOException {
     boolean hasMore = members.values().stream().anyMatch(Optional::isPresent);
+    long leftThrough = 0;
     byte[] first = TaggedKeys.member(conversation, new byte[0]);
     try (RecordCursor records =
         view.records(RecordTables.DUE, first, TaggedKeys.membersEnd(conversation))) {
       while (records.next()) {
         byte[] key = records.key();
-        if (members.containsKey(ByteString.copyFrom(TaggedKeys.user(conversation, key)))) {
+        ByteString user = ByteString.copyFrom(TaggedKeys.user(conversation, key));
+        if (members.containsKey(user)) {
           continue;
         }
-        if (MemberState.parseFrom(records.value()).getVersion() <= version) {
-          out.deleteRecord(RecordTables.DUE, key);
-        } else {
+        MemberState member = MemberState.parseFrom(records.value());
+        if (member.getVersion() > version) {
           hasMore = true;
+          continue;
+        }
+        out.deleteRecord(RecordTables.DUE, key);
+        if (state().hasActive() && !MemberIds.isPresent(member)) {
+          out.deleteRecord(RecordTables.TAGGED, activeKey(user));
+          leftThrough = Math.max(leftThrough, highestId(member));
         }
       }
+    }
+    if (leftThrough > state().getActive().getLeftThrough()) {
+      putState(
+          state().toBuilder()
+              .setActive(state().getActive().toBuilder().setLeftThrough(leftThrough)));
     }
     return hasMore;
   }

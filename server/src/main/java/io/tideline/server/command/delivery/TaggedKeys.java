@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
+import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.util.Arrays;
@@ -18,6 +20,10 @@ import java.util.Arrays;
  *   conversation  0xF2  user             MemberState
  *   inbox         0xF3  hash, 16 bytes   InboxMark
  *   conversation  0xF4  version i64      Message, the meta that former members keep
+ *   conversation  0xF5                   time i64 of its next expiry; in the table DUE
+ *   conversation  0xF6  time i64, id i64 nothing: a message with a TTL of its own ends then
+ *   conversation  0xF7  user             MemberState of an active member
+ *   inbox         0xF8  …                the records of {@link UserIndex}
  *   0x00          name                   ConsumerState
  * </pre>
  *
@@ -32,6 +38,10 @@ public final class TaggedKeys {
   private static final int MEMBER = 0xF2;
   private static final int MARK = 0xF3;
   private static final int KEPT_META = 0xF4;
+  private static final int NEXT_EXPIRY = 0xF5;
+  private static final int EXPIRY = 0xF6;
+  private static final int ACTIVE_MEMBER = 0xF7;
+  private static final int USER_INDEX = 0xF8;
   private static final int HASH_BYTES = 16;
   private static final byte[] NONE = {};
 
@@ -64,6 +74,39 @@ public final class TaggedKeys {
   /** Above all members of a conversation. */
   public static byte[] membersEnd(byte[] conversation) {
     return key(conversation, MEMBER + 1, NONE);
+  }
+
+  /** As {@link #member}. */
+  public static byte[] activeMember(byte[] conversation, byte[] user) {
+    return key(conversation, ACTIVE_MEMBER, user);
+  }
+
+  public static byte[] nextExpiry(byte[] conversation) {
+    return key(conversation, NEXT_EXPIRY, NONE);
+  }
+
+  public static boolean isNextExpiry(byte[] conversation, byte[] key) {
+    return key[conversation.length] == (byte) NEXT_EXPIRY;
+  }
+
+  public static byte[] expiry(byte[] conversation, long timeMillis, long sequenceId) {
+    return key(
+        conversation,
+        EXPIRY,
+        Bytes.concat(Longs.toByteArray(timeMillis), Longs.toByteArray(sequenceId)));
+  }
+
+  static byte[] userIndex(byte[] inbox, byte[] rest) {
+    return key(inbox, USER_INDEX, rest);
+  }
+
+  public static boolean isMark(byte[] inbox, byte[] key) {
+    return key[inbox.length] == (byte) MARK;
+  }
+
+  /** The hash in the key of a mark. */
+  static ByteString markHash(byte[] markKey) {
+    return ByteString.copyFrom(markKey, markKey.length - HASH_BYTES, HASH_BYTES);
   }
 
   public static byte[] keptMeta(byte[] conversation, long version) {

@@ -9,6 +9,7 @@ import io.tideline.proto.internal.v1.SortValue;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.SearchPage;
+import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.search.index.Fields;
@@ -46,6 +47,9 @@ import org.apache.lucene.util.BytesRef;
  * <p>Threading: safe for many threads.
  */
 public final class CompiledSearch {
+
+  /** The time of a search in a store without delivery. */
+  public static final long NO_EXPIRY = Long.MIN_VALUE;
 
   /** What people type has no more. */
   private static final int PLAIN_CLAUSES_MAX = 8;
@@ -144,6 +148,7 @@ public final class CompiledSearch {
   /**
    * Searches one partition.
    *
+   * @param nowMillis messages whose TTL has ended by then are not found
    * @param timelines encoded identifiers to search in; none for all
    * @param before as {@link HitPage#horizon}
    * @param isOver asked now and then
@@ -155,6 +160,7 @@ public final class CompiledSearch {
    */
   public PartitionResult run(
       IndexView index,
+      long nowMillis,
       List<byte[]> timelines,
       List<SortValue> before,
       BooleanSupplier isOver,
@@ -182,7 +188,16 @@ public final class CompiledSearch {
               clauses.count(),
               isOver);
       searcher.requireTime();
-      SightQuery ofUser = new SightQuery(sights, plan.getMember().toByteArray(), index.rows());
+      boolean mayExpire =
+          nowMillis != NO_EXPIRY
+              && plan.getKind() != IndexKind.INDEX_KIND_META
+              && ExpiryRecords.areUsed(index.rows());
+      SightQuery ofUser =
+          new SightQuery(
+              sights,
+              plan.getMember().toByteArray(),
+              index.rows(),
+              mayExpire ? nowMillis : NO_EXPIRY);
       List<SightQuery> visible = visible(index, ofUser);
       if (plan.hasGroups()) {
         Groups groups = newGroups();
@@ -239,7 +254,7 @@ public final class CompiledSearch {
           new Sight(List.of(new Sight.Range(first - 1, Sight.OPEN)), true, false));
     }
     if (!retained.isEmpty()) {
-      visible.add(new SightQuery(retained, new byte[0], index.rows()));
+      visible.add(new SightQuery(retained, new byte[0], index.rows(), NO_EXPIRY));
     }
     return visible;
   }

@@ -2,6 +2,7 @@ package io.tideline.server.search.query;
 
 import io.tideline.lsm.ReadView;
 import io.tideline.proto.internal.v1.TimelineSight;
+import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.search.index.Fields;
@@ -39,6 +40,7 @@ final class SightQuery extends Query {
   private final Map<BytesRef, Sight> given;
   private final byte[] member;
   private final ReadView rows;
+  private final long nowMillis;
 
   /** Only of timelines with a match, so the others cost no read. */
   private final Map<BytesRef, Sight> ofMember = new ConcurrentHashMap<>();
@@ -47,8 +49,10 @@ final class SightQuery extends Query {
    * @param given of the timelines that are visible only in part
    * @param member the encoded user whose {@link MemberStatus} decides; empty for none
    * @param rows no older than the searched index, so a removal is seen before any later message
+   * @param nowMillis as in {@link CompiledSearch#run}
    */
-  SightQuery(Map<BytesRef, Sight> given, byte[] member, ReadView rows) {
+  SightQuery(Map<BytesRef, Sight> given, byte[] member, ReadView rows, long nowMillis) {
+    this.nowMillis = nowMillis;
     this.given = given;
     this.member = member;
     this.rows = rows;
@@ -67,15 +71,25 @@ final class SightQuery extends Query {
   }
 
   boolean mayHide() {
-    return member.length > 0 || !given.isEmpty();
+    return readsRecords() || !given.isEmpty();
+  }
+
+  private boolean readsRecords() {
+    return member.length > 0 || nowMillis != CompiledSearch.NO_EXPIRY;
   }
 
   Sight of(BytesRef timeline) throws IOException {
     Sight recorded = given.getOrDefault(timeline, Sight.WHOLE);
-    Sight sight = member.length == 0 ? recorded : ofMember.get(timeline);
+    Sight sight = readsRecords() ? ofMember.get(timeline) : recorded;
     if (sight == null) {
       BytesRef key = BytesRef.deepCopyOf(timeline);
-      sight = MemberStatus.read(rows, key.bytes, member).sight(recorded).orElse(Sight.NONE);
+      sight =
+          member.length == 0
+              ? recorded
+              : MemberStatus.read(rows, key.bytes, member).sight(recorded).orElse(Sight.NONE);
+      if (nowMillis != CompiledSearch.NO_EXPIRY) {
+        sight = sight.without(ExpiryRecords.overdue(rows, key.bytes, nowMillis));
+      }
       ofMember.put(key, sight);
     }
     return sight;

@@ -88,7 +88,7 @@ public final class DeliveryWaits {
     await(
         store,
         conversation,
-        new Progress(sequenceId == 0 ? ALL : sequenceId, ALL, ALL, ALL),
+        new Progress(sequenceId == 0 ? ALL : sequenceId, ALL, ALL, ALL, ALL),
         false,
         context);
   }
@@ -97,7 +97,7 @@ public final class DeliveryWaits {
   public void published(
       StoreDescriptor store, byte[] conversation, long membersVersion, CallContext context)
       throws Exception {
-    await(store, conversation, new Progress(0, 0, membersVersion, 0), true, context);
+    await(store, conversation, new Progress(0, 0, membersVersion, 0, 0), true, context);
   }
 
   private void await(

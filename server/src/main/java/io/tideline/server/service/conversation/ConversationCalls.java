@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.ReadUserIndexRequest;
 import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.messenger.Sight;
@@ -16,6 +17,7 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
@@ -27,8 +29,8 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /**
- * TimelineService.ListConversations. Nothing is kept in the order of last messages, so each call
- * looks at every selected timeline.
+ * TimelineService.ListConversations. A call looks at every selected timeline, unless an {@link
+ * IndexedSelection} rules the rest out.
  *
  * <p>If they all fit the page, as a user's conversations usually do, each is read once. Otherwise
  * only their order is read, a thousand at a time, and then the rest for those on the {@link Page}.
@@ -93,6 +95,27 @@ public final class ConversationCalls {
         new byte[0],
         store ->
             new MembershipSelection(stores, forwarding, store, records, request.getMemberships()),
+        context);
+  }
+
+  /** The same for a user's memberships, as far as they are delivered. */
+  public Reply listDelivered(
+      ListConversationsRequest request,
+      DeliveryStores all,
+      UserIndexes indexes,
+      CallContext context)
+      throws Exception {
+    int limit = request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT;
+    return page(
+        request,
+        new byte[0],
+        store ->
+            new IndexedSelection(
+                indexes,
+                all,
+                new MembershipSelection(
+                    stores, forwarding, store, all.memberships(), request.getMemberships()),
+                ReadUserIndexRequest.newBuilder().setNewest(true).setLimit(limit + 1)),
         context);
   }
 
@@ -184,7 +207,7 @@ public final class ConversationCalls {
           }
           token = part.nextToken();
         }
-      } while (!token.isEmpty());
+      } while (!token.isEmpty() && !page.isDecidedIn(selection));
     }
 
     void complete() throws Exception {

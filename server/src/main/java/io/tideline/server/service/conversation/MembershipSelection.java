@@ -56,7 +56,7 @@ final class MembershipSelection implements Selection {
   private static final int RECORD_BYTES = 256;
 
   /** A record with its encoded fields. */
-  private record Membership(byte[] key, byte[] fields) {}
+  record Membership(byte[] key, byte[] fields) {}
 
   private final Stores stores;
   private final Forwarding forwarding;
@@ -123,7 +123,19 @@ final class MembershipSelection implements Selection {
 
   @Override
   public Part part(ByteString token, ReadOptions read, CallContext context) throws Exception {
-    Listing.Page<Membership> page = list(token, read, context);
+    return part(token, Limits.PAGE_ENTRIES_MAX, read, context);
+  }
+
+  Part part(ByteString token, int limit, ReadOptions read, CallContext context) throws Exception {
+    return select(list(token, Math.min(limit, Limits.PAGE_ENTRIES_MAX), read, context), context);
+  }
+
+  /** Encoded; only if the prefix names no more. */
+  byte[] user() {
+    return IdentifierCodec.encode(asked.getPrefixList());
+  }
+
+  Part select(Listing.Page<Membership> page, CallContext context) throws Exception {
     List<Candidate> candidates = new ArrayList<>(page.items().size());
     List<Candidate> malformed = new ArrayList<>();
     FieldParser parser = new FieldParser(context);
@@ -169,11 +181,10 @@ final class MembershipSelection implements Selection {
         projection.isAll() ? fields : projection.select(new WireFields(fields)).toByteArray());
   }
 
-  private Listing.Page<Membership> list(ByteString token, ReadOptions read, CallContext context)
-      throws Exception {
+  private Listing.Page<Membership> list(
+      ByteString token, int limit, ReadOptions read, CallContext context) throws Exception {
     Listing.Asked page =
-        new Listing.Asked(
-            asked.getPrefixList(), null, null, false, Limits.PAGE_ENTRIES_MAX, token, read);
+        new Listing.Asked(asked.getPrefixList(), null, null, false, limit, token, read);
 
     return new Listing<>(
             records, page, new Records(records.name(), page, forwarding, context), context)

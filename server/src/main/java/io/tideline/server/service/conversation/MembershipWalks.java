@@ -3,6 +3,7 @@ package io.tideline.server.service.conversation;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.PartitionDescriptor;
+import io.tideline.proto.internal.v1.ReadUserIndexRequest;
 import io.tideline.proto.internal.v1.TimelineSummary;
 import io.tideline.proto.v1.Conversation;
 import io.tideline.proto.v1.ListConversationsRequest;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** Goes through all memberships of a user, linearizably and in bounded memory. Holds no state. */
 public final class MembershipWalks {
@@ -59,8 +61,7 @@ public final class MembershipWalks {
       CallContext context)
       throws Exception {
     return walk(
-        all,
-        asked,
+        selection(all, asked),
         (candidates, _) -> candidates.forEach(one -> each.accept(one.key(), one.sight())),
         context);
   }
@@ -86,9 +87,17 @@ public final class MembershipWalks {
     }
   }
 
-  /** Adds up the unread counts of a valid list, over the conversations that were not left. */
+  /**
+   * Adds up the unread counts of a valid list, over the conversations that were not left.
+   *
+   * @param indexes null unless the counts may lack what is not delivered
+   */
   public TotalUnreadResponse totalUnread(
-      DeliveryStores all, ListConversationsRequest list, CallContext context) throws Exception {
+      DeliveryStores all,
+      ListConversationsRequest list,
+      @Nullable UserIndexes indexes,
+      CallContext context)
+      throws Exception {
     Query query =
         Query.of(
             list.toBuilder()
@@ -97,12 +106,25 @@ public final class MembershipWalks {
                 .build(),
             all.conversations());
     TotalUnreadResponse.Builder total = TotalUnreadResponse.newBuilder();
+    MembershipSelection every = selection(all, list.getMemberships());
     walk(
-        all,
-        list.getMemberships(),
+        indexes == null
+            ? every
+            : new IndexedSelection(
+                indexes,
+                all,
+                every,
+                ReadUserIndexRequest.newBuilder()
+                    .setUnread(true)
+                    .setLimit(Limits.PAGE_ENTRIES_MAX)),
         (candidates, part) -> count(query, candidates, total, part),
         context);
     return total.build();
+  }
+
+  private MembershipSelection selection(DeliveryStores all, UserMemberships asked) {
+    return new MembershipSelection(
+        stores, forwarding, all.conversations(), all.memberships(), asked);
   }
 
   private void count(
@@ -131,11 +153,8 @@ public final class MembershipWalks {
   }
 
   /** Returns the session token of what it has read; empty if that took several parts. */
-  private ByteString walk(
-      DeliveryStores all, UserMemberships asked, Visitor visitor, CallContext context)
+  private ByteString walk(Selection selection, Visitor visitor, CallContext context)
       throws Exception {
-    Selection selection =
-        new MembershipSelection(stores, forwarding, all.conversations(), all.memberships(), asked);
     ByteString token = ByteString.EMPTY;
     ByteString seen;
     int examined = 0;

@@ -83,6 +83,11 @@ final class Page {
     return new Summaries.Batch(candidates, OptionalLong.of(sinceMillis), _ -> 0);
   }
 
+  /** Whether the rest of a selection cannot change it. */
+  boolean isDecidedIn(Selection selection) {
+    return next != null && selection.hasOfferedAllBefore(next);
+  }
+
   /** Takes out the rows that lack their content, to be read and added again. */
   Optional<Summaries.Batch> takeIncomplete() {
     List<Row> incomplete = new ArrayList<>();
@@ -151,7 +156,7 @@ final class Page {
     }
   }
 
-  private static Failure tooLarge(int size) {
+  static Failure tooLarge(int size) {
     return Failure.of(ERROR_REASON_TOO_LARGE, "message, meta and membership are too large together")
         .withField("projection")
         .withValue(size + " bytes")

@@ -13,10 +13,10 @@ import io.tideline.proto.v1.Conversation;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.server.command.CursorRecord;
 import io.tideline.server.command.MetaRecord;
 import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.MemberStatus;
+import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
@@ -213,13 +213,9 @@ final class PartitionSummaries {
   private @Nullable CursorRecord cursor(TimelineFacts facts) throws IOException {
     TimelineHead head = facts.head();
     byte[] reader = query.reader();
-    if (head == null || reader == null) {
-      return null;
-    }
-    Optional<byte[]> stored =
-        view.record(RecordTables.CURSOR, CursorRecord.key(facts.timeline(), reader));
-    CursorRecord cursor = stored.isPresent() ? CursorRecord.decode(stored.get()) : null;
-    return cursor != null && cursor.epoch() == head.epoch() ? cursor : null;
+    return head == null || reader == null
+        ? null
+        : CursorRecord.read(view, facts.timeline(), reader, head.epoch());
   }
 
   private long readThrough(@Nullable CursorRecord cursor) {

@@ -24,4 +24,9 @@ interface Selection {
    * @param token of the part before; empty for the first
    */
   Part part(ByteString token, ReadOptions read, CallContext context) throws Exception;
+
+  /** Whether no later part has a timeline that is listed before this position. */
+  default boolean hasOfferedAllBefore(Position position) {
+    return false;
+  }
 }

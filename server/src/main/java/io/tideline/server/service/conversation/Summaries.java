@@ -64,6 +64,10 @@ public final class Summaries {
     this.forwarding = forwarding;
   }
 
+  public UserRows rowsOf(StoreDescriptor store, byte[] user, CallContext context) {
+    return new UserRows(store, user, columns, context);
+  }
+
   Result read(Query query, Batch batch, ReadOptions read, CallContext context) throws Exception {
     List<Candidate> candidates = batch.candidates();
     if (Pace.TIMELINE_BYTES * candidates.size() > CallContext.AT_ONCE_BYTES_MAX) {

@@ -6,6 +6,8 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.internal.v1.ReadAsMemberRequest;
+import io.tideline.proto.internal.v1.ReadUserIndexRequest;
+import io.tideline.proto.internal.v1.UserIndexPage;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.Meta;
@@ -19,6 +21,7 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.call.WireFields;
+import io.tideline.server.service.conversation.UserIndexes;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
@@ -48,7 +51,8 @@ final class ClusterSources implements Sources, AutoCloseable {
   private static final ObjectSize RESULT = ObjectSize.of(SyncResult.getDescriptor());
 
   /** The node's handlers. None of their methods used here asks for the caller's right. */
-  record Readers(SyncReads inboxes, MetaListing memberships, MemberReads conversations) {}
+  record Readers(
+      SyncReads inboxes, MetaListing memberships, MemberReads conversations, UserIndexes indexes) {}
 
   private final Readers readers;
   private final Device device;
@@ -126,7 +130,7 @@ final class ClusterSources implements Sources, AutoCloseable {
     List<ByteString> conversations = new ArrayList<>();
     do {
       request.setLimit(limit - conversations.size());
-      Listing.Page<Meta> page = readers.memberships().page(request.build(), store, context);
+      Listing.Page<Meta> page = readers.memberships().page(request.build(), store, fresh());
       for (Meta meta : page.items()) {
         List<IdentifierValue> fields = meta.getTimeline().getFieldsList();
         conversations.add(
@@ -164,6 +168,33 @@ final class ClusterSources implements Sources, AutoCloseable {
       }
       return Collections.nCopies(reads.size(), MemberReads.failed(e.failure()));
     }
+  }
+
+  @Override
+  public UserIndexPage index(ReadUserIndexRequest.Builder asked) throws Exception {
+    return readers.indexes().read(device.stores(), device.user(), asked, context);
+  }
+
+  @Override
+  public List<Meta> records(List<ByteString> conversations) throws Exception {
+    return readers.indexes().memberships(device.stores(), device.user(), conversations, fresh());
+  }
+
+  /** Without the call's read indexes, which may be older than what has led to this read. */
+  private CallContext fresh() {
+    MemoryOnly.beforeWaiting();
+    parts.add(context.part());
+    return parts.getLast().context();
+  }
+
+  @Override
+  public long repairStamp() {
+    return readers.indexes().repairs().stamp(device.stores().conversations());
+  }
+
+  @Override
+  public boolean isRepaired() throws Exception {
+    return readers.indexes().areComplete(device.stores().conversations(), context);
   }
 
   @Override

@@ -20,11 +20,16 @@ final class EventPage {
   }
 
   private final Room room;
+  private final boolean isByTime;
   private final List<Timed> events = new ArrayList<>();
   private final Map<ByteString, Long> newestMillis = new HashMap<>();
   private @Nullable Failure failure;
 
-  EventPage(Room room) {
+  /**
+   * @param isByTime false keeps the events in the order in which they were added
+   */
+  EventPage(Room room, boolean isByTime) {
+    this.isByTime = isByTime;
     this.room = room;
   }
 
@@ -59,9 +64,15 @@ final class EventPage {
     return failure;
   }
 
-  /** By time. Those of one conversation stay in the order in which they were added. */
+  boolean isEmpty() {
+    return events.isEmpty();
+  }
+
+  /** Those of one conversation stay in the order in which they were added. */
   List<Event> events() {
-    events.sort(null);
+    if (isByTime) {
+      events.sort(null);
+    }
     List<Event> sorted = new ArrayList<>(events.size());
     for (Timed timed : events) {
       sorted.add(timed.event());

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.MemberEvent;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.v1.DeviceEvent;
+import io.tideline.proto.v1.DeviceEventKind;
 import java.util.function.Predicate;
 
 /** What was read of one conversation. Moves its events into a reply, and the position with them. */
@@ -35,10 +36,22 @@ final class Excerpt {
     return take(sequenceId, _ -> true);
   }
 
+  /** Whether a device cannot tell what the event makes of last message and unread count. */
+  private static boolean changesRow(DeviceEvent event) {
+    return event.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_CHANGED
+        ? event.getEntry().getRecalled() || event.getEntry().getEditSequenceId() != 0
+        : event.getKind() != DeviceEventKind.DEVICE_EVENT_KIND_MESSAGE;
+  }
+
   private boolean take(long through, Predicate<DeviceEvent> fits) {
     if (read.hasError()) {
       page.fail(read.getError());
       return false;
+    }
+    DeviceState state = position.state();
+    if (state != null && !read.getKnown()) {
+      state.outdate(conversation); // It gets GONE in place of REWOUND.
+      return true;
     }
     if (position.idOf(conversation) == 0) {
       position.passRemovals(conversation, read.getRemovalsThrough()); // It has nothing to remove.
@@ -53,6 +66,9 @@ final class Excerpt {
           || !page.add(conversation, next.getEvent(), next.getTimeMs())) {
         return false;
       }
+      if (state != null && (!position.knows(conversation) || changesRow(next.getEvent()))) {
+        state.outdate(conversation);
+      }
       if (isAfterLeaving) {
         position.passRemovals(conversation, next.getSequenceId());
       } else {
@@ -63,6 +79,9 @@ final class Excerpt {
     // Only ids that the conversation has confirmed enter the position; the asked one may be lost.
     if (read.getCoveredThrough() <= through
         && read.getCoveredThrough() > position.idOf(conversation)) {
+      if (state != null && !position.knows(conversation)) {
+        state.outdate(conversation);
+      }
       position.move(conversation, read.getCoveredThrough());
     }
     return !read.getHasMore() || read.getCoveredThrough() >= through;

@@ -1,5 +1,7 @@
 package io.tideline.server.service.device;
 
+import com.google.protobuf.ByteString;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
@@ -9,18 +11,22 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.call.OpenStream;
 import io.tideline.server.service.call.Outbound;
-import io.tideline.server.service.error.Check;
+import io.tideline.server.service.conversation.UserIndexes;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.tail.InboxFeed;
 import io.tideline.server.service.tail.Tails;
 import io.tideline.server.service.user.UserGate;
+import io.tideline.server.service.validate.UserValidator;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.OptionalInt;
+import java.util.function.Predicate;
 
 /** InboxService, for accounts and end users. Holds no state. */
 public final class InboxCalls {
@@ -36,6 +42,7 @@ public final class InboxCalls {
 
   private final Stores stores;
   private final UserGate gate;
+  private final VersionGate versions;
   private final ClusterSources.Readers readers;
   private final Tails tails;
   private final InstantSource clock;
@@ -43,14 +50,17 @@ public final class InboxCalls {
   public InboxCalls(
       Stores stores,
       UserGate gate,
+      VersionGate versions,
       SyncReads inboxes,
       MetaListing memberships,
       MemberReads conversations,
+      UserIndexes indexes,
       Tails tails,
       InstantSource clock) {
     this.stores = stores;
     this.gate = gate;
-    this.readers = new ClusterSources.Readers(inboxes, memberships, conversations);
+    this.versions = versions;
+    this.readers = new ClusterSources.Readers(inboxes, memberships, conversations, indexes);
     this.tails = tails;
     this.clock = clock;
   }
@@ -59,7 +69,13 @@ public final class InboxCalls {
     Room room = new Room(limitOf(request), Limits.PAGE_BYTES_DEFAULT);
     Device device = admit(request, context);
     try (ClusterSources sources = new ClusterSources(readers, device, context)) {
-      byte[] reply = encode(begin(request, device, sources).next(room), context);
+      PullReply pulled = next(begin(request, device, sources), request, device, sources, room);
+      if (request.getPositionPatches()) {
+        pulled =
+            new PullReply(
+                pulled.events(), PositionPatch.replacing(request.getPosition(), pulled.rest()));
+      }
+      byte[] reply = encode(pulled, context);
       return new Reply(reply, reply.length);
     }
   }
@@ -67,29 +83,56 @@ public final class InboxCalls {
   public OpenStream tail(SyncInboxRequest request, CallContext context, Outbound out)
       throws Exception {
     SyncInboxRequest.Builder kept =
-        SyncInboxRequest.newBuilder().setStore(request.getStore()).setLimit(limitOf(request));
+        SyncInboxRequest.newBuilder()
+            .setStore(request.getStore())
+            .setLimit(limitOf(request))
+            .setWithState(request.getWithState());
+    if (request.hasRecent()) {
+      kept.setRecent(request.getRecent());
+    }
     Device device = admit(request, context);
     kept.setUser(IdentifierCodec.decode(device.user()).getFirst());
     try (ClusterSources sources = new ClusterSources(readers, device, context)) {
       kept.setPosition(begin(request, device, sources).position().encode());
     }
     long inboxStoreId = device.stores().inboxes().storeId();
-    return new InboxFeed(kept.build(), (next, step) -> readOn(next, inboxStoreId, step))
-        .open(tails, device.stores(), device.user(), context, out);
+    return new InboxFeed(
+            kept.build(),
+            device.stores(),
+            device.user(),
+            (next, groups, step) -> readOn(next, groups, inboxStoreId, step),
+            request.getPositionPatches()
+                ? PositionPatch.stream(request.getPosition())
+                : (reply, sink) -> sink.accept(reply))
+        .open(tails, context, out);
   }
 
-  private InboxFeed.Pulled readOn(SyncInboxRequest request, long inboxStoreId, CallContext context)
+  private InboxFeed.Pulled readOn(
+      SyncInboxRequest request,
+      Predicate<ByteString> groups,
+      long inboxStoreId,
+      CallContext context)
       throws Exception {
     Device device = admit(request, context);
     var _ = SyncReads.requireSame(device.stores().inboxes(), inboxStoreId);
     try (ClusterSources sources = new ClusterSources(readers, device, context)) {
       Pull pull = begin(request, device, sources);
-      byte[] reply = encode(pull.next(new Room(request.getLimit(), TAIL_READ_BYTES_MAX)), context);
+      pull.readOnly(groups);
+      byte[] reply =
+          encode(
+              next(
+                  pull,
+                  request,
+                  device,
+                  sources,
+                  new Room(request.getLimit(), TAIL_READ_BYTES_MAX)),
+              context);
       context.reserve(RESPONSE.measure(reply, reply.length));
       return new InboxFeed.Pulled(
           SyncInboxResponse.parseFrom(reply),
           device.stores().conversations(),
-          pull.position().followed());
+          pull.position().followed(),
+          pull.finishedGroups());
     }
   }
 
@@ -99,26 +142,29 @@ public final class InboxCalls {
   }
 
   private static int limitOf(SyncInboxRequest request) {
-    int limit = request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT;
-    Check.range(
-        FieldPath.of("limit"),
-        limit,
-        1,
-        Limits.PAGE_ENTRIES_MAX,
-        "leave it unset for " + Limits.PAGE_ENTRIES_DEFAULT);
-    return limit;
+    int usual = request.hasRecent() ? Limits.PAGE_ENTRIES_MAX : Limits.PAGE_ENTRIES_DEFAULT;
+    return request.hasLimit() ? request.getLimit() : usual;
+  }
+
+  private static PullReply next(
+      Pull pull, SyncInboxRequest request, Device device, Sources sources, Room room)
+      throws Exception {
+    OptionalInt recent =
+        request.hasRecent() ? OptionalInt.of(request.getRecent()) : OptionalInt.empty();
+    return request.getWithState()
+        ? new StatePull(device, sources, pull, recent, room).next()
+        : pull.next(room);
   }
 
   private Device admit(SyncInboxRequest request, CallContext context) {
-    int positionBytes = request.getPosition().size();
-    Check.bytes(
-        FieldPath.of("position"),
-        positionBytes,
-        Limits.REPLY_BYTES_MAX,
-        "give that of this device's last reply");
+    UserValidator.validate(request);
     DeliveryStores found = stores.requireDelivery(request.getStore(), context);
     byte[] user = found.user(USER, gate.self(found.conversations(), request.getUser(), context));
-    context.reserve((long) POSITION_GROWTH * positionBytes);
+    if (request.getWithState()) {
+      versions.require(ClusterVersion.V0_6, "with_state");
+      var _ = UserValidator.requireReader(IdentifierCodec.decode(user).getFirst());
+    }
+    context.reserve((long) POSITION_GROWTH * request.getPosition().size());
     String inboxes = found.inboxes().name();
     boolean getsDirect =
         context.isOfAUser()

@@ -95,6 +95,33 @@ final class InboxWalk {
     return true;
   }
 
+  /**
+   * For a backlog: queues the conversations of which the device lacks anything. Whether all rows
+   * were taken.
+   */
+  boolean queue(List<InboxRow> inbox, DeviceState state) throws IOException {
+    for (InboxRow stored : inbox) {
+      Row row = rowOf(stored);
+      Conversation conversation = row.conversation();
+      boolean isTaken =
+          conversation == null
+              ? takeDirect(stored)
+              : !isNew(row.origin()) || state.defers(conversation.key);
+      if (!isTaken) {
+        return false;
+      }
+      state.stored.setBacklogAfter(stored.sequenceId());
+    }
+    return true;
+  }
+
+  private boolean isNew(Origin origin) {
+    ByteString key = origin.getConversation();
+    return origin.getKind() == ORIGIN_KIND_FOLLOW
+        ? !position.followed().contains(key)
+        : origin.getSequenceId() > position.idOf(key);
+  }
+
   private Row rowOf(InboxRow stored) throws IOException {
     Origin origin = stored.origin();
     if (origin == null) {
@@ -104,7 +131,8 @@ final class InboxWalk {
     boolean isTrustedCopy =
         origin.getKind() == ORIGIN_KIND_COPY
             && !position.doubts(stored.sequenceId())
-            && !hasExpired(origin);
+            && !hasExpired(origin)
+            && (position.state() == null || position.knows(origin.getConversation()));
     Conversation conversation = named.get(origin.getConversation());
     return new Row(
         stored,
@@ -147,11 +175,9 @@ final class InboxWalk {
     List<MemberRead> reads = new ArrayList<>(needed.size());
     for (Conversation conversation : needed) {
       reads.add(
-          MemberRead.newBuilder()
-              .setConversation(conversation.key)
+          position
+              .read(conversation.key, conversation.readThrough)
               .setAfter(conversation.copiedThrough)
-              .setThrough(conversation.readThrough)
-              .setRemovalsAfter(position.removalsAfter(conversation.key))
               .build());
     }
     List<MemberPage> pages = sources.conversations(reads, page.room());
@@ -187,6 +213,14 @@ final class InboxWalk {
       return takeCopy(row, conversation);
     }
     Excerpt excerpt = Objects.requireNonNull(conversation.excerpt);
+    DeviceState state = position.state();
+    if (state != null) {
+      boolean isTaken = excerpt.takeThrough(id);
+      // The queue's read also finds what was removed after the user had left.
+      return excerpt.read().hasError() || (isTaken && id > excerpt.read().getLastSequenceId())
+          ? state.defers(conversation.key)
+          : isTaken;
+    }
     if (row.isTrustedCopy() && id < excerpt.read().getFirstRetainedSequenceId()) {
       // A cap has removed the original, and leaves its copies.
       return excerpt.takeThrough(id - 1) && takeCopy(row, conversation);

@@ -1,14 +1,17 @@
 package io.tideline.server.service.device;
 
+import com.google.common.base.Suppliers;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.MemberPage;
+import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.internal.v1.NodeMemberServiceGrpc;
 import io.tideline.proto.internal.v1.ReadAsMemberRequest;
 import io.tideline.proto.internal.v1.ReadAsMemberResponse;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.conversation.Summaries;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
@@ -33,9 +36,12 @@ public final class MemberReads {
 
   private final Stores stores;
   private final Forwarding forwarding;
+  private final Summaries summaries;
   private final InstantSource clock;
 
-  public MemberReads(Stores stores, Forwarding forwarding, InstantSource clock) {
+  public MemberReads(
+      Stores stores, Forwarding forwarding, Summaries summaries, InstantSource clock) {
+    this.summaries = summaries;
     this.stores = stores;
     this.forwarding = forwarding;
     this.clock = clock;
@@ -50,7 +56,7 @@ public final class MemberReads {
         context);
   }
 
-  private static void validate(ReadAsMemberRequest request, StoreDescriptor store) {
+  private void validate(ReadAsMemberRequest request, StoreDescriptor store) {
     String advice = "ask for less at once";
     FieldPath reads = FieldPath.of("reads");
     Check.count(reads, request.getReadsCount(), Position.CONVERSATIONS_MAX, advice);
@@ -62,6 +68,13 @@ public final class MemberReads {
         request.getUser().size(),
         Limits.IDENTIFIER_BYTES_MAX,
         "give an encoded identifier");
+    if (request.getReadsList().stream().anyMatch(MemberRead::hasState)) {
+      Check.required(
+          store.options().hasDelivery()
+              && Position.isConversation(request.getUser(), List.of(stores.userField(store))),
+          FieldPath.of("user"),
+          "give an encoded user of a store with delivery");
+    }
     for (int i = 0; i < request.getReadsCount(); i++) {
       Check.required(
           Position.isConversation(request.getReads(i).getConversation(), store.schema()),
@@ -78,6 +91,9 @@ public final class MemberReads {
         request.getReadsList().stream().map(read -> read.getConversation().toByteArray()).toList();
     byte[] user = request.getUser().toByteArray();
     long nowMillis = clock.millis();
+    ConversationViews views =
+        new ConversationViews(
+            store.options(), Suppliers.memoize(() -> summaries.rowsOf(store, user, context)));
     Map<ReadView, MemberView.Budget> budgets = new ConcurrentHashMap<>();
     try (ManyTimelines many =
         ManyTimelines.open(
@@ -110,7 +126,7 @@ public final class MemberReads {
                     view,
                     _ -> new MemberView.Budget(new Room(request.getLimit(), bytes), pace, context));
             TimelineFacts facts = TimelineFacts.read(view, keys.get(place), store);
-            return MemberView.read(facts, user, request.getReads(place), nowMillis, budget);
+            return MemberView.read(facts, user, request.getReads(place), nowMillis, views, budget);
           },
           MemberReads::failed);
     }

@@ -14,14 +14,18 @@ import io.tideline.proto.internal.v1.MemberEvent;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.internal.v1.StateRead;
 import io.tideline.proto.v1.ChangeType;
+import io.tideline.proto.v1.ConversationView;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.command.delivery.MemberNotices;
 import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.messenger.Sight;
@@ -111,13 +115,24 @@ final class MemberView {
   }
 
   static MemberPage read(
-      TimelineFacts facts, byte[] user, MemberRead read, long nowMillis, Budget budget)
+      TimelineFacts facts,
+      byte[] user,
+      MemberRead read,
+      long nowMillis,
+      ConversationViews views,
+      Budget budget)
       throws IOException, InterruptedException {
     Optional<MemberState> member = ConversationRecords.member(facts.view(), facts.timeline(), user);
-    if (member.isPresent()) {
-      return new MemberView(facts, member.get(), nowMillis, budget).read(read);
+    if (member.isPresent() && !Sight.isForgotten(member.get())) {
+      MemberView view = new MemberView(facts, member.get(), nowMillis, budget);
+      if (!read.hasState()) {
+        return view.read(read).build();
+      }
+      if (!view.state.getClosed()) {
+        return view.readWithState(read, user, views);
+      }
     }
-    // What the device has is from a membership that was lost or erased.
+    // What the device has is from a membership that was lost, forgotten or erased.
     return read.getAfter() > 0
         ? MemberPage.newBuilder()
             .addEvents(rewound(Identifiers.decode(facts.timeline()), 0))
@@ -143,7 +158,30 @@ final class MemberView {
     }
   }
 
-  private MemberPage read(MemberRead read) throws IOException, InterruptedException {
+  private MemberPage readWithState(MemberRead read, byte[] user, ConversationViews views)
+      throws IOException, InterruptedException {
+    if (read(read).getFollowed()) {
+      var head = facts.head();
+      page.setStateHash(
+          MemberNotices.stateHash(
+              member,
+              state,
+              MemberNotices.cursor(
+                  facts.view(), facts.timeline(), user, head == null ? 0 : head.epoch())));
+    }
+    if (read.getState().getWithView() && !page.getHasMore()) {
+      ConversationView view =
+          budget.room.isFull() ? null : views.of(facts, state, member, budget.pace);
+      if (view != null && budget.room.take(view.getSerializedSize())) {
+        page.setView(view);
+      } else {
+        page.setHasMore(true);
+      }
+    }
+    return page.build();
+  }
+
+  private MemberPage.Builder read(MemberRead read) throws IOException, InterruptedException {
     boolean isComplete =
         read.getTargetSequenceIdsCount() > 0
             ? readWithdrawn(read.getTargetSequenceIdsList())
@@ -159,8 +197,8 @@ final class MemberView {
     return page.setHasMore(!isComplete)
         .setFollowed(state.hasLargeAfter() && top >= state.getLargeAfter())
         .setLastSequenceId(floor(Long.MAX_VALUE))
-        .setFirstRetainedSequenceId(facts.firstRetained())
-        .build();
+        .setHasLeft(!sight.isMember())
+        .setFirstRetainedSequenceId(facts.firstRetained());
   }
 
   /** The highest id up to this one at which the user's devices can stand. */
@@ -183,7 +221,14 @@ final class MemberView {
     }
     page.setCoveredThrough(start);
     long end = Math.max(start, floor(read.getThrough()));
-    long from = Math.max(start, member.getPeriods(0).getAfter());
+    long skipped = read.hasState() ? skippedThrough(start, end, read.getState()) : start;
+    if (skipped > start) {
+      if (!add(event(DeviceEventKind.DEVICE_EVENT_KIND_SKIPPED, skipped), skipped, 0)) {
+        return false;
+      }
+      page.setCoveredThrough(skipped);
+    }
+    long from = Math.max(skipped, firstAfter());
     return scan(
         from,
         end,
@@ -197,6 +242,39 @@ final class MemberView {
           page.setCoveredThrough(id);
           return true;
         });
+  }
+
+  /** The user receives no id through this one. */
+  private long firstAfter() {
+    return Math.max(member.getPeriods(0).getAfter(), sight.ranges().getFirst().after());
+  }
+
+  /** The id through which a read of {@code (start, end]} leaves everything out. */
+  private long skippedThrough(long start, long end, StateRead asked) throws IOException {
+    long from = Math.max(start, firstAfter());
+    if (asked.hasRecent()
+        && end - from > Math.max(asked.getRecent(), asked.getSkipAbove())
+        && !budget.isSpent()) {
+      int wanted = asked.getRecent();
+      for (Sight.Range range : sight.ranges().reversed()) {
+        try (RowCursor rows =
+            MessageRows.scan(
+                    facts.view(),
+                    facts.timeline(),
+                    Math.max(from, range.after()) + 1,
+                    Math.min(end, range.through()) + 1,
+                    Direction.BACKWARD)
+                .pacedBy(budget.pace::passRow)) {
+          while (rows.next()) {
+            if (wanted-- == 0) {
+              return rows.sequenceId();
+            }
+          }
+        }
+      }
+    }
+    // What the device has from a period that is given up gets no more changes.
+    return start == 0 ? 0 : Math.clamp(member.getPeriods(0).getAfter(), start, end);
   }
 
   /** A device that has nothing yet gets each message in its present state. */
@@ -253,7 +331,7 @@ final class MemberView {
   private @Nullable DeviceEvent eventOf(RowCursor row, boolean withUpdates)
       throws IOException, InterruptedException {
     if (row.kind() != StoredEntry.KIND_CHANGE) {
-      return MemberIds.receives(member, row.sequenceId())
+      return MemberIds.receives(member, row.sequenceId()) && sight.has(row.sequenceId())
           ? withEntry(DEVICE_EVENT_KIND_MESSAGE, row)
           : null;
     }
@@ -272,7 +350,7 @@ final class MemberView {
       }
     }
     // A recall must reach the device even if the recalled entry has been trimmed since.
-    return isUpdate ? null : deleted(target);
+    return isUpdate ? null : event(DEVICE_EVENT_KIND_DELETED, target);
   }
 
   private boolean readWithdrawn(List<Long> targets) throws IOException, InterruptedException {
@@ -288,7 +366,7 @@ final class MemberView {
   private @Nullable DeviceEvent withdrawalOf(long target) throws IOException, InterruptedException {
     try (RowCursor row = rowOf(target)) {
       if (!row.next()) {
-        return deleted(target);
+        return event(DEVICE_EVENT_KIND_DELETED, target);
       }
       return StoredEntry.isRecalled(row) ? withEntry(DEVICE_EVENT_KIND_CHANGED, row) : null;
     }
@@ -299,7 +377,10 @@ final class MemberView {
     return facts.view().scan(facts.timeline(), sequenceId, sequenceId + 1, Direction.FORWARD);
   }
 
-  /** Null if the conversation's TTL has ended the row. */
+  /**
+   * Null if the conversation's TTL has ended the row. Before cluster version 0.6, the view still
+   * has it.
+   */
   private @Nullable DeviceEvent withEntry(DeviceEventKind kind, RowCursor row)
       throws IOException, InterruptedException {
     long expireMillis = state.getTtlMs() == 0 ? 0 : row.timestampMillis() + state.getTtlMs();
@@ -314,7 +395,11 @@ final class MemberView {
         .setConversation(conversation)
         .setSequenceId(row.sequenceId())
         .setEntry(entry)
-        .setExpireTimeMs(expireMillis)
+        .setExpireTimeMs(
+            entry.getTtlMs() == 0
+                ? expireMillis
+                : row.timestampMillis()
+                    + ConversationViews.shorter(entry.getTtlMs(), state.getTtlMs()))
         .build();
   }
 
@@ -330,9 +415,9 @@ final class MemberView {
     return sight.told(entry.build()).toBuilder();
   }
 
-  private DeviceEvent deleted(long sequenceId) {
+  private DeviceEvent event(DeviceEventKind kind, long sequenceId) {
     return DeviceEvent.newBuilder()
-        .setKind(DEVICE_EVENT_KIND_DELETED)
+        .setKind(kind)
         .setConversation(conversation)
         .setSequenceId(sequenceId)
         .build();

@@ -7,6 +7,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.DevicePosition;
+import io.tideline.proto.internal.v1.MemberPage;
+import io.tideline.proto.internal.v1.MemberRead;
+import io.tideline.proto.internal.v1.StatePosition;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.IdentifierField;
@@ -22,6 +25,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeSet;
@@ -66,8 +70,8 @@ final class Position {
     }
   }
 
-  /** The two ids of a conversation. */
-  private record Places(Place messages, Place removals) {}
+  /** The numbers of a conversation. */
+  private record Places(Place messages, Place removals, Place state) {}
 
   private final long deliveryId;
   private final DevicePosition given;
@@ -77,6 +81,8 @@ final class Position {
 
   /** The ids that replace the given ones. Most pulls move few of many. */
   private final List<Place> moved = new ArrayList<>();
+
+  private @Nullable DeviceState state;
 
   private Position(long deliveryId, DevicePosition given) {
     this.deliveryId = deliveryId;
@@ -129,6 +135,8 @@ final class Position {
     }
     return isId(position.getInboxAfter())
         && position.getSentTargets() >= 0
+        && isId(position.getState().getBacklogAfter())
+        && areConversations(position.getState().getQueueList(), schema)
         && position.getFollowedCount() <= CONVERSATIONS_MAX
         && areConversations(position.getFollowedList(), schema)
         && (position.getFallBackFrom().isEmpty()
@@ -181,6 +189,85 @@ final class Position {
     return (int) crc.getValue();
   }
 
+  /** Before the first read of a device that asks for state. */
+  DeviceState keepState(OptionalInt recent) {
+    state = new DeviceState(next.getState(), recent);
+    return state;
+  }
+
+  /** Before the first read of any other. A fall-back finds what a former state had put off. */
+  void dropState() {
+    StatePosition former = next.getState();
+    if (former.getBacklogAfter() < former.getBacklogThrough()) {
+      passInbox(former.getBacklogAfter());
+    }
+    if (former.getQueueCount() > 0 || former.getBacklogThrough() != 0) {
+      next.clearStores();
+    }
+    next.clearState();
+  }
+
+  /** Null unless the device asks for it. */
+  @Nullable DeviceState state() {
+    return state;
+  }
+
+  /** A read of a conversation, from where the device stands. */
+  MemberRead.Builder read(ByteString conversation, long through) {
+    MemberRead.Builder read =
+        MemberRead.newBuilder()
+            .setConversation(conversation)
+            .setAfter(idOf(conversation))
+            .setThrough(through)
+            .setRemovalsAfter(removalsAfter(conversation));
+    return state == null ? read : read.setState(state.read(false, false));
+  }
+
+  /** Whether the device has got any event of a conversation since it was last gone. */
+  boolean knows(ByteString conversation) {
+    return idOf(conversation) > 0 || placesOf(conversation).state().id > 0;
+  }
+
+  /** Whether the device's last STATE of a large group is that of this page. */
+  boolean hasStateOf(ByteString conversation, MemberPage page) {
+    return placesOf(conversation).state().id == stateNumber(page);
+  }
+
+  /** Keeps a number only where one is needed: for a large group, and in place of an id. */
+  void gotState(ByteString conversation, MemberPage page) {
+    Place place = placesOf(conversation).state();
+    if (page.getFollowed()) {
+      followed.add(conversation);
+    }
+    long number =
+        followed.contains(conversation) || idOf(conversation) == 0 ? stateNumber(page) : 0;
+    if (number != place.id) {
+      move(place, number);
+    }
+  }
+
+  private static long stateNumber(MemberPage page) {
+    return (page.getStateHash() >>> Short.SIZE) + 1;
+  }
+
+  void forget(ByteString conversation) {
+    Places all = placesOf(conversation);
+    List.of(all.messages(), all.removals(), all.state()).forEach(place -> move(place, 0));
+    followed.remove(conversation);
+  }
+
+  /** Leaves the inbox's rows through an id for later, so that newer ones need not wait. */
+  void postpone(DeviceState kept, long throughId) {
+    kept.stored.setBacklogAfter(inboxAfter()).setBacklogThrough(throughId);
+    passInbox(throughId);
+  }
+
+  /** Begins a fall-back in place of the inbox's rows through an id. */
+  void fallBackFor(long inboxId) {
+    next.setDoubtedThrough(Math.max(inboxId, next.getDoubtedThrough()))
+        .setFallBackFrom(ByteString.EMPTY);
+  }
+
   /** The last id that the device has of a conversation; 0 for none. */
   long idOf(ByteString conversation) {
     return placesOf(conversation).messages().id;
@@ -213,7 +300,7 @@ final class Position {
     Places found = places.get(conversation);
     if (found == null) {
       long hash = TaggedKeys.hash(deliveryId, conversation.toByteArray()).asLong();
-      found = new Places(givenAt(hash), givenAt(~hash));
+      found = new Places(givenAt(hash), givenAt(~hash), givenAt(hash ^ 1));
       places.put(conversation, found);
     }
     return found;
@@ -295,6 +382,14 @@ final class Position {
         Math.max(
             isSameInbox && !inbox.getRewound() ? inboxAfter() : 0,
             inbox.getFirstRetainedSequenceId() - 1));
+    if (state != null) {
+      if (isSameInbox && state.stored.getBacklogAfter() < state.stored.getBacklogThrough()) {
+        passInbox(
+            state.stored.getBacklogAfter()); // A repeated DIRECT event is better than a lost one.
+      }
+      state.stored.clearStamp();
+      postpone(state, inbox.getLastSequenceId());
+    }
   }
 
   boolean isFallingBack() {
@@ -316,6 +411,9 @@ final class Position {
 
   ByteString encode() {
     next.clearFollowed().addAllFollowed(followed);
+    if (state != null) {
+      next.setState(state.encode());
+    }
     if (keepsConversations()) {
       for (Place place : moved) {
         next.setSequenceIds(place.index, place.id);

@@ -10,7 +10,10 @@ import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * One reply to a device: from the inbox and the large groups or, in a fall-back, from all the
@@ -24,7 +27,7 @@ import java.util.List;
  */
 final class Pull {
   /** Bounds a call that finds few events. A new device needs three steps. */
-  private static final int STEPS_MAX = 6;
+  static final int STEPS_MAX = 6;
 
   /** Conversations in one step of a fall-back. Those after a full page are looked up in vain. */
   private static final int CONVERSATIONS_PER_STEP = 100;
@@ -33,6 +36,11 @@ final class Pull {
   private final Sources sources;
   private final ByteString given;
   private final Position position;
+
+  /** The large groups that it has read to their end, and whether the user has left each. */
+  private final Map<ByteString, Boolean> finishedGroups = new HashMap<>();
+
+  private Predicate<ByteString> mayHaveNews = _ -> true;
 
   /**
    * @param given the device's position; empty for a new one
@@ -46,6 +54,15 @@ final class Pull {
 
   Position position() {
     return position;
+  }
+
+  /** For a tail, which watches its large groups. */
+  void readOnly(Predicate<ByteString> groups) {
+    mayHaveNews = groups;
+  }
+
+  Map<ByteString, Boolean> finishedGroups() {
+    return finishedGroups;
   }
 
   /** Moves a new device past all that has been sent. */
@@ -70,10 +87,11 @@ final class Pull {
 
   /** Fails only if it cannot get on at all. What cannot be read leaves {@code has_more} set. */
   PullReply next(Room room) throws Exception {
+    position.dropState();
     if (!position.isOf(device.storesHash())) {
       restart();
     }
-    EventPage page = new EventPage(room);
+    EventPage page = new EventPage(room, true);
     boolean isComplete = false;
     for (int step = 0;
         step < STEPS_MAX && !isComplete && !room.isFull() && page.failure() == null;
@@ -84,17 +102,25 @@ final class Pull {
         isComplete = readNews(page);
       }
     }
+    return reply(page, isComplete);
+  }
+
+  PullReply reply(EventPage page, boolean isComplete) {
     ByteString after = position.encode();
     Failure failure = page.failure();
-    if (failure != null && after.equals(given)) {
+    if (failure != null && after.equals(given) && page.isEmpty()) {
       throw failure.toException();
     }
     return new PullReply(
         page.events(),
-        SyncInboxResponse.newBuilder().setPosition(after).setHasMore(!isComplete).build());
+        SyncInboxResponse.newBuilder()
+            .setPosition(after)
+            .setHasMore(!isComplete)
+            .setWithState(position.state() != null)
+            .build());
   }
 
-  private Coverage restart() throws Exception {
+  Coverage restart() throws Exception {
     Coverage inbox = sources.inbox(0, 1, 1).coverage();
     position.restart(device, inbox);
     return inbox;
@@ -116,7 +142,7 @@ final class Pull {
   }
 
   /** Moves the fall-back past them. */
-  private List<ByteString> nextConversations() throws Exception {
+  List<ByteString> nextConversations() throws Exception {
     int count = SmallLimit.FALL_BACK_CONVERSATIONS.or(CONVERSATIONS_PER_STEP);
     List<ByteString> listed = sources.memberships(position.fallBackFrom(), count + 1);
     if (listed.size() <= count) {
@@ -128,7 +154,7 @@ final class Pull {
   }
 
   /** Whether the device then has everything. */
-  private boolean readNews(EventPage page) throws Exception {
+  boolean readNews(EventPage page) throws Exception {
     Room room = page.room();
     long after = position.inboxAfter();
     // Nearly all doubted rows are dropped.
@@ -140,6 +166,15 @@ final class Pull {
     }
     if (inbox.coverage().getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED) {
       position.passInbox(Math.max(after, inbox.coverage().getFirstRetainedSequenceId() - 1));
+    }
+    DeviceState state = position.state();
+    if (state != null
+        && state.recent.isPresent()
+        && !state.hasBacklog()
+        && page.isEmpty()
+        && inbox.coverage().getHasMore()) {
+      position.postpone(state, inbox.coverage().getLastSequenceId());
+      return false;
     }
     boolean hasAllGroups =
         position.followed().isEmpty() || readGroups(shareOfGroups(room, inbox), page);
@@ -163,7 +198,9 @@ final class Pull {
     if (share.isFull()) {
       return false;
     }
-    List<ByteString> groups = List.copyOf(position.followed());
+    List<ByteString> groups = position.followed().stream().filter(mayHaveNews).toList();
+    List<ByteString> served = new ArrayList<>();
+    DeviceState state = position.state();
     List<MemberPage> pages = read(groups, Long.MAX_VALUE, share);
     boolean hasAll = true;
     for (int i = 0; i < pages.size(); i++) {
@@ -173,9 +210,20 @@ final class Pull {
       if (isComplete && !pages.get(i).getKnown()) {
         position.followed().remove(group);
       } else if (position.idOf(group) != before) {
-        position.followed().addLast(group); // It has had its turn.
+        served.add(group);
+      }
+      if (isComplete) {
+        finishedGroups.put(group, pages.get(i).getHasLeft());
+      } else {
+        finishedGroups.remove(group);
+      }
+      if (isComplete && state != null && !position.hasStateOf(group, pages.get(i))) {
+        state.outdate(group);
       }
       hasAll &= isComplete;
+    }
+    if (!hasAll) {
+      served.forEach(position.followed()::addLast); // They have had their turn.
     }
     return hasAll;
   }
@@ -184,13 +232,7 @@ final class Pull {
       throws Exception {
     List<MemberRead> reads = new ArrayList<>(conversations.size());
     for (ByteString conversation : conversations) {
-      reads.add(
-          MemberRead.newBuilder()
-              .setConversation(conversation)
-              .setAfter(position.idOf(conversation))
-              .setThrough(through)
-              .setRemovalsAfter(position.removalsAfter(conversation))
-              .build());
+      reads.add(position.read(conversation, through).build());
     }
     return sources.conversations(reads, room);
   }

@@ -3,7 +3,10 @@ package io.tideline.server.service.device;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
+import io.tideline.proto.internal.v1.ReadUserIndexRequest;
+import io.tideline.proto.internal.v1.UserIndexPage;
 import io.tideline.proto.v1.ItemError;
+import io.tideline.proto.v1.Meta;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import java.util.List;
@@ -20,6 +23,18 @@ interface Sources {
    * @return fewer than {@code limit} only at the end
    */
   List<ByteString> memberships(ByteString from, int limit) throws Exception;
+
+  /** The user's index. */
+  UserIndexPage index(ReadUserIndexRequest.Builder asked) throws Exception;
+
+  /** The user's membership records for the first of these conversations, and for at least one. */
+  List<Meta> records(List<ByteString> conversations) throws Exception;
+
+  /** Differs after whatever needs a repair of the three stores. */
+  long repairStamp();
+
+  /** Whether every conversation of the user has its membership record, once that is delivered. */
+  boolean isRepaired() throws Exception;
 
   /** A page or an error for each read. The first read makes progress, however small the room. */
   List<MemberPage> conversations(List<MemberRead> reads, Room room) throws Exception;

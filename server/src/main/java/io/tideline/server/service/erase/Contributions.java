@@ -14,11 +14,11 @@ import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.failpoint.SeededBug;
+import io.tideline.server.messenger.UserNames;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.validate.Identifiers;
-import io.tideline.server.service.validate.UserValidator;
 import io.tideline.server.text.ImportedReaction;
 import java.util.List;
 import java.util.Map;
@@ -114,7 +114,7 @@ final class Contributions {
       steps.run(context -> steps.handlers().edits().recall(recall, context));
       return;
     }
-    Optional<String> name = UserValidator.textOf(request.getUser());
+    Optional<String> name = UserNames.textOf(request.getUser());
     if (name.isPresent() && !SeededBug.ERASURE_KEEPS_REACTIONS.isPlanted()) {
       rewriteImported(entry, name.get());
       unreact(entry, name.get());

@@ -14,12 +14,12 @@ import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.RemoveCursorsResponse;
 import io.tideline.proto.v1.TimelineHead;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.messenger.UserNames;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Listing;
 import io.tideline.server.service.validate.Identifiers;
-import io.tideline.server.service.validate.UserValidator;
 import java.util.List;
 
 /** Removes all of a user but their memberships, which are erased last. Lifetime: one job. */
@@ -127,7 +127,7 @@ final class UserErasure {
   }
 
   private void removeCursors() throws Exception {
-    String reader = UserValidator.textOf(request.getUser()).orElse("");
+    String reader = UserNames.textOf(request.getUser()).orElse("");
     if (reader.isEmpty() || Utf8.encodedLength(reader) > Limits.READER_BYTES_MAX) {
       return; // No cursor has such a name.
     }

@@ -70,7 +70,8 @@ public final class Adoptions {
       if (isLoaded && !record.getFields().containsFields(MemberIds.VERSION_FIELD)) {
         skipped++;
       } else if (!isWrittenBy(store, record)
-          && !MembershipRecords.isOfAStranger(record.getFields())) {
+          && !MembershipRecords.isOfAStranger(record.getFields())
+          && !hidden(record).contains(MemberIds.ALL_HIDDEN)) {
         Command.WriteConversation command = adoption(record, all.memberships());
         byPartition
             .computeIfAbsent(
@@ -113,6 +114,15 @@ public final class Adoptions {
     if (sight.isMember()) {
       member.getPeriodsBuilder(member.getPeriodsCount() - 1).clearThrough();
     }
+    List<Sight.Range> hidden = new ArrayList<>();
+    for (String text : hidden(record)) {
+      Sight.Range range = Sight.Range.parse(text);
+      if (range == null || range.after() < 0 || range.after() >= range.through()) {
+        throw malformed(record, memberships);
+      }
+      hidden.add(range);
+    }
+    Sight.merged(hidden).forEach(range -> member.addHidden(range.toPeriod()));
     List<IdentifierValue> fields = record.getTimeline().getFieldsList();
     ConversationWrite.Builder write =
         ConversationWrite.newBuilder().setConversation(encode(fields.subList(1, fields.size())));
@@ -124,6 +134,14 @@ public final class Adoptions {
     return new Command.WriteConversation(write.build());
   }
 
+  private static List<String> hidden(Meta record) {
+    return record
+        .getFields()
+        .getFieldsOrDefault(MemberIds.HIDDEN_FIELD, Value.getDefaultInstance())
+        .getStringListValue()
+        .getValuesList();
+  }
+
   private static ByteString encode(List<IdentifierValue> fields) {
     return ByteString.copyFrom(IdentifierCodec.encode(fields));
   }
@@ -133,7 +151,7 @@ public final class Adoptions {
         IdentifierCodec.describe(IdentifierCodec.encode(record.getTimeline().getFieldsList()));
     return Failure.of(
             ERROR_REASON_CONDITION_FAILED,
-            "the membership record %s is malformed: after and through must be int64, and earlier a list of \"AFTER-THROUGH\"; correct or delete it, and repeat the call"
+            "the membership record %s is malformed: after and through must be int64, and earlier and member_hidden lists of \"AFTER-THROUGH\"; correct or delete it, and repeat the call"
                 .formatted(Texts.shorten(name, Limits.ERROR_VALUE_CHARS_MAX)))
         .withStore(memberships.name())
         .withTimeline(record.getTimeline())

@@ -1,6 +1,9 @@
 package io.tideline.server.service.member;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -8,11 +11,14 @@ import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationWrite;
+import io.tideline.proto.internal.v1.Hiding;
+import io.tideline.proto.internal.v1.MemberPeriod;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.RouteHint;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.delivery.MemberPeriods;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
@@ -25,6 +31,8 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.RequestIds;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 
 /** The conversation that a request is about. */
@@ -84,10 +92,46 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
                       ERROR_REASON_CONDITION_FAILED,
                       "the conversation is being erased; wait for the erasure, or repeat it if it has failed")
                   .withField("timeline"));
+      case NOT_A_MEMBER ->
+          throw refuse(
+              Failure.of(
+                      ERROR_REASON_NOT_A_MEMBER,
+                      "the user has never been a member of the conversation, or has forgotten it")
+                  .withField("user"));
+      case STILL_A_MEMBER ->
+          throw refuse(
+              Failure.of(
+                      ERROR_REASON_CONDITION_FAILED,
+                      "the user is still a member; remove them first, or hide the messages")
+                  .withField("user"));
+      case BEYOND_LAST -> throw beyondLast(write.getHide(), outcome.getSequenceId());
+      case TOO_MANY_RANGES ->
+          throw refuse(
+              Failure.of(
+                      ERROR_REASON_TOO_MANY,
+                      "sequence_ids would leave the user with %d separate hidden ranges, and they may have %d; nothing was hidden. Clear older messages with through_sequence_id"
+                          .formatted(outcome.getChangedCount(), MemberPeriods.HIDDEN_MAX))
+                  .withField("sequence_ids")
+                  .withValue(outcome.getChangedCount() + " ranges")
+                  .withLimit(MemberPeriods.HIDDEN_MAX + " ranges"));
       case UNRECOGNIZED ->
           throw new IllegalStateException(
               "a conversation answers status " + outcome.getStatusValue());
     };
+  }
+
+  private FailureException beyondLast(Hiding hiding, long last) {
+    MemberPeriod range =
+        Collections.max(hiding.getRangesList(), Comparator.comparingLong(MemberPeriod::getThrough));
+    String field = range.getAfter() == 0 ? "through_sequence_id" : "sequence_ids";
+    return refuse(
+        Failure.of(
+                ERROR_REASON_OUT_OF_RANGE,
+                "%s names %d, beyond the user's last id %d; nothing was hidden"
+                    .formatted(field, range.getThrough(), last))
+            .withField(field)
+            .withValue(Long.toString(range.getThrough()))
+            .withLimit("at most " + last));
   }
 
   FailureException refuse(Failure failure) {

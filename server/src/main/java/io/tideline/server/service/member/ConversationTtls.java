@@ -5,12 +5,15 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.SetConversationTtlRequest;
 import io.tideline.proto.v1.SetConversationTtlResponse;
+import io.tideline.proto.v1.SetMessageTimerRequest;
+import io.tideline.proto.v1.SetMessageTimerResponse;
 import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.service.call.CallContext;
@@ -19,22 +22,26 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.MemberValidator;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 
-/** MemberService.SetConversationTtl. */
+/** MemberService.SetConversationTtl and SetMessageTimer. */
 public final class ConversationTtls {
   private final Stores stores;
+  private final VersionGate versions;
   private final Forwarding forwarding;
   private final InstantSource clock;
 
   /**
    * @param clock by which entries are stamped
    */
-  public ConversationTtls(Stores stores, Forwarding forwarding, InstantSource clock) {
+  public ConversationTtls(
+      Stores stores, VersionGate versions, Forwarding forwarding, InstantSource clock) {
     this.stores = stores;
+    this.versions = versions;
     this.forwarding = forwarding;
     this.clock = clock;
   }
@@ -60,6 +67,19 @@ public final class ConversationTtls {
     var _ =
         conversation.write(stores, ConversationWrite.newBuilder().setSetTtlMs(ttlMillis), context);
     return Reply.of(SetConversationTtlResponse.getDefaultInstance());
+  }
+
+  public Reply setTimer(SetMessageTimerRequest request, CallContext context) throws Exception {
+    MemberValidator.validate(request);
+    var _ = stores.requireConversations(request.getStore(), context);
+    versions.require(ClusterVersion.V0_6, "SetMessageTimer");
+    var _ =
+        Conversation.of(stores.requireWritable(request.getStore(), context), request.getTimeline())
+            .write(
+                stores,
+                ConversationWrite.newBuilder().setSetTimerMs(request.getTimerMs()),
+                context);
+    return Reply.of(SetMessageTimerResponse.getDefaultInstance());
   }
 
   private void requireNothingOlder(Conversation conversation, long ttlMillis, CallContext context)

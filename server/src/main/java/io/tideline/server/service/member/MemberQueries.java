@@ -1,13 +1,11 @@
 package io.tideline.server.service.member;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
-import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.ReadRosterRequest;
 import io.tideline.proto.internal.v1.ReadRosterResponse;
-import io.tideline.proto.v1.BatchGetMetaRequest;
-import io.tideline.proto.v1.BatchGetMetaResult;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.QueryMembersRequest;
 import io.tideline.proto.v1.QueryMembersResponse;
@@ -19,14 +17,11 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Check;
-import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.FilterEvaluator;
 import io.tideline.server.service.records.MetaBatches;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
-import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.MemberValidator;
 import java.util.ArrayList;
 import java.util.List;
@@ -113,27 +108,11 @@ public record MemberQueries(
     if (candidates.isEmpty()) {
       return List.of();
     }
-    StoreDescriptor records = stores.requireMembershipStore(conversation.store());
-    BatchGetMetaRequest.Builder request = BatchGetMetaRequest.newBuilder().setStore(records.name());
-    long bytes = 0;
-    for (Candidate candidate : candidates) {
-      byte[] key = conversation.recordOf(candidate.user());
-      bytes += key.length;
-      if (bytes <= Limits.TIMELINES_BYTES_MAX) {
-        request.addTimelines(Identifiers.decode(key));
-      }
-    }
-    List<Message> fields = new ArrayList<>();
-    for (BatchGetMetaResult result :
-        metas.get(request.build(), records, context).getResultsList()) {
-      if (result.hasError()) {
-        throw ErrorMapper.fromItemError(result.getError()).toException();
-      }
-      if (result.getLeftOut()) {
-        return fields.isEmpty() ? fields(conversation, candidates.subList(0, 1), context) : fields;
-      }
-      fields.add(MembershipRecords.applicationFields(result.getMeta().getFields()));
-    }
-    return fields;
+    return Lists.transform(
+        metas.leading(
+            stores.requireMembershipStore(conversation.store()),
+            Lists.transform(candidates, one -> conversation.recordOf(one.user())),
+            context),
+        meta -> MembershipRecords.applicationFields(meta.getFields()));
   }
 }

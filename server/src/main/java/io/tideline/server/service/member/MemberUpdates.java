@@ -4,10 +4,12 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
 
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.ConversationFacts;
 import io.tideline.proto.v1.UpdateMemberRequest;
 import io.tideline.proto.v1.UpdateMemberResponse;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.proto.v1.UpdateMetaResponse;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
@@ -46,7 +48,8 @@ public record MemberUpdates(
         conversation.recordOf(
             conversation.user(
                 FieldPath.of("user"), request.getUser(), records.schema().getFirst()));
-    if (!inspections.member(store, key, context).hasMember()) {
+    ConversationFacts facts = inspections.member(store, key, context);
+    if (!facts.hasMember() || Sight.isForgotten(facts.getMember())) {
       throw conversation.refuse(
           Failure.of(
                   ERROR_REASON_NOT_A_MEMBER,

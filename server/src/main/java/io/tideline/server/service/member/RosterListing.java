@@ -66,11 +66,13 @@ public final class RosterListing {
     ListConversationTtlsResponse.Builder reply =
         ListConversationTtlsResponse.newBuilder().setNextPageToken(tokens.of(page.getNextStart()));
     for (int i = 0; i < page.getConversationsCount(); i++) {
-      if (page.getTtlsMs(i) != 0) {
+      long timerMillis = i < page.getTimersMsCount() ? page.getTimersMs(i) : 0;
+      if (page.getTtlsMs(i) != 0 || (request.getWithTimers() && timerMillis != 0)) {
         reply
             .addTtlsBuilder()
             .setTimeline(Identifiers.decode(page.getConversations(i).toByteArray()))
-            .setTtlMs(page.getTtlsMs(i));
+            .setTtlMs(page.getTtlsMs(i))
+            .setTimerMs(timerMillis);
       }
     }
     return Reply.of(reply.build(), context);
@@ -100,7 +102,9 @@ public final class RosterListing {
         pace.work(Pace.TIMELINE_BYTES);
         Optional<ConversationState> state = stateIfWanted(view, next, request.getUser());
         if (state.isPresent()) {
-          page.addConversations(ByteString.copyFrom(next)).addTtlsMs(state.get().getTtlMs());
+          page.addConversations(ByteString.copyFrom(next))
+              .addTtlsMs(state.get().getTtlMs())
+              .addTimersMs(state.get().getTimerMs());
         }
         next = firstAt(view, Objects.requireNonNull(IdentifierCodec.prefixEnd(next)), request);
       }

@@ -15,11 +15,12 @@ import io.tideline.proto.internal.v1.ReadRosterResponse;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMembersResponse;
 import io.tideline.proto.v1.ReadOptions;
-import io.tideline.server.command.CursorRecord;
 import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.command.delivery.MemberNotices;
 import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
@@ -30,10 +31,7 @@ import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.MemberValidator;
-import io.tideline.server.service.validate.UserValidator;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.Optional;
 
 /** Reads the members of conversations, linearizably and from any node. */
 public final class Rosters {
@@ -71,7 +69,8 @@ public final class Rosters {
         ListMembersResponse.newBuilder()
             .setMemberCount(page.getState().getMemberCount())
             .setLarge(page.getState().hasLargeAfter())
-            .setTtlMs(page.getState().getTtlMs());
+            .setTtlMs(page.getState().getTtlMs())
+            .setTimerMs(page.getState().getTimerMs());
     ByteString next = page.getNextUser();
     for (NamedMember member : page.getMembersList()) {
       if (!MemberIds.isPresent(member.getState())) {
@@ -128,16 +127,9 @@ public final class Rosters {
       page.setLastMessageId(newest.next() ? newest.sequenceId() : 0);
       for (NamedMember member : page.getMembersList()) {
         pace.work(Pace.TIMELINE_BYTES);
-        byte[] reader =
-            UserValidator.textOf(IdentifierCodec.decode(member.getUser().toByteArray()).getFirst())
-                .orElse("")
-                .getBytes(StandardCharsets.UTF_8);
-        Optional<byte[]> stored =
-            reader.length == 0 || reader.length > Limits.READER_BYTES_MAX
-                ? Optional.empty()
-                : view.record(RecordTables.CURSOR, CursorRecord.key(conversation, reader));
-        CursorRecord cursor = stored.isPresent() ? CursorRecord.decode(stored.get()) : null;
-        page.addCursors(cursor != null && cursor.epoch() == epoch ? cursor.sequenceId() : 0);
+        CursorRecord cursor =
+            MemberNotices.cursor(view, conversation, member.getUser().toByteArray(), epoch);
+        page.addCursors(cursor == null ? 0 : cursor.sequenceId());
       }
     }
   }

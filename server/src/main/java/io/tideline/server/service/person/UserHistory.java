@@ -78,7 +78,9 @@ public final class UserHistory {
 
   private static Sight sightOf(
       ReadRosterResponse roster, ByteString user, ReadHistoryRequest request) {
-    if (roster.getMembersCount() == 0 || !roster.getMembers(0).getUser().equals(user)) {
+    if (roster.getMembersCount() == 0
+        || !roster.getMembers(0).getUser().equals(user)
+        || Sight.isForgotten(roster.getMembers(0).getState())) {
       throw Failure.of(
               ERROR_REASON_NOT_A_MEMBER,
               "the user has never been a member of the conversation; join them first")

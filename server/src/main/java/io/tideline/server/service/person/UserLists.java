@@ -1,18 +1,17 @@
 package io.tideline.server.service.person;
 
-import io.tideline.proto.v1.ComparisonOperator;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.ListUserConversationsRequest;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.TotalUnreadRequest;
-import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.conversation.ConversationCalls;
 import io.tideline.server.service.conversation.MembershipWalks;
+import io.tideline.server.service.conversation.UserIndexes;
+import io.tideline.server.service.conversation.UserRows;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.user.UserGate;
@@ -24,9 +23,15 @@ public final class UserLists {
   private final UserGate gate;
   private final ConversationCalls conversations;
   private final MembershipWalks walks;
+  private final UserIndexes indexes;
 
   public UserLists(
-      Stores stores, UserGate gate, ConversationCalls conversations, MembershipWalks walks) {
+      Stores stores,
+      UserGate gate,
+      ConversationCalls conversations,
+      MembershipWalks walks,
+      UserIndexes indexes) {
+    this.indexes = indexes;
     this.stores = stores;
     this.gate = gate;
     this.conversations = conversations;
@@ -47,7 +52,9 @@ public final class UserLists {
     if (request.hasLimit()) {
       list.setLimit(request.getLimit());
     }
-    return conversations.listMemberships(list.build(), all.memberships(), context);
+    return request.getAsDelivered()
+        ? conversations.listDelivered(list.build(), all, indexes, context)
+        : conversations.listMemberships(list.build(), all.memberships(), context);
   }
 
   public Reply totalUnread(TotalUnreadRequest request, CallContext context) throws Exception {
@@ -57,25 +64,14 @@ public final class UserLists {
     if (request.hasMembershipFilter()) {
       list.getMembershipsBuilder().setFilter(request.getMembershipFilter());
     }
-    return Reply.of(walks.totalUnread(all, list.build(), context));
+    return Reply.of(
+        walks.totalUnread(all, list.build(), request.getAsDelivered() ? indexes : null, context));
   }
 
   private ListConversationsRequest.Builder listOf(
       DeliveryStores all, IdentifierValue named, CallContext context) {
     IdentifierValue user = gate.self(all.conversations(), named, context);
     var _ = all.user(FieldPath.of("user"), user);
-    ListConversationsRequest.Builder list =
-        ListConversationsRequest.newBuilder()
-            .setStore(all.conversations().name())
-            .setReader(UserValidator.requireReader(user))
-            .setUnreadLimit(Limits.UNREAD_MAX);
-    list.getMembershipsBuilder().setStore(all.memberships().name()).addPrefix(user);
-    list.getUnreadFilterBuilder()
-        .getNotBuilder()
-        .getComparisonBuilder()
-        .setFieldName(all.conversations().options().getDelivery().getSenderField())
-        .setOperator(ComparisonOperator.COMPARISON_OPERATOR_EQUAL)
-        .setValue(InboxRows.valueOf(user));
-    return list;
+    return UserRows.listOf(all.conversations(), user);
   }
 }

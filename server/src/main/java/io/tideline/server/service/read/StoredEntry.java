@@ -8,9 +8,9 @@ import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.Message;
-import io.tideline.server.command.Revision;
 import io.tideline.server.command.format.FormatException;
 import io.tideline.server.command.format.ProtoFormat;
+import io.tideline.server.command.format.Revision;
 import io.tideline.server.json.JsonValues;
 import java.nio.file.Path;
 

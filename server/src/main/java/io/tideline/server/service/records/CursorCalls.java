@@ -20,7 +20,7 @@ import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UnreadResult;
-import io.tideline.server.command.CursorRecord;
+import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;

@@ -1,5 +1,6 @@
 package io.tideline.server.service.records;
 
+import com.google.common.collect.Iterables;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
@@ -11,6 +12,7 @@ import io.tideline.proto.v1.BatchPutMetaRequest;
 import io.tideline.proto.v1.BatchPutMetaResponse;
 import io.tideline.proto.v1.BatchPutMetaResult;
 import io.tideline.proto.v1.ItemError;
+import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.Command;
@@ -145,6 +147,33 @@ public final class MetaBatches {
           .setSessionToken(reply.getSessionToken().concat(first.getSessionToken()));
     }
     return reply.build();
+  }
+
+  /**
+   * Reads as many of the first timelines' metas as fit a reply, and at least one. An absent one has
+   * the revision 0.
+   */
+  public List<Meta> leading(StoreDescriptor store, List<byte[]> keys, CallContext context)
+      throws Exception {
+    BatchGetMetaRequest.Builder request = BatchGetMetaRequest.newBuilder().setStore(store.name());
+    long bytes = 0;
+    for (byte[] key : Iterables.limit(keys, Limits.TIMELINES_MAX)) {
+      bytes += key.length;
+      if (bytes <= Limits.TIMELINES_BYTES_MAX) {
+        request.addTimelines(Identifiers.decode(key));
+      }
+    }
+    List<Meta> metas = new ArrayList<>();
+    for (BatchGetMetaResult result : get(request.build(), store, context).getResultsList()) {
+      if (result.hasError()) {
+        throw ErrorMapper.fromItemError(result.getError()).toException();
+      }
+      if (result.getLeftOut()) {
+        return metas.isEmpty() ? leading(store, keys.subList(0, 1), context) : metas;
+      }
+      metas.add(result.getMeta());
+    }
+    return metas;
   }
 
   private static BatchGetMetaRequest part(BatchGetMetaRequest request, List<Integer> places) {

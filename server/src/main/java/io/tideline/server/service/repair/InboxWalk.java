@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the rows of inboxes with their originals. An inbox that was cut too late has rows of
- * lost entries, and one that was cut too early has missed recalls, edits and erasures.
+ * lost entries, and one that was cut too early has missed recalls, edits and erasures. An {@link
+ * IndexWalk} follows.
  */
 final class InboxWalk implements Walk {
 
@@ -54,6 +55,7 @@ final class InboxWalk implements Walk {
 
   private final Inspections inspections;
   private Place from = new Place(null, 0);
+  private @Nullable Walk following;
 
   InboxWalk(Inspections inspections) {
     this.inspections = inspections;
@@ -62,6 +64,9 @@ final class InboxWalk implements Walk {
   @Override
   public Progress step(Partition partition, StoreDescriptor conversations, CallContext context)
       throws Exception {
+    if (following != null) {
+      return following.step(partition, conversations, context);
+    }
     InboxRows format =
         new InboxRows(conversations.schema().stream().map(IdentifierField::getName).toList());
     List<Row> rows = new ArrayList<>();
@@ -90,9 +95,10 @@ final class InboxWalk implements Walk {
     }
     Walk.write(partition, writes, context);
     if (next == null) {
-      return Progress.DONE;
+      following = new IndexWalk(inspections);
+    } else {
+      from = next;
     }
-    from = next;
     return Progress.MOVED;
   }
 

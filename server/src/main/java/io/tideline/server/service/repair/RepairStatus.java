@@ -16,6 +16,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Tells from their stamps which partitions have yet to be repaired. Safe for many threads. */
 public final class RepairStatus {
 
+  /** How long a partition that does not answer may delay a user's call. */
+  private static final long LOOK_MILLIS_MAX = 500;
+
   private final Catalog catalog;
   private final Inspections inspections;
 
@@ -40,19 +43,49 @@ public final class RepairStatus {
     try (CallContext.Part part = context.part(context.millisLeft() / 2)) {
       for (StoreDescriptor store : order.stores()) {
         for (PartitionDescriptor partition : store.partitions()) {
-          try {
-            if (missingStamp(order, store, partition, part.context()).isPresent()) {
-              unrepaired.add(partition.partitionId());
-            }
-          } catch (FailureException unreadable) {
-            if (order.affects(store)) {
-              unrepaired.add(partition.partitionId());
-            }
+          if (isUnrepaired(order, store, partition, part.context())) {
+            unrepaired.add(partition.partitionId());
           }
         }
       }
     }
     return unrepaired;
+  }
+
+  /** Differs after whatever needs a repair. */
+  public long stamp(StoreDescriptor conversations) {
+    return RepairOrder.of(conversations, catalog).map(RepairOrder::stamp).orElse(RepairStamp.NONE);
+  }
+
+  /**
+   * Whether {@link #unrepaired} would be empty. It soon gives up, and once true it reads nothing.
+   */
+  public boolean isRepaired(StoreDescriptor conversations, CallContext context) throws Exception {
+    RepairOrder order = RepairOrder.of(conversations, catalog).orElse(null);
+    if (order == null) {
+      return false;
+    }
+    try (CallContext.Part part =
+        context.part(Math.min(LOOK_MILLIS_MAX, context.millisLeft() / 2))) {
+      for (StoreDescriptor store : order.stores()) {
+        for (PartitionDescriptor partition : store.partitions()) {
+          if (isUnrepaired(order, store, partition, part.context())) {
+            return false;
+          }
+        }
+      }
+    }
+    return true;
+  }
+
+  private boolean isUnrepaired(
+      RepairOrder order, StoreDescriptor store, PartitionDescriptor partition, CallContext context)
+      throws Exception {
+    try {
+      return missingStamp(order, store, partition, context).isPresent();
+    } catch (FailureException unreadable) {
+      return order.affects(store);
+    }
   }
 
   /**

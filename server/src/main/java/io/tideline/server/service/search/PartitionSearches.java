@@ -5,6 +5,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INDEX_REBUILDING;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.FurtherSearch;
@@ -21,6 +22,8 @@ import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.Members;
+import io.tideline.server.command.IdFloor;
+import io.tideline.server.command.delivery.UnexpiredView;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.replica.Partition;
@@ -202,7 +205,8 @@ public final class PartitionSearches {
     String whatToDo = "call tideline.v1.SearchService";
     Check.knownAndSet(path, plan.getKind(), plan.getKindValue(), IndexKind.INDEX_KIND_META_VALUE);
     IndexSchemas.validate(path.field("schema"), plan.getSchema());
-    Check.countAtMost(path, request.getTimelinesCount(), SearchLimits.TIMELINES_MAX, whatToDo);
+    Check.countAtMost(
+        path, request.getTimelinesCount(), Limits.CONVERSATIONS_SELECTED_MAX, whatToDo);
     Check.bytes(path, plan.getPrefix().size(), Limits.IDENTIFIER_BYTES_MAX, whatToDo);
     Check.countAtMost(path, request.getFurtherCount(), LocalSearches.PARTITIONS_MAX, whatToDo);
     HitsPlan hits = plan.getHits();
@@ -252,13 +256,19 @@ public final class PartitionSearches {
         if (isTaken.getAndSet(true)) {
           throw new CancellationException("the search was given up");
         }
+        ReadView rows = reads.view(readable, asked);
+        long nowMillis = CompiledSearch.NO_EXPIRY;
+        if (IdFloor.detached(rows) instanceof UnexpiredView unexpired) {
+          rows = unexpired.stored(); // The index must find the rows of all its documents.
+          nowMillis = unexpired.nowMillis();
+        }
         CompletableFuture<IndexView> view =
             indexes.view(
                 search.plan().getKind(),
                 search.fields(),
-                reads.view(readable, asked),
+                rows,
                 search.isScored() ? List.of() : timelines);
-        return searchView(id, view, search, timelines, before, context);
+        return searchView(id, view, nowMillis, search, timelines, before, context);
       }
 
       @Override
@@ -273,6 +283,7 @@ public final class PartitionSearches {
   private PartitionResult searchView(
       long id,
       CompletableFuture<IndexView> view,
+      long nowMillis,
       CompiledSearch search,
       List<byte[]> timelines,
       List<SortValue> before,
@@ -285,7 +296,8 @@ public final class PartitionSearches {
         view.thenCompose(
             index -> {
               SearchThreads.Search<PartitionResult> work =
-                  (isOver, mayReadHdd) -> search.run(index, timelines, before, isOver, mayReadHdd);
+                  (isOver, mayReadHdd) ->
+                      search.run(index, nowMillis, timelines, before, isOver, mayReadHdd);
               CompletableFuture<PartitionResult> found =
                   isAtHand && search.isShort(index, timelines)
                       ? threads.runShort(work, context, left)

@@ -7,7 +7,6 @@ import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.UserMemberships;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.Sight;
-import io.tideline.server.search.query.SearchLimits;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.conversation.MembershipWalks;
 import io.tideline.server.service.error.Check;
@@ -82,8 +81,6 @@ final class UserScope {
       bytes += sights.getLast().getSerializedSize();
     }
     String whatToDo = "these are the user's conversations; give a scope with fewer of them";
-    Check.countAtMost(
-        FieldPath.of("scope"), timelines.size(), SearchLimits.TIMELINES_MAX, whatToDo);
     Check.bytes(FieldPath.of("scope"), bytes, Scope.TIMELINES_BYTES_MAX, whatToDo);
   }
 }

@@ -61,8 +61,14 @@ interface Feed {
 
   /** What an open tail may take in addition, until it ends. It is ended if there is no room. */
   interface Extras {
-    /** Has news of a further timeline count as news of the first place. */
-    void watch(StoreDescriptor store, byte[] timeline);
+    /**
+     * Has news of a further timeline count as news of the first place.
+     *
+     * @param keys what to watch of it, as {@code TimelineWatchers} names that
+     * @param onNews runs first, on any thread
+     * @return ends the watch early
+     */
+    Runnable watch(StoreDescriptor store, byte[] timeline, List<byte[]> keys, Runnable onNews);
 
     void hold(long heapBytes);
   }
@@ -76,6 +82,9 @@ interface Feed {
    * @param readers whose cursors may have moved; none if anything may have changed
    */
   default void note(int place, List<String> readers) {}
+
+  /** The next read is to look at everything, with or without news. */
+  default void doubtAll() {}
 
   /** Prepares the next read of some timelines of one partition. */
   Read next(List<Integer> places, ReadOptions options);

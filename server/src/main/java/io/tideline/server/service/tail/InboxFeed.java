@@ -1,5 +1,7 @@
 package io.tideline.server.service.tail;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.tideline.manager.StoreDescriptor;
@@ -8,51 +10,74 @@ import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
+import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.OpenStream;
 import io.tideline.server.service.call.Outbound;
 import io.tideline.server.service.routing.DeliveryStores;
-import java.util.HashSet;
+import io.tideline.server.service.validate.UserValidator;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The tail of a device. It has one place, which news of the inbox or of any of the user's large
- * groups wakes. Each read is a whole pull.
+ * groups wakes. Each read is a pull, without the groups that have no news.
  */
 public final class InboxFeed implements Feed {
   /** Pulls as InboxService.SyncInbox does. */
   public interface Source {
-    Pulled pull(SyncInboxRequest request, CallContext context) throws Exception;
+    Pulled pull(SyncInboxRequest request, Predicate<ByteString> groups, CallContext context)
+        throws Exception;
+  }
+
+  /**
+   * Gives a reply the form that the device has asked for. If {@code out} throws, it was not sent.
+   */
+  public interface Sender {
+    void send(SyncInboxResponse reply, Consumer<Message> out);
   }
 
   /**
    * @param groups the conversations whose news does not reach the inbox
+   * @param finished those that were read to their end, and whether the user has left each
    */
   public record Pulled(
-      SyncInboxResponse reply, StoreDescriptor conversations, Set<ByteString> groups) {}
+      SyncInboxResponse reply,
+      StoreDescriptor conversations,
+      Set<ByteString> groups,
+      Map<ByteString, Boolean> finished) {}
 
   private final Source source;
+  private final Sender sender;
+  private final DeliveryStores stores;
+  private final byte[] user;
 
   /** With the reader's position. Guarded by the stream's lock. */
   private SyncInboxRequest request;
 
   // Confined to the one read at a time.
-  private final Set<ByteString> watched = new HashSet<>();
+
   private long heldBytes;
   private @Nullable Extras extras;
+  private @Nullable WatchedGroups groups;
 
-  public InboxFeed(SyncInboxRequest request, Source source) {
+  public InboxFeed(
+      SyncInboxRequest request, DeliveryStores stores, byte[] user, Source source, Sender sender) {
+    this.stores = stores;
+    this.user = user;
+    this.sender = sender;
     this.request = request;
     this.source = source;
     this.heldBytes = request.getSerializedSize();
   }
 
-  public OpenStream open(
-      Tails tails, DeliveryStores stores, byte[] user, CallContext context, Outbound out) {
+  public OpenStream open(Tails tails, CallContext context, Outbound out) {
     return tails.open(
         Tails.Subject.of(stores.inboxes(), user, heldBytes),
         stores.conversations(),
@@ -64,42 +89,50 @@ public final class InboxFeed implements Feed {
   @Override
   public void opened(Extras ofTheTail) {
     extras = ofTheTail;
+    groups =
+        new WatchedGroups(
+            ofTheTail,
+            request.getWithState()
+                ? UserValidator.requireReader(request.getUser()).getBytes(UTF_8)
+                : null);
+    if (request.getWithState()) {
+      var _ =
+          ofTheTail.watch(
+              stores.inboxes(), user, List.of(TimelineWatchers.stateOf(user)), () -> {});
+    }
+  }
+
+  private WatchedGroups groups() {
+    return Objects.requireNonNull(groups, "the tail is not open");
+  }
+
+  @Override
+  public void doubtAll() {
+    if (groups != null) {
+      groups.doubtAll();
+    }
   }
 
   @Override
   public Read next(List<Integer> places, ReadOptions options) {
     SyncInboxRequest asked = request;
     return context -> {
-      Pulled pulled = source.pull(asked, context);
-      // A new group may have got an entry between its read and its watch.
-      boolean hasNewGroups = grow(pulled);
-      return new Events(pulled.reply(), hasNewGroups || pulled.reply().getHasMore());
+      Pulled pulled = source.pull(asked, groups().beginRead(), context);
+      int bytes = pulled.reply().getPosition().size();
+      if (bytes > heldBytes) {
+        Objects.requireNonNull(extras).hold(bytes);
+        heldBytes += bytes;
+      }
+      return new Events(pulled, groups().follow(pulled) || pulled.reply().getHasMore());
     };
   }
 
-  /** Takes what the new position needs; whether it has begun to watch a group. */
-  private boolean grow(Pulled pulled) {
-    Extras more = Objects.requireNonNull(extras);
-    int bytes = pulled.reply().getPosition().size();
-    if (bytes > heldBytes) {
-      more.hold(bytes);
-      heldBytes += bytes;
-    }
-    int before = watched.size();
-    for (ByteString group : pulled.groups()) {
-      if (watched.add(group)) {
-        more.watch(pulled.conversations(), group.toByteArray());
-      }
-    }
-    return watched.size() > before;
-  }
-
   private final class Events implements Page {
-    private final SyncInboxResponse reply;
+    private final Pulled pulled;
     private final boolean hasMore;
 
-    Events(SyncInboxResponse reply, boolean hasMore) {
-      this.reply = reply;
+    Events(Pulled pulled, boolean hasMore) {
+      this.pulled = pulled;
       this.hasMore = hasMore;
     }
 
@@ -120,9 +153,11 @@ public final class InboxFeed implements Feed {
 
     @Override
     public Left take(int index, ByteString shown, Consumer<Message> out) {
+      SyncInboxResponse reply = pulled.reply();
       if (reply.getEventsCount() > 0) {
-        out.accept(reply);
+        sender.send(reply, out);
       }
+      groups().sent(pulled);
       request = request.toBuilder().setPosition(reply.getPosition()).build();
       return hasMore ? Left.MORE : Left.NOTHING;
     }
@@ -130,9 +165,14 @@ public final class InboxFeed implements Feed {
 
   @Override
   public Message heartbeat(long timeMillis, List<CoverageStatus> statuses, ByteString shown) {
-    return SyncInboxResponse.newBuilder()
-        .setPosition(request.getPosition())
-        .setHasMore(statuses.getFirst() != CoverageStatus.COVERAGE_STATUS_COMPLETE)
-        .build();
+    List<Message> formed = new ArrayList<>(1);
+    sender.send(
+        SyncInboxResponse.newBuilder()
+            .setWithState(request.getWithState())
+            .setPosition(request.getPosition())
+            .setHasMore(statuses.getFirst() != CoverageStatus.COVERAGE_STATUS_COMPLETE)
+            .build(),
+        formed::add);
+    return formed.getFirst();
   }
 }

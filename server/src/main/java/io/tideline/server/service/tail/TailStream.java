@@ -130,6 +130,7 @@ final class TailStream implements TimelineWatchers.Watcher {
   }
 
   private synchronized void markAllPending() {
+    feed.doubtAll();
     lanes.forEach(lane -> lane.pending.or(lane.part.places()));
   }
 

@@ -216,7 +216,8 @@ public final class Tails {
       feed.opened(new Growth(context.account(), stream, held));
       open.add(stream);
       held.add(() -> open.remove(stream));
-      partitions.forEach((partition, places) -> watch(partition, places, subject, stream, held));
+      partitions.forEach(
+          (partition, places) -> watch(partition, places, subject, stream, stream, held));
       if (stopping) {
         stream.close(shuttingDown());
       }
@@ -242,11 +243,16 @@ public final class Tails {
   }
 
   private void watch(
-      PartitionDescriptor partition, BitSet places, Subject subject, TailStream stream, Held held) {
+      PartitionDescriptor partition,
+      BitSet places,
+      Subject subject,
+      TailStream stream,
+      TimelineWatchers.Watcher watcher,
+      Held held) {
     List<byte[]> keys = subject.keys();
     for (int place : places.stream().toArray()) {
       TimelineWatchers.Watch watch =
-          watchers.watch(partition.partitionId(), keys.get(place), stream, place);
+          watchers.watch(partition.partitionId(), keys.get(place), watcher, place);
       held.add(watch::end);
     }
     if (!forwarding.hasReplica(partition)) {
@@ -273,22 +279,35 @@ public final class Tails {
     }
 
     @Override
-    public void watch(StoreDescriptor store, byte[] timeline) {
-      take(1, PART_BYTES + TIMELINE_BYTES + 2L * timeline.length);
-      BitSet first = new BitSet();
-      first.set(0);
+    public Runnable watch(
+        StoreDescriptor store, byte[] timeline, List<byte[]> keys, Runnable onNews) {
+      Held own = new Held();
+      held.add(own::giveBack);
+      take(own, 1, PART_BYTES + keys.size() * (TIMELINE_BYTES + 2L * timeline.length));
+      BitSet all = new BitSet();
+      all.set(0, keys.size());
+      Subject subject = new Subject(store, List.of(Identifiers.decode(timeline)), keys, 0, 0);
       Tails.this.watch(
-          store.partitionOf(timeline), first, Subject.of(store, timeline, 0), stream, held);
+          store.partitionOf(timeline),
+          all,
+          subject,
+          stream,
+          _ -> {
+            onNews.run();
+            stream.changed(0);
+          },
+          own);
+      return own::giveBack;
     }
 
     @Override
     public void hold(long heapBytes) {
-      take(0, heapBytes);
+      take(held, 0, heapBytes);
     }
 
-    private void take(int timelines, long bytes) {
+    private void take(Held holder, int timelines, long bytes) {
       try {
-        held.add(room.takeMore(account, timelines, bytes));
+        holder.add(room.takeMore(account, timelines, bytes));
       } catch (FailureException noRoom) {
         stream.close(noRoom.failure()); // Else the read would only be tried again.
         throw noRoom;

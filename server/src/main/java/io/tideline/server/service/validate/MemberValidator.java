@@ -8,6 +8,7 @@ import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.QueryMembersRequest;
 import io.tideline.proto.v1.SetConversationTtlRequest;
+import io.tideline.proto.v1.SetMessageTimerRequest;
 import io.tideline.proto.v1.UpdateMemberRequest;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.service.error.Check;
@@ -104,6 +105,10 @@ public final class MemberValidator {
 
   public static void validate(SetConversationTtlRequest request) {
     validateTtl(FieldPath.of("ttl_ms"), request.getTtlMs());
+  }
+
+  public static void validate(SetMessageTimerRequest request) {
+    validateTtl(FieldPath.of("timer_ms"), request.getTimerMs());
   }
 
   static void validateTtl(FieldPath path, long ttlMillis) {

@@ -11,11 +11,13 @@ import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeleteTimelineRequest;
+import io.tideline.proto.v1.ExpiringMessage;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.ListTimelinesRequest;
+import io.tideline.proto.v1.MemberMessage;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.ReadConsistency;
@@ -75,24 +77,35 @@ public final class TimelineValidator {
     return signed;
   }
 
-  private static void validateMemberMessage(AppendRequest request) {
-    if (request.hasMessage() || request.hasTimedMessage()) {
+  private static void validateMemberMessage(FieldPath path, MemberMessage given, boolean hasOther) {
+    if (hasOther) {
       throw Check.refuse(
           ERROR_REASON_MALFORMED_REQUEST,
-          MEMBER_MESSAGE,
+          path,
           "",
           "not beside message or timed_message",
           "is set beside another message; give only one");
     }
     Check.required(
-        request.getMemberMessage().getMessage().getFieldsCount() > 0,
-        MEMBER_MESSAGE.field("message"),
-        "give at least one field");
+        given.getMessage().getFieldsCount() > 0, path.field("message"), "give at least one field");
   }
 
   public void validate(AppendRequest request) {
-    if (request.hasMemberMessage()) {
-      validateMemberMessage(request);
+    boolean hasPlain = request.hasMessage() || request.hasTimedMessage();
+    if (request.hasExpiringMessage()) {
+      FieldPath path = FieldPath.of("expiring_message");
+      ExpiringMessage expiring = request.getExpiringMessage();
+      validateMemberMessage(
+          path.field("member_message"),
+          expiring.getMemberMessage(),
+          hasPlain || request.hasMemberMessage());
+      Check.required(
+          expiring.getTtlMs() != 0,
+          path.field("ttl_ms"),
+          "send a message that stays as member_message");
+      MemberValidator.validateTtl(path.field("ttl_ms"), expiring.getTtlMs());
+    } else if (request.hasMemberMessage()) {
+      validateMemberMessage(MEMBER_MESSAGE, request.getMemberMessage(), hasPlain);
     } else {
       validateMessage(
           messages.of(request.getStore()),

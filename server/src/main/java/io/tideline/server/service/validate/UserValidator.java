@@ -2,16 +2,18 @@ package io.tideline.server.service.validate;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_UTF8;
 
-import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.EraseUserRequest;
+import io.tideline.proto.v1.HideMessagesRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListUserConversationsRequest;
 import io.tideline.proto.v1.ReadHistoryRequest;
+import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.TotalUnreadRequest;
+import io.tideline.server.messenger.Sight;
+import io.tideline.server.messenger.UserNames;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
-import java.util.Optional;
 
 /** Rules for the requests of UserService that hold whatever the store. */
 public final class UserValidator {
@@ -43,6 +45,46 @@ public final class UserValidator {
     FilterValidator.validate(FILTER, request.hasMembershipFilter(), request.getMembershipFilter());
   }
 
+  public static void validate(HideMessagesRequest request) {
+    FieldPath ids = FieldPath.of("sequence_ids");
+    Check.required(
+        request.getSequenceIdsCount() > 0 || request.getThroughSequenceId() != 0,
+        ids,
+        "give these, or through_sequence_id");
+    Check.countAtMost(
+        ids, request.getSequenceIdsCount(), Limits.PAGE_ENTRIES_MAX, "hide them in several calls");
+    for (int i = 0; i < request.getSequenceIdsCount(); i++) {
+      Check.range(ids.index(i), request.getSequenceIds(i), 1, Sight.OPEN, "name a message");
+    }
+    Check.range(
+        FieldPath.of("through_sequence_id"),
+        request.getThroughSequenceId(),
+        0,
+        Sight.OPEN,
+        "name a message");
+  }
+
+  public static void validate(SyncInboxRequest request) {
+    validateLimit(request.hasLimit(), request.getLimit());
+    Check.bytes(
+        FieldPath.of("position"),
+        request.getPosition().size(),
+        Limits.REPLY_BYTES_MAX,
+        "give that of this device's last reply");
+    if (request.hasRecent()) {
+      Check.range(
+          FieldPath.of("recent"),
+          request.getRecent(),
+          0,
+          Limits.PAGE_ENTRIES_MAX,
+          "leave it unset for all messages");
+      Check.required(
+          request.getWithState(),
+          FieldPath.of("with_state"),
+          "recent needs it, because it leaves messages out");
+    }
+  }
+
   public static void validate(EraseUserRequest request) {
     Check.required(
         !request.getRequestId().isEmpty(),
@@ -69,25 +111,10 @@ public final class UserValidator {
     }
   }
 
-  /**
-   * The user as a token's sub, a reader or a reaction names them; empty for bytes that are no text.
-   */
-  public static Optional<String> textOf(IdentifierValue user) {
-    return switch (user.getKindCase()) {
-      case STRING_VALUE -> Optional.of(user.getStringValue());
-      case INT64_VALUE -> Optional.of(Long.toString(user.getInt64Value()));
-      case BYTES_VALUE ->
-          Optional.of(user.getBytesValue())
-              .filter(ByteString::isValidUtf8)
-              .map(ByteString::toStringUtf8);
-      case KIND_NOT_SET -> Optional.empty();
-    };
-  }
-
   /** Refuses a user who can have no cursor. */
   public static String requireReader(IdentifierValue user) {
     String reader =
-        textOf(user)
+        UserNames.textOf(user)
             .orElseThrow(
                 () ->
                     Check.refuse(

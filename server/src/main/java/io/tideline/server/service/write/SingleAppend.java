@@ -3,6 +3,7 @@ package io.tideline.server.service.write;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.MemberMessage;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.RouteHint;
 import io.tideline.proto.v1.Value;
@@ -49,6 +50,11 @@ public sealed interface SingleAppend permits SingleAppend.Parsed, PlainAppend {
   /** Null unless it is a member's message. */
   @Nullable IdentifierValue sender();
 
+  /** The TTL of a member's message; 0 for none. */
+  default long ttlMillis() {
+    return 0;
+  }
+
   /** A member's valid message as an ordinary append, with the sender in a field. */
   SingleAppend signed(String field, Value sender, TimelineValidator validator);
 
@@ -78,13 +84,31 @@ public sealed interface SingleAppend permits SingleAppend.Parsed, PlainAppend {
 
     @Override
     public @Nullable IdentifierValue sender() {
-      return request.hasMemberMessage() ? request.getMemberMessage().getSender() : null;
+      return request.hasMemberMessage() || request.hasExpiringMessage()
+          ? ofMember().getSender()
+          : null;
+    }
+
+    private MemberMessage ofMember() {
+      return request.hasExpiringMessage()
+          ? request.getExpiringMessage().getMemberMessage()
+          : request.getMemberMessage();
+    }
+
+    @Override
+    public long ttlMillis() {
+      return request.getExpiringMessage().getTtlMs();
     }
 
     @Override
     public SingleAppend signed(String field, Value sender, TimelineValidator validator) {
-      Message signed = validator.withSender(request.getMemberMessage().getMessage(), field, sender);
-      return new Parsed(request.toBuilder().clearMemberMessage().setMessage(signed).build());
+      Message signed = validator.withSender(ofMember().getMessage(), field, sender);
+      return new Parsed(
+          request.toBuilder()
+              .clearMemberMessage()
+              .clearExpiringMessage()
+              .setMessage(signed)
+              .build());
     }
 
     @Override

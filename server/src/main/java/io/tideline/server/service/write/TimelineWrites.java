@@ -119,7 +119,10 @@ public final class TimelineWrites {
         sender.length,
         (long) Limits.IDENTIFIER_BYTES_MAX - command.timeline().length,
         "user and conversation together must fit one identifier");
-    return command.withSender(sender);
+    if (append.ttlMillis() != 0) {
+      times.requireTtls();
+    }
+    return command.withTtl(append.ttlMillis()).withSender(sender);
   }
 
   /** The store's mode lets the server give the ids. */

@@ -536,7 +536,7 @@ final class ColdSegmentsTest {
       throws Exception {
     try (IndexView view = partition.view(MESSAGES, WORD, timelines)) {
       return new CompiledSearch(plan.build())
-          .run(view, timelines, List.of(), () -> false, mayReadHdd);
+          .run(view, CompiledSearch.NO_EXPIRY, timelines, List.of(), () -> false, mayReadHdd);
     }
   }
 

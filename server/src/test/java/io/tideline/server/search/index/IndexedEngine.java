@@ -252,7 +252,8 @@ final class IndexedEngine implements AutoCloseable {
       plan.getGroupsBuilder().clearMetrics();
     }
     PartitionResult result =
-        new CompiledSearch(plan.build()).run(view, timelines, List.of(), () -> false, true);
+        new CompiledSearch(plan.build())
+            .run(view, CompiledSearch.NO_EXPIRY, timelines, List.of(), () -> false, true);
     Map<String, List<Long>> found = new TreeMap<>();
     for (PartialGroup group : result.getGroupsList()) {
       found.put(

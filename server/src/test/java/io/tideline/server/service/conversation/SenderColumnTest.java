@@ -24,7 +24,7 @@ import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Value;
-import io.tideline.server.command.CursorRecord;
+import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.Samples;

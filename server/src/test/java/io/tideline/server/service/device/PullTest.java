@@ -16,12 +16,15 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.MemberEvent;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
+import io.tideline.proto.internal.v1.ReadUserIndexRequest;
+import io.tideline.proto.internal.v1.UserIndexPage;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import io.tideline.proto.v1.SequenceMode;
@@ -244,6 +247,26 @@ final class PullTest {
 
   /** Each conversation has some messages, whose times are their ids. */
   private static final class FakeSources implements Sources {
+    @Override
+    public UserIndexPage index(ReadUserIndexRequest.Builder asked) {
+      throw new AssertionError("only a device with state asks");
+    }
+
+    @Override
+    public List<Meta> records(List<ByteString> conversations) {
+      throw new AssertionError("only a device with state asks");
+    }
+
+    @Override
+    public long repairStamp() {
+      throw new AssertionError("only a device with state asks");
+    }
+
+    @Override
+    public boolean isRepaired() {
+      throw new AssertionError("only a device with state asks");
+    }
+
     static final int LAST_ID = 9;
 
     final List<Entry> rows = new ArrayList<>();

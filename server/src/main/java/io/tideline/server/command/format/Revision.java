@@ -1,6 +1,7 @@
-package io.tideline.server.command;
+package io.tideline.server.command.format;
 
-import io.tideline.server.command.format.FormatException;
+import com.google.common.primitives.Bytes;
+import io.tideline.proto.v1.Entry;
 import java.util.Arrays;
 
 /**
@@ -15,6 +16,7 @@ public final class Revision {
   private static final int MESSAGE_TAG = 4 << 3 | 2;
   private static final int TAG = 5 << 3;
   private static final int RECALLED_TAG = 6 << 3;
+  private static final int TTL_TAG = 24 << 3;
   private static final int VARINT_BYTES_MAX = 10;
 
   private final byte[] value;
@@ -25,8 +27,8 @@ public final class Revision {
   }
 
   /** The revision of a row's value. */
-  static int of(byte[] value) throws FormatException {
-    return new Revision(value).read(TAG);
+  public static int of(byte[] value) throws FormatException {
+    return (int) new Revision(value).read(TAG);
   }
 
   /** Whether the entry was recalled, with or without fields that it keeps. */
@@ -35,12 +37,32 @@ public final class Revision {
   }
 
   /** Whether the entry was recalled, and keeps no field. */
-  static boolean isWhollyRecalled(byte[] value) throws FormatException {
+  public static boolean isWhollyRecalled(byte[] value) throws FormatException {
     return isRecalled(value) && new Revision(value).read(MESSAGE_TAG) == 0;
   }
 
+  /** The entry's own TTL; 0 for none. */
+  public static long ttlMillis(byte[] value) {
+    try {
+      return new Revision(value).read(TTL_TAG);
+    } catch (FormatException _) {
+      return 0; // Whoever reads the row reports the damage.
+    }
+  }
+
+  /** The value with this TTL, unless it has a shorter one. 0 changes nothing. */
+  public static byte[] withTtl(byte[] value, long ttlMillis) {
+    if (ttlMillis == 0) {
+      return value;
+    }
+    long own = ttlMillis(value);
+    return own != 0 && own <= ttlMillis
+        ? value
+        : Bytes.concat(value, Entry.newBuilder().setTtlMs(ttlMillis).build().toByteArray());
+  }
+
   /** The value with another revision. */
-  static byte[] set(byte[] value, int revision) {
+  public static byte[] set(byte[] value, int revision) {
     byte[] with = Arrays.copyOf(value, value.length + 1 + 5);
     int end = value.length;
     with[end++] = TAG;
@@ -53,15 +75,15 @@ public final class Revision {
   }
 
   /** The number that a field has, or its length; 0 if it is absent. */
-  private int read(int wanted) throws FormatException {
-    int found = 0;
+  private long read(int wanted) throws FormatException {
+    long found = 0;
     while (position < value.length) {
       long tag = varint();
       switch ((int) tag & 7) {
         case 0 -> {
           long number = varint();
           if (tag == wanted) {
-            found = (int) number;
+            found = number;
           }
         }
         case 1 -> skip(Long.BYTES);
@@ -69,7 +91,7 @@ public final class Revision {
           long length = varint();
           skip(length);
           if (tag == wanted) {
-            found = (int) length;
+            found = length;
           }
         }
         case 5 -> skip(Integer.BYTES);

@@ -1,10 +1,12 @@
-package io.tideline.server.command;
+package io.tideline.server.command.format;
 
-import io.tideline.server.command.format.FormatException;
-import io.tideline.server.command.format.RecordTables;
+import io.tideline.lsm.ReadView;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How far a reader has consumed a timeline: the value of a record in {@link RecordTables#CURSOR}.
@@ -24,7 +26,11 @@ public record CursorRecord(long epoch, long sequenceId, long updateTimeMillis) {
    * timeline are neighbours, by reader.
    */
   public static byte[] key(byte[] timeline, byte[] reader) {
-    return DedupRecord.key(timeline, reader);
+    return ByteBuffer.allocate(timeline.length + reader.length + Character.BYTES)
+        .put(timeline)
+        .put(reader)
+        .putChar((char) reader.length)
+        .array();
   }
 
   /** The smallest key of a reader that is not before this one. */
@@ -48,6 +54,14 @@ public record CursorRecord(long epoch, long sequenceId, long updateTimeMillis) {
   public static String reader(byte[] timeline, byte[] key) {
     return new String(
         key, timeline.length, key.length - timeline.length - 2, StandardCharsets.UTF_8);
+  }
+
+  /** A reader's cursor; null if they have none in this epoch of the timeline. */
+  public static @Nullable CursorRecord read(
+      ReadView view, byte[] timeline, byte[] reader, long epoch) throws IOException {
+    Optional<byte[]> stored = view.record(RecordTables.CURSOR, key(timeline, reader));
+    CursorRecord cursor = stored.isPresent() ? decode(stored.get()) : null;
+    return cursor != null && cursor.epoch == epoch ? cursor : null;
   }
 
   public static CursorRecord decode(byte[] bytes) throws FormatException {

@@ -1,0 +1,135 @@
+package io.tideline.server.service.conversation;
+
+import com.google.common.primitives.Bytes;
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.ReadUserIndexRequest;
+import io.tideline.proto.internal.v1.UserIndexPage;
+import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.ReadOptions;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.routing.DeliveryStores;
+import io.tideline.server.service.routing.Listing;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.services.s3.model.Part;
+
+/**
+ * Those of a user's conversations that their index allows to be on a page, or to have something
+ * unread. Where the index does not serve, it goes on with all their memberships.
+ *
+ * <p>Conversations move in the index between two reads. So each read begins at the top, and goes
+ * twice as far as the one before.
+ *
+ * <p>Lifetime: one attempt of a call.
+ */
+final class IndexedSelection implements Selection {
+  /** Its tokens only say that there is more. */
+  private static final ByteString MORE = ByteString.copyFromUtf8("more");
+
+  private final UserIndexes indexes;
+  private final DeliveryStores all;
+  private final MembershipSelection memberships;
+  private final byte[] user;
+  private final ReadUserIndexRequest.Builder asked;
+  private final Set<ByteString> seen = new HashSet<>();
+  private final List<ByteString> waiting = new ArrayList<>();
+
+  /** The index has named all through this position. */
+  private Position bound = Position.FIRST;
+
+  private boolean hasMore = true;
+
+  /** Of the walk through all memberships; null while the index serves. */
+  private @Nullable ByteString walkToken;
+
+  /**
+   * @param asked the kind and the limit of the first read
+   */
+  IndexedSelection(
+      UserIndexes indexes,
+      DeliveryStores all,
+      MembershipSelection memberships,
+      ReadUserIndexRequest.Builder asked) {
+    this.indexes = indexes;
+    this.all = all;
+    this.memberships = memberships;
+    this.user = memberships.user();
+    this.asked = asked;
+  }
+
+  @Override
+  public boolean hasOfferedAllBefore(Position position) {
+    return walkToken == null && waiting.isEmpty() && position.compareTo(bound) <= 0;
+  }
+
+  @Override
+  public Part part(ByteString token, ReadOptions read, CallContext context) throws Exception {
+    if (token.isEmpty() && asked.hasNewest()) {
+      // Most users' conversations fit one page. The index would only cost them a round.
+      Part few = memberships.part(token, asked.getLimit(), read, context);
+      if (few.nextToken().isEmpty()) {
+        return few;
+      }
+    }
+    if (walkToken == null && waiting.isEmpty() && !readIndex(context)) {
+      walkToken = ByteString.EMPTY;
+    }
+    if (walkToken != null) {
+      Part part = memberships.part(walkToken, read, context);
+      walkToken = part.nextToken();
+      return new Part(
+          unseen(part.candidates()),
+          unseen(part.malformed()),
+          part.examined(),
+          part.nextToken(),
+          part.sessionToken());
+    }
+    List<Meta> records = indexes.memberships(all, user, waiting, context);
+    List<MembershipSelection.Membership> found = new ArrayList<>(records.size());
+    for (int i = 0; i < records.size(); i++) {
+      if (records.get(i).getRevision() != 0) {
+        found.add(
+            new MembershipSelection.Membership(
+                Bytes.concat(user, waiting.get(i).toByteArray()),
+                records.get(i).getFields().toByteArray()));
+      }
+    }
+    waiting.subList(0, records.size()).clear();
+    return memberships.select(
+        new Listing.Page<>(
+            found, hasMore || !waiting.isEmpty() ? MORE : ByteString.EMPTY, read.getSessionToken()),
+        context);
+  }
+
+  /** False if it does not serve. */
+  private boolean readIndex(CallContext context) throws Exception {
+    if (asked.getLimit() > UserIndexes.LIMIT_MAX
+        || !indexes.areComplete(all.conversations(), context)) {
+      return false;
+    }
+    UserIndexPage index = indexes.read(all, user, asked, context);
+    if (index.getInboxErasure() != 0) {
+      return false;
+    }
+    for (int i = 0; i < index.getConversationsCount(); i++) {
+      ByteString name = index.getConversations(i);
+      bound = new Position(index.getNumbers(i), name.toByteArray());
+      if (IdentifierCodec.isOf(bound.key(), all.conversations().schema()) && seen.add(name)) {
+        waiting.add(name);
+      }
+    }
+    hasMore = index.getHasMore();
+    asked.setLimit(2 * asked.getLimit());
+    return true;
+  }
+
+  private List<Candidate> unseen(List<Candidate> candidates) {
+    return candidates.stream()
+        .filter(one -> !seen.contains(ByteString.copyFrom(one.key())))
+        .toList();
+  }
+}

@@ -1,0 +1,105 @@
+package io.tideline.server.service.conversation;
+
+import io.tideline.lsm.ReadView;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.TimelineSummary;
+import io.tideline.proto.v1.ComparisonOperator;
+import io.tideline.proto.v1.Conversation;
+import io.tideline.proto.v1.Coverage;
+import io.tideline.proto.v1.CoverageStatus;
+import io.tideline.proto.v1.DeliveryOptions;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.ListConversationsRequest;
+import io.tideline.proto.v1.Projection;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.proto.v1.Value;
+import io.tideline.server.command.delivery.InboxRows;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.messenger.Sight;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.ObjectSize;
+import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.validate.UserValidator;
+import java.io.IOException;
+import java.util.Map;
+
+/**
+ * The rows of one user's list, for those who hold a view of the conversation. Lifetime: one call.
+ */
+public final class UserRows {
+  private static final ObjectSize ROW = ObjectSize.of(Conversation.getDescriptor());
+
+  private final Query query;
+  private final SenderColumns columns;
+  private final CallContext context;
+
+  UserRows(StoreDescriptor store, byte[] user, SenderColumns columns, CallContext context) {
+    this.query =
+        Query.of(
+            listOf(store, IdentifierCodec.decode(user).getFirst())
+                .setMeta(Projection.getDefaultInstance())
+                .build(),
+            store,
+            user);
+    this.columns = columns;
+    this.context = context;
+  }
+
+  /** A user's list: they are the reader, and their own messages are not unread. */
+  public static ListConversationsRequest.Builder listOf(
+      StoreDescriptor store, IdentifierValue user) {
+    DeliveryOptions delivery = store.options().getDelivery();
+    ListConversationsRequest.Builder list =
+        ListConversationsRequest.newBuilder()
+            .setStore(store.name())
+            .setReader(UserValidator.requireReader(user))
+            .setUnreadLimit(Limits.UNREAD_MAX);
+    list.getMembershipsBuilder().setStore(delivery.getMembershipStore()).addPrefix(user);
+    list.getUnreadFilterBuilder()
+        .getNotBuilder()
+        .getComparisonBuilder()
+        .setFieldName(delivery.getSenderField())
+        .setOperator(ComparisonOperator.COMPARISON_OPERATOR_EQUAL)
+        .setValue(InboxRows.valueOf(user));
+    return list;
+  }
+
+  /** Of a conversation that has the user on its roster; without the membership. */
+  public Conversation read(ReadView view, byte[] conversation, Pace pace)
+      throws IOException, InterruptedException {
+    Candidate candidate = new Candidate(conversation, null, Sight.NONE, null);
+    TimelineSummary summary =
+        new PartitionSummaries(query, view, columns, context)
+            .summarize(candidate, Limits.CONVERSATION_BYTES_MAX, pace);
+    if (summary.getContent().isEmpty()) {
+      return tooLarge(candidate.timeline(), summary.getSize());
+    }
+    context.reserve(ROW.measure(summary.getContent().toByteArray(), summary.getSize()));
+    return Conversation.newBuilder()
+        .mergeFrom(summary.getContent())
+        .setTimeline(candidate.timeline())
+        .build();
+  }
+
+  /** A row with more fields of its membership, or with the error that a list would give it. */
+  public static Conversation withMembership(Conversation row, Map<String, Value> fields) {
+    if (row.hasError()) {
+      return row;
+    }
+    Conversation whole =
+        row.toBuilder().setMembership(row.getMembership().toBuilder().putAllFields(fields)).build();
+    return whole.getSerializedSize() > Limits.CONVERSATION_BYTES_MAX
+        ? tooLarge(row.getTimeline(), whole.getSerializedSize())
+        : whole;
+  }
+
+  private static Conversation tooLarge(TimelineId timeline, int size) {
+    return Conversation.newBuilder()
+        .setTimeline(timeline)
+        .setCoverage(Coverage.newBuilder().setStatus(CoverageStatus.COVERAGE_STATUS_ERROR))
+        .setError(ErrorMapper.toItemError(Page.tooLarge(size)))
+        .build();
+  }
+}

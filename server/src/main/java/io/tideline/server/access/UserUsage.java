@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.LongAdder;
  * <p>Threading: safe for many threads.
  */
 final class UserUsage {
-  /** Of his requests that are on their way: four of the largest. */
-  private static final long ARRIVING_BYTES_MAX = 1 << 20;
+  /** Of his requests that are on their way: a device's largest, and four others. */
+  private static final long ARRIVING_BYTES_MAX = 3 << 20;
 
   /** Of his replies that are on their way, but for the newest: one of the largest. */
   private static final long UNTAKEN_BYTES_MAX = 4 << 20;

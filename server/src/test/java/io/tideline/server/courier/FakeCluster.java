@@ -8,7 +8,9 @@ import io.tideline.lsm.EngineOptions;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.testing.CrashFileSystem;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationWrite;
@@ -30,6 +32,7 @@ import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -56,6 +59,7 @@ final class FakeCluster implements Cluster, AutoCloseable {
   final ManualScheduler scheduler = new ManualScheduler();
   ChangeListener listener = ChangeListener.NONE;
   boolean isBusy;
+  long reads;
   @Nullable Refusal refusal;
 
   private final EngineResources resources;
@@ -78,6 +82,7 @@ final class FakeCluster implements Cluster, AutoCloseable {
         StoreRecord.newBuilder()
             .setStoreId(storeId)
             .setName(name)
+            .setClusterVersion(ClusterVersion.V0_6.number())
             .setOptions(options.setDedupWindowMs(60_000));
     for (String field : fields) {
       facts
@@ -149,7 +154,23 @@ final class FakeCluster implements Cluster, AutoCloseable {
 
   @Override
   public ReadView view(long partitionId) {
-    return read(CONVERSATIONS);
+    ReadView view = read(partitionId == SOURCE ? CONVERSATIONS : MEMBERSHIPS);
+    return counted(ReadView.class, view);
+  }
+
+  /** Counts each call of a view and of its record cursors in {@link #reads}. */
+  private <V> V counted(Class<V> type, V inner) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (_, method, arguments) -> {
+              reads++;
+              Object result = method.invoke(inner, arguments);
+              return result instanceof RecordCursor cursor
+                  ? counted(RecordCursor.class, cursor)
+                  : result;
+            }));
   }
 
   @Override

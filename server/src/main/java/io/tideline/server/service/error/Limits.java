@@ -212,6 +212,9 @@ public final class Limits {
   /** Bytes of an end user's request. He only names what he reads: a thousand timelines in JSON. */
   public static final int USER_REQUEST_BYTES_MAX = 256 << 10;
 
+  /** The same for InboxService: a position of 100,000 conversations, in JSON. */
+  public static final int DEVICE_REQUEST_BYTES_MAX = 2 << 20;
+
   /**
    * Largest request of health and reflection, compressed or not. It has a name or two, and their
    * parsers keep fields that they do not know, at sixty times their size.

@@ -7,6 +7,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.access.UserPermit;
 import io.tideline.server.clock.MonotonicClock;
@@ -147,7 +148,9 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
   public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
     String agent = headers.get(USER_AGENT);
     return new Arriving(
-        agent != null && agent.contains("grpc-c/"), fullMethodName.startsWith("grpc."));
+        agent != null && agent.contains("grpc-c/"),
+        fullMethodName.startsWith("grpc."),
+        fullMethodName);
   }
 
   /** The request of the call that runs in this context, null outside a server with a budget. */
@@ -250,6 +253,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
     private final boolean resetsItself;
     private final boolean isStock;
+    private final int userBytesMax;
 
     /** Where its bytes are counted. */
     private final AtomicLong room;
@@ -267,7 +271,11 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     private boolean isUnended;
     private boolean isPartial;
 
-    Arriving(boolean resetsItself, boolean isStock) {
+    Arriving(boolean resetsItself, boolean isStock, String method) {
+      this.userBytesMax =
+          method.startsWith(InboxServiceGrpc.SERVICE_NAME)
+              ? Limits.DEVICE_REQUEST_BYTES_MAX
+              : Limits.USER_REQUEST_BYTES_MAX;
       this.resetsItself = resetsItself;
       this.isStock = isStock;
       this.room = isStock ? stockBytes : usedBytes;
@@ -315,7 +323,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
       if (isStock) {
         return Limits.STOCK_REQUEST_BYTES_MAX;
       }
-      return user == null ? Limits.REQUEST_BYTES_MAX : Limits.USER_REQUEST_BYTES_MAX;
+      return user == null ? Limits.REQUEST_BYTES_MAX : userBytesMax;
     }
 
     /** Refuses the call, unless it has ended; only while its caller has not ended his request. */

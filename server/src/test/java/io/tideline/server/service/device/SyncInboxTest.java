@@ -8,8 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.tideline.proto.internal.v1.DevicePosition;
+import io.tideline.proto.v1.DeviceEvent;
+import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.InboxServiceGrpc;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
@@ -17,11 +22,14 @@ import io.tideline.proto.v1.TrimRequest;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
+import io.tideline.server.service.Samples;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -97,6 +105,88 @@ final class SyncInboxTest {
     chat.send("a", "six");
     chat.awaitDelivery("a");
     assertNext(device, "a 6 MESSAGE six");
+  }
+
+  @Test
+  void theFirstScreenTakesOneCallAndALiveMessageWaitsForNoHistory() {
+    for (int i = 10; i < 40; i++) {
+      chat.join("s" + i, "sue");
+      chat.send("s" + i, "old", "new");
+      chat.awaitDelivery("s" + i);
+    }
+    for (int node = 0; node < 3; node++) {
+      var inboxes = InboxServiceGrpc.newBlockingStub(cluster.node(node).channel());
+      String live = "s1" + node;
+      SyncInboxRequest.Builder device =
+          chat.device("sue").setWithState(true).setRecent(1).setLimit(30);
+      SyncInboxResponse first = inboxes.syncInbox(device.build());
+      assertThat(Chat.describe(first))
+          .startsWith("0 LIST_STARTED")
+          .containsSequence("s39 1 SKIPPED", "s39 2 MESSAGE new", "s39 0 STATE", "s38 1 SKIPPED")
+          .noneMatch(it -> it.startsWith(live));
+
+      chat.send(live, "live");
+      chat.awaitDelivery(live);
+      List<String> rest =
+          Chat.pull(cluster.node(node).channel(), device.setPosition(first.getPosition()));
+      assertThat(rest.subList(0, 3)).contains(live + " 3 MESSAGE live");
+      assertThat(rest).endsWith("0 LIST_ENDED");
+    }
+  }
+
+  @Test
+  void aTailOnAnyNodeHearsOfMetaAndOfRecallsInAGroupThatWasLeft() {
+    for (int node = 0; node < 3; node++) {
+      String user = "tom" + node;
+      String small = "d" + node;
+      String large = "t" + node;
+      chat.join(small, user);
+      chat.join(large, user, "t-a", "t-b", "t-c");
+      chat.send(large, "secret");
+      chat.awaitDelivery(small, large);
+      try (Context.CancellableContext call = Context.current().withCancellation()) {
+        Context outer = call.attach();
+        // Shorter than the minute after which a tail reads without news.
+        Iterator<SyncInboxResponse> tail =
+            InboxServiceGrpc.newBlockingStub(cluster.node(node).channel())
+                .withDeadlineAfter(55, TimeUnit.SECONDS)
+                .tailInbox(chat.device(user).setWithState(true).build());
+        call.detach(outer);
+        until(tail, it -> it.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_LIST_ENDED);
+        for (String name : List.of(small, large)) {
+          Message title = Message.newBuilder().putFields("title", Samples.text(name)).build();
+          var _ =
+              MetaServiceGrpc.newBlockingStub(cluster.node(0).channel())
+                  .putMeta(
+                      PutMetaRequest.newBuilder()
+                          .setStore("chat")
+                          .setTimeline(TestNode.timeline(name))
+                          .setFields(title)
+                          .build());
+          until(tail, it -> it.getState().getRow().getMeta().equals(title));
+        }
+        chat.leave(large, user);
+        until(tail, it -> it.hasState() && !it.getState().getMember());
+        chat.send(large, "later");
+        chat.recall(large, 1);
+        assertThat(until(tail, DeviceEvent::hasEntry)).contains(large + " 1 CHANGED (recalled)");
+        chat.join(large, user);
+        chat.send(large, "back");
+        assertThat(until(tail, it -> it.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_MESSAGE))
+            .contains(large + " 4 MESSAGE back")
+            .doesNotContain(large + " 2 MESSAGE later");
+      }
+    }
+  }
+
+  /** The first reply with such an event. */
+  private static List<String> until(
+      Iterator<SyncInboxResponse> tail, Predicate<DeviceEvent> isWanted) {
+    SyncInboxResponse reply = tail.next();
+    while (reply.getEventsList().stream().noneMatch(isWanted)) {
+      reply = tail.next();
+    }
+    return Chat.describe(reply);
   }
 
   @Test

@@ -65,10 +65,12 @@ import io.tideline.tools.im.ImCommand;
 import io.tideline.tools.im.ImServeCommand;
 import io.tideline.tools.inspect.InspectCommand;
 import io.tideline.tools.messenger.DeviceSyncCommand;
+import io.tideline.tools.messenger.HidingCommands;
 import io.tideline.tools.messenger.MemberCommands;
 import io.tideline.tools.messenger.MessengerCommands;
 import io.tideline.tools.messenger.RosterCommand;
 import io.tideline.tools.messenger.SendCommand;
+import io.tideline.tools.messenger.TimerCommand;
 import io.tideline.tools.messenger.TtlCommand;
 import io.tideline.tools.messenger.UserCommands;
 import io.tideline.tools.node.DevCommand;
@@ -307,6 +309,11 @@ public final class Main implements Runnable {
         new SendCommand(context),
         new DeviceSyncCommand(context),
         new TtlCommand(context),
+        new TimerCommand(context),
+        new HidingCommands.Hide(context),
+        new HidingCommands.Clear(context),
+        new HidingCommands.Forget(context),
+        new UserCommands.ListConversations(context),
         new UserCommands.CountUnread(context),
         new MessengerCommands.Backlog(context),
         new UserCommands.Erase(context));

@@ -177,6 +177,7 @@ class RealNodeTest {
     typed(ExitCode.USAGE, "messenger sync chat bob --position=?");
     assertThat(typed(ExitCode.OK, "messenger unread chat bob"))
         .contains("3 unread in 1 conversation.");
+    hidesAndSetsTimers();
     typed(ExitCode.OK, "messenger ttl chat team 7d");
     assertThat(typed(ExitCode.OK, "messenger ttl chat team")).contains("after 7 d.");
     assertThat(typed(ExitCode.OK, "messenger backlog chat")).contains("ENTRIES");
@@ -185,6 +186,29 @@ class RealNodeTest {
     assertThat(typed(ExitCode.OK, "messenger sync chat bob"))
         .contains("(recalled)")
         .doesNotContain("lunch");
+  }
+
+  /** Bob has three unread messages, and Eve has left. */
+  private void hidesAndSetsTimers() {
+    typed(ExitCode.OK, "messenger hide chat team bob 3");
+    typed(ExitCode.OK, "messenger clear chat team bob 1");
+    typed(ExitCode.FAILED, "messenger forget chat team bob");
+    typed(ExitCode.OK, "messenger forget chat team eve");
+    assertThat(typed(ExitCode.OK, "messenger list chat eve")).doesNotContain("team");
+    typed(ExitCode.OK, "messenger timer chat team 2d");
+    assertThat(typed(ExitCode.OK, "messenger timer chat team")).contains("after 2 d.");
+    typed(ExitCode.USAGE, "messenger send chat team ana -f=text=psst --ttl=0s");
+    typed(ExitCode.OK, "messenger send chat team ana -f=text=psst --ttl=1h --wait");
+
+    assertThat(typed(ExitCode.OK, "messenger list chat bob --as-delivered"))
+        .containsPattern("team +2 .*psst");
+    assertThat(typed(ExitCode.OK, "messenger unread chat bob --as-delivered")).contains("2 unread");
+    assertThat(typed(ExitCode.OK, "messenger sync chat bob --state"))
+        .contains("2 unread, without 1..1, without 3..3, timer 2 d", "list_ended");
+    assertThat(typed(ExitCode.OK, "messenger sync chat bob --state --recent=1 -o=json"))
+        .contains("\"kind\":\"skipped\"", "\"ttl_ms\":3600000", "\"muted\":true")
+        .doesNotContain("lunch");
+    typed(ExitCode.USAGE, "messenger sync chat bob --recent=1");
   }
 
   @Tag("slow")

@@ -2,6 +2,7 @@ package io.tideline.tools.messenger;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.DeviceEvent;
+import io.tideline.client.DeviceOptions;
 import io.tideline.client.DevicePage;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.DeviceTail;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -31,6 +33,7 @@ import picocli.CommandLine.Parameters;
       "Examples:",
       "  tideline messenger sync chat bob",
       "  tideline messenger sync chat bob --position now --follow",
+      "  tideline messenger sync chat bob --state --recent 20",
     })
 public final class DeviceSyncCommand extends MessengerCommand {
   private static final Duration POLL = Duration.ofSeconds(1);
@@ -55,6 +58,17 @@ public final class DeviceSyncCommand extends MessengerCommand {
   @Option(names = "--follow", description = "Go on printing events as they come.")
   private boolean follow;
 
+  @Option(
+      names = "--state",
+      description = "Also print changes of membership, meta and cursor, and removed ids.")
+  private boolean state;
+
+  @Option(
+      names = "--recent",
+      paramLabel = "N",
+      description = "With --state: if far behind, only each conversation's last N messages.")
+  private @Nullable Integer recent;
+
   public DeviceSyncCommand(ToolContext context) {
     super(context);
   }
@@ -68,7 +82,7 @@ public final class DeviceSyncCommand extends MessengerCommand {
     }
     DevicePage page;
     do {
-      page = chat.sync(user, next);
+      page = chat.sync(user, next, options());
       print(page, output);
       next = page.position();
     } while (page.hasMore());
@@ -80,11 +94,19 @@ public final class DeviceSyncCommand extends MessengerCommand {
 
   private void follow(Messenger chat, DevicePosition start, Output output)
       throws InterruptedException {
-    try (DeviceTail tail = chat.tail(user, start)) {
+    try (DeviceTail tail = chat.tail(user, start, options())) {
       while (!tail.isClosed()) {
         tail.next(POLL).ifPresent(page -> print(page, output));
       }
     }
+  }
+
+  private DeviceOptions options() {
+    if (recent != null && !state) {
+      throw wrong("--recent needs --state");
+    }
+    DeviceOptions options = state ? DeviceOptions.defaults().withState() : DeviceOptions.defaults();
+    return recent == null ? options : options.withRecent(recent);
   }
 
   private DevicePosition start() {
@@ -117,15 +139,20 @@ public final class DeviceSyncCommand extends MessengerCommand {
   private static ObjectNode json(DeviceEvent event) {
     ObjectNode json =
         Json.object()
-            .put("kind", event.kind().name().toLowerCase(Locale.ROOT))
+            .put("kind", event.type().name().toLowerCase(Locale.ROOT))
             .put("conversation", event.conversation())
             .put("sequence_id", event.sequenceId());
     event.entry().ifPresent(entry -> json.set("entry", EntryJson.write(entry)));
     event.expireTime().ifPresent(time -> json.put("expire_time_ms", time.toEpochMilli()));
+    event.ttl().ifPresent(ttl -> json.put("ttl_ms", ttl.toMillis()));
+    event.state().ifPresent(view -> json.set("state", ConversationJson.write(view)));
     return event.isWithheld() ? json.put("withheld", true) : json;
   }
 
   private static String content(ObjectNode event) {
+    if (event.get("state") instanceof ObjectNode state) {
+      return ConversationJson.summary(state);
+    }
     if (event.has("withheld")) {
       return "(edited after the user left)";
     }

@@ -3,11 +3,14 @@ package io.tideline.tools.messenger;
 import io.tideline.client.AppendResult;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
+import io.tideline.client.SendOptions;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.MessageOptions;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,6 +41,13 @@ public final class SendCommand extends MessengerCommand {
       description = "Message key: a repetition with it sends nothing.")
   private @Nullable String key;
 
+  @Option(
+      names = "--ttl",
+      paramLabel = "DURATION",
+      converter = ConnectionOptions.DurationConverter.class,
+      description = "The message disappears at this age.")
+  private @Nullable Duration ttl;
+
   @Option(names = "--wait", description = "Return when the message is in all inboxes.")
   private boolean waits;
 
@@ -48,10 +58,10 @@ public final class SendCommand extends MessengerCommand {
   @Override
   int run(Messenger chat, Output output) {
     Message message = content.message(context);
+    SendOptions options =
+        key == null ? SendOptions.defaults() : SendOptions.defaults().withMessageKey(key);
     AppendResult sent =
-        key == null
-            ? chat.send(conversation, sender, message)
-            : chat.send(conversation, sender, message, key);
+        chat.send(conversation, sender, message, ttl == null ? options : options.withTtl(ttl));
     // Before the wait, whose failure must not put the send in doubt.
     output.done(
         (sent.duplicate() ? "Sent before" : "Sent") + " as id " + sent.sequenceId() + ".",

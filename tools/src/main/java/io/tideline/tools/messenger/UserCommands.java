@@ -1,18 +1,27 @@
 package io.tideline.tools.messenger;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.Conversation;
 import io.tideline.client.ErasureReport;
+import io.tideline.client.Identifier;
+import io.tideline.client.ListOptions;
 import io.tideline.client.Messenger;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.UnreadTotal;
+import io.tideline.client.Value;
+import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.data.EraseCommand;
+import io.tideline.tools.data.IdentifierText;
 import io.tideline.tools.data.MissedTargetFlag;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.StreamSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -21,6 +30,63 @@ import picocli.CommandLine.Parameters;
 /** The commands about a user in all conversations. */
 public final class UserCommands {
   private UserCommands() {}
+
+  /** Chooses between an exact answer and a quick one. */
+  static final class DeliveredFlag {
+    @Option(
+        names = "--as-delivered",
+        description = "Quicker with many conversations, but may lack what is not delivered yet.")
+    private boolean isSet;
+
+    ListOptions options() {
+      return isSet ? ListOptions.defaults().asDelivered() : ListOptions.defaults();
+    }
+  }
+
+  /** Lists a user's conversations. */
+  @Command(
+      name = "list",
+      description = "List a user's conversations, newest first.",
+      footer = {
+        "",
+        "Examples:",
+        "  tideline messenger list chat bob --as-delivered",
+      })
+  public static final class ListConversations extends MessengerCommand {
+    private static final List<Column> COLUMNS =
+        List.of(
+            Column.text("CONVERSATION", "conversation"),
+            new Column("UNREAD", true, ConversationJson::unread),
+            new Column("LAST MESSAGE", false, ConversationJson::lastMessage));
+
+    @Parameters(index = "1", paramLabel = "USER", description = "Name of the user.")
+    private String user;
+
+    @Mixin private DeliveredFlag delivered;
+
+    public ListConversations(ToolContext context) {
+      super(context);
+    }
+
+    @Override
+    int run(Messenger chat, Output output) {
+      Iterable<Conversation> rows = chat.conversations(user, delivered.options());
+      output.list(
+          COLUMNS,
+          StreamSupport.stream(rows.spliterator(), false).map(row -> json(row.orThrow())),
+          user + " has no conversations.");
+      return ExitCode.OK;
+    }
+
+    private static ObjectNode json(Conversation row) {
+      Identifier id = row.timeline().identifier();
+      String name =
+          id.values().size() == 1 && id.values().getFirst() instanceof Value.Text(String text)
+              ? text
+              : IdentifierText.write(id);
+      return Json.object().put("conversation", name).setAll(ConversationJson.write(row));
+    }
+  }
 
   /** Counts unread messages. */
   @Command(
@@ -37,13 +103,15 @@ public final class UserCommands {
     @Parameters(index = "1", paramLabel = "USER", description = "Name of the user.")
     private String user;
 
+    @Mixin private DeliveredFlag delivered;
+
     public CountUnread(ToolContext context) {
       super(context);
     }
 
     @Override
     int run(Messenger chat, Output output) {
-      UnreadTotal total = chat.unread(user);
+      UnreadTotal total = chat.unread(user, delivered.options());
       output.done(
           "%s%s unread in %d conversation%s."
               .formatted(

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One device of one user: what is new for it, in order.
@@ -20,6 +21,7 @@ public final class ImDevice implements AutoCloseable {
 
   private final Messenger messenger;
   private final String user;
+  private final @Nullable StateChanges changes;
   private Feed feed;
 
   /** Where the cluster's feed begins, once the inbox's has been read to its end. */
@@ -28,13 +30,19 @@ public final class ImDevice implements AutoCloseable {
   /** Where the inbox's feed stood when the stores were last found without delivery. */
   private long askedAtInboxId = -1;
 
-  ImDevice(TidelineClient client, Memberships memberships, String user, ImDeviceState state) {
+  ImDevice(
+      TidelineClient client,
+      Memberships memberships,
+      String user,
+      ImDeviceState state,
+      @Nullable StateChanges changes) {
     this.messenger = ImStores.messenger(client);
     this.user = user;
+    this.changes = changes;
     this.feed =
         switch (state) {
           case ImDeviceState.OfCluster(DevicePosition position) ->
-              new ClusterFeed(messenger, user, position, Map.of());
+              new ClusterFeed(messenger, user, position, Map.of(), changes);
           case ImDeviceState.OfInbox(InboxState inbox) ->
               new InboxFeed(client, memberships, user, inbox);
         };
@@ -78,7 +86,7 @@ public final class ImDevice implements AutoCloseable {
     }
     if (!pulled.hasMore()) {
       inbox.close();
-      feed = new ClusterFeed(messenger, user, handOver.get(), inbox.state().positions());
+      feed = new ClusterFeed(messenger, user, handOver.get(), inbox.state().positions(), changes);
     }
     List<ImUpdate> updates = new ArrayList<>(pulled.updates());
     updates.removeIf(

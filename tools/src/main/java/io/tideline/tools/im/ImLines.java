@@ -1,5 +1,6 @@
 package io.tideline.tools.im;
 
+import io.tideline.client.UnreadTotal;
 import java.util.stream.Collectors;
 
 /** How the terminal shows messages and conversations. */
@@ -32,8 +33,37 @@ final class ImLines {
     String count = summary.unread() + (summary.isCapped() ? "+" : "");
     return "  "
         + summary.conversation()
+        + (summary.title().isEmpty() ? "" : " " + title(summary))
+        + (summary.isMuted() ? " (muted)" : "")
         + (count.equals("0") ? "" : "  " + count + " unread")
         + summary.lastMessage().map(last -> "  " + author(last) + preview(last.text())).orElse("");
+  }
+
+  static String of(UnreadTotal badge) {
+    return badge.messages() + (badge.isCapped() ? "+" : "") + " unread outside muted conversations";
+  }
+
+  static String of(ImUpdate update) {
+    return switch (update) {
+      case ImUpdate.Received(String in, ImMessage message) -> of(in, message);
+      case ImUpdate.Changed(String in, ImMessage message) -> of(in, message);
+      case ImUpdate.Removed(String in, long id) -> in + " #" + id + " was deleted";
+      case ImUpdate.Rewound(String in, long id) ->
+          in + ": the servers have lost the messages after #" + id;
+      case ImUpdate.Reset _ -> "(the servers do not know this device's state; from the beginning:)";
+      case ImUpdate.Notice(String in, String text) -> in + ": " + text;
+      case ImUpdate.Read(String in, long id, int unread) ->
+          in + ": read through #" + id + ", " + unread + " unread";
+      case ImUpdate.Lost(String in, long from, long through) ->
+          in + ": messages " + from + " to " + through + " are no longer kept";
+      case ImUpdate.Restarted(String in) -> in + ": the servers were reset; from the beginning:";
+      case ImUpdate.ReadingConversations _ -> "(the inbox has expired; reading the conversations)";
+      case ImUpdate.ReadingInbox _ -> "(up to date again)";
+    };
+  }
+
+  static String title(ConversationSummary summary) {
+    return '"' + preview(summary.title()) + '"';
   }
 
   private static String author(ImMessage message) {

@@ -10,6 +10,7 @@ import io.tideline.client.Filter;
 import io.tideline.client.HistoryPage;
 import io.tideline.client.Identifier;
 import io.tideline.client.InboxState;
+import io.tideline.client.ListOptions;
 import io.tideline.client.Membership;
 import io.tideline.client.Messenger;
 import io.tideline.client.Projection;
@@ -18,6 +19,7 @@ import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.UnreadTotal;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -25,8 +27,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the devices of one user do with Tideline: they read, and mark as read. All of it is allowed
- * to his own token under {@link Im#POLICY}. Failures are {@link TidelineException}s.
+ * What the devices of one user do with Tideline: they read, mark as read, and hide. All of it is
+ * allowed to his own token under {@link Im#POLICY}. Failures are {@link TidelineException}s.
  *
  * <p>Thread-safe.
  */
@@ -34,6 +36,8 @@ public final class ImReader {
 
   /** The most that one call gives. */
   private static final int HISTORY_PAGE_MAX = 1_000;
+
+  private static final ListOptions AS_DELIVERED = ListOptions.defaults().asDelivered();
 
   private final TidelineClient client;
   private final Messenger messenger;
@@ -117,23 +121,48 @@ public final class ImReader {
     }
   }
 
-  /** The user's conversations, the one with the newest message first, with what is unread. */
+  /**
+   * The user's conversations, the one with the newest message first, with what is unread. It may
+   * lack what is not delivered yet.
+   */
   public List<ConversationSummary> conversations() {
-    List<ConversationSummary> summaries = new ArrayList<>();
-    for (Conversation row :
-        client.conversations(memberships(user).withReader(user).withUnreadFilter(fromOthers()))) {
-      summaries.add(summary(row.orThrow()));
+    try {
+      return summaries(messenger.conversations(user, AS_DELIVERED));
+    } catch (TidelineException refused) {
+      if (!ImStores.lacksDelivery(refused)) {
+        throw refused;
+      }
+      return summaries(
+          client.conversations(memberships(user).withReader(user).withUnreadFilter(fromOthers())));
     }
+  }
+
+  private static List<ConversationSummary> summaries(Iterable<Conversation> rows) {
+    List<ConversationSummary> summaries = new ArrayList<>();
+    rows.forEach(row -> summaries.add(ConversationSummary.of(row.orThrow())));
     return summaries;
   }
 
-  private static ConversationSummary summary(Conversation row) {
-    return new ConversationSummary(
-        ImStores.text(row.timeline().identifier(), 0),
-        row.coverage().lastSequenceId(),
-        row.unreadCount(),
-        row.unreadCapped(),
-        Optional.ofNullable(row.lastMessage()).map(ImMessage::of));
+  /** What is unread outside muted conversations. */
+  public UnreadTotal badge() {
+    return messenger.unread(
+        user, AS_DELIVERED.withFilter(Filter.not(Filter.equal(ImStores.MUTED, true))));
+  }
+
+  /** Deletes a message for this user alone. */
+  public void hide(String conversation, long id) {
+    messenger.hide(conversation, user, id);
+  }
+
+  /** Deletes all messages so far for this user alone. */
+  public void clear(String conversation) {
+    history(conversation, Long.MAX_VALUE, 1)
+        .forEach(last -> messenger.clear(conversation, user, last.id()));
+  }
+
+  /** Takes a conversation that the user has left off their list, with its history. */
+  public void forget(String conversation) {
+    messenger.forget(conversation, user);
   }
 
   private static ConversationListSpec memberships(Object... prefix) {
@@ -185,7 +214,12 @@ public final class ImReader {
 
   /** A device of his that stands where the state says. */
   public ImDevice device(ImDeviceState state) {
-    return new ImDevice(client, memberships, user, state);
+    return new ImDevice(client, memberships, user, state, null);
+  }
+
+  /** One that also tells how conversations change from now on, and skips a long backlog. */
+  ImDevice deviceWithState(ImDeviceState state) {
+    return new ImDevice(client, memberships, user, state, StateChanges.fromNow(messenger, user));
   }
 
   /** Where a device stands that begins with what comes from now on. */

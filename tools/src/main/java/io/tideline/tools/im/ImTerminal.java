@@ -6,6 +6,7 @@ import io.tideline.client.search.Highlight;
 import io.tideline.server.text.NotTextException;
 import io.tideline.server.text.TextInput;
 import io.tideline.tools.cli.BoundedLines;
+import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputFormat;
 import io.tideline.tools.cli.ToolContext;
@@ -18,8 +19,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -57,6 +60,12 @@ final class ImTerminal {
           "/group NAME      open a group; made if there is none, else you join it",
           "/add USER        make a user a member of the open group",
           "/leave           leave the open group",
+          "/kick USER       remove a user from the open group",
+          "/forget ID       take a group that you have left off your list, for good",
+          "/rename TITLE    give the open conversation a title",
+          "/mute, /unmute   leave the open conversation out of the badge, or count it again",
+          "/badge           how many messages are unread in all",
+          "/timer TIME      later messages disappear after this time, such as 30s or 7d; or off",
           "/who             the members of the open conversation",
           "/list            your conversations, the latest first: what is unread, and the last message",
           "/open ID         open one of them",
@@ -65,6 +74,8 @@ final class ImTerminal {
           "                 also \"a phrase\", -word to leave out, and word* for its beginning",
           "/edit ID TEXT    replace the text of your message with this id",
           "/recall ID       take back your message with this id",
+          "/delete ID       delete the message with this id, only for you",
+          "/clear           delete all messages of the open conversation, only for you",
           "/react ID EMOJI  react to the message with this id, or take that reaction back",
           "/unread          close the open conversation and mark it as unread",
           "/again           send again what could not be sent",
@@ -88,6 +99,9 @@ final class ImTerminal {
   /** Held while the cursor moves, so that a mark as read on its way cannot undo /unread. */
   private final Object marking = new Object();
 
+  /** How far this terminal has read. Only reads beyond that are news. */
+  private final Map<String, Long> readHere = new ConcurrentHashMap<>();
+
   /** All conversations that were open, and so may have been written to. */
   private final Set<String> visited = new HashSet<>();
 
@@ -105,7 +119,7 @@ final class ImTerminal {
     this.im = im;
     this.reader = reader;
     this.user = reader.user();
-    this.device = reader.device(state);
+    this.device = reader.deviceWithState(state);
     this.stateFile = stateFile;
   }
 
@@ -129,12 +143,16 @@ final class ImTerminal {
       throw new IllegalStateException("the receiver has failed", receiving.exceptionNow());
     }
     // What was said last is shown, as everything before.
+    awaitOwnWrites();
+    var _ = receive();
+  }
+
+  private void awaitOwnWrites() {
     try {
       visited.forEach(im::awaitDelivery);
     } catch (TidelineException e) {
       say("! not all is delivered yet: " + e.getMessage());
     }
-    var _ = receive();
   }
 
   private void readLines() throws IOException {
@@ -211,6 +229,18 @@ final class ImTerminal {
       case "/who" -> requireOpen().ifPresent(in -> say(String.join(", ", im.members(in))));
       case "/add" -> requireOpen().ifPresent(in -> add(in, all));
       case "/leave" -> requireOpen().ifPresent(this::leave);
+      case "/kick" -> requireOpen().ifPresent(in -> kick(in, all));
+      case "/forget" -> forget(all);
+      case "/rename" -> requireOpen().ifPresent(in -> im.rename(in, user, all));
+      case "/mute" -> requireOpen().ifPresent(in -> im.mute(in, user, true));
+      case "/unmute" -> requireOpen().ifPresent(in -> im.mute(in, user, false));
+      case "/badge" -> {
+        awaitOwnWrites();
+        say(ImLines.of(reader.badge()));
+      }
+      case "/timer" -> requireOpen().ifPresent(in -> im.setTimer(in, user, timer(all)));
+      case "/delete" -> requireOpen().ifPresent(in -> reader.hide(in, id(first)));
+      case "/clear" -> requireOpen().ifPresent(reader::clear);
       case "/history" -> requireOpen().ifPresent(in -> history(in, first));
       case "/edit" -> requireOpen().ifPresent(in -> edit(in, id(first), requireText(rest)));
       case "/recall" -> requireOpen().ifPresent(in -> recall(in, id(first)));
@@ -235,6 +265,10 @@ final class ImTerminal {
       throw new IllegalArgumentException(
           "'" + text + "' is not the number that stands before a message", e);
     }
+  }
+
+  private static Duration timer(String text) {
+    return text.equals("off") ? Duration.ZERO : Humans.parseDuration(text);
   }
 
   private static String requireText(String text) {
@@ -317,6 +351,27 @@ final class ImTerminal {
     }
   }
 
+  private void kick(String conversation, String member) {
+    if (conversation.startsWith("single:")) {
+      say("! nobody can be removed from a conversation of two");
+    } else if (im.isMember(conversation, user)
+        && im.isMember(conversation, Im.requireUser(member))) {
+      im.leave(conversation, member);
+    } else {
+      say("! you and " + member + " are not both in " + conversation);
+    }
+  }
+
+  private void forget(String conversation) {
+    awaitOwnWrites();
+    if (reader.conversations().stream().anyMatch(row -> row.conversation().equals(conversation))) {
+      reader.forget(conversation);
+      visited.add(conversation);
+    } else {
+      say("! '" + conversation + "' is not in your /list");
+    }
+  }
+
   private void react(String conversation, long id, String reaction) {
     ImMessage message =
         im.message(conversation, id)
@@ -339,6 +394,7 @@ final class ImTerminal {
   }
 
   private void list() {
+    awaitOwnWrites();
     reader.conversations().forEach(summary -> say(ImLines.of(summary)));
   }
 
@@ -347,7 +403,7 @@ final class ImTerminal {
     List<ImMessage> messages = reader.history(conversation, Long.MAX_VALUE, limit);
     messages.reversed().forEach(message -> say(ImLines.of(conversation, message)));
     if (!messages.isEmpty()) {
-      reader.markRead(conversation, messages.getFirst().id());
+      markRead(conversation, messages.getFirst().id());
     }
   }
 
@@ -435,34 +491,20 @@ final class ImTerminal {
   }
 
   private void show(ImUpdate update) {
-    switch (update) {
-      case ImUpdate.Received(String conversation, ImMessage message) -> {
-        if (message.kind() == ImMessage.Kind.TEXT && !message.sender().equals(user)) {
-          lastHeard = conversation;
-        }
-        say(ImLines.of(conversation, message));
-      }
-      case ImUpdate.Changed changed -> say(ImLines.of(changed.conversation(), changed.message()));
-      case ImUpdate.Removed removed ->
-          say(removed.conversation() + " #" + removed.id() + " was deleted");
-      case ImUpdate.Rewound(String conversation, long id) ->
-          say(conversation + ": the servers have lost the messages after #" + id);
-      case ImUpdate.Reset _ ->
-          say("(the servers do not know this device's state; from the beginning:)");
-      case ImUpdate.Lost lost ->
-          say(
-              lost.conversation()
-                  + ": messages "
-                  + lost.from()
-                  + " to "
-                  + lost.through()
-                  + " are no longer kept");
-      case ImUpdate.Restarted restarted ->
-          say(restarted.conversation() + ": the servers were reset; from the beginning:");
-      case ImUpdate.ReadingConversations _ ->
-          say("(the inbox has expired; reading the conversations)");
-      case ImUpdate.ReadingInbox _ -> say("(up to date again)");
+    if (update instanceof ImUpdate.Received(String conversation, ImMessage message)
+        && message.kind() == ImMessage.Kind.TEXT
+        && !message.sender().equals(user)) {
+      lastHeard = conversation;
     }
+    if (!(update instanceof ImUpdate.Read read)
+        || read.id() > readHere.getOrDefault(read.conversation(), -1L)) {
+      say(ImLines.of(update));
+    }
+  }
+
+  private void markRead(String conversation, long id) {
+    readHere.merge(conversation, id, Math::max);
+    reader.markRead(conversation, id);
   }
 
   /** After all are shown and stored: it may fail, and the device does not get them again. */
@@ -470,7 +512,7 @@ final class ImTerminal {
     synchronized (marking) {
       for (ImUpdate update : updates.reversed()) {
         if (update instanceof ImUpdate.Received received && received.conversation().equals(open)) {
-          reader.markRead(received.conversation(), received.message().id());
+          markRead(received.conversation(), received.message().id());
           return;
         }
       }

@@ -26,6 +26,14 @@ public sealed interface ImUpdate {
   /** The device's state is of other stores or another user: all comes from its beginning. */
   record Reset() implements ImUpdate {}
 
+  // --- Only for a device with state. ---
+
+  /** Something other than a message has changed, as the text says to the user. */
+  record Notice(String conversation, String text) implements ImUpdate {}
+
+  /** The user's cursor has moved to this id, on this device or another. */
+  record Read(String conversation, long id, int unread) implements ImUpdate {}
+
   // --- Only from stores without delivery. ---
 
   /** These ids of the conversation are gone and the device never had them. */

@@ -88,9 +88,26 @@ final class ImNode implements AutoCloseable {
   }
 
   ImReader reader(String user) {
-    return new ImReader(
-        signer == null ? client : client.withToken(signer.renewing(user, Duration.ofMinutes(15))),
-        user);
+    return new ImReader(clientOf(user), user);
+  }
+
+  TidelineClient clientOf(String user) {
+    return signer == null
+        ? client
+        : client.withToken(signer.renewing(user, Duration.ofMinutes(15)));
+  }
+
+  /** Once all is delivered. */
+  List<ConversationSummary> list(String user) {
+    awaitDeliveryTo(user);
+    return reader(user).conversations();
+  }
+
+  void awaitDeliveryTo(String user) {
+    new Memberships(client)
+        .of(user)
+        .keySet()
+        .forEach(name -> im.awaitDelivery(ImStores.text(name, 0)));
   }
 
   String endpoint() {
@@ -120,10 +137,7 @@ final class ImNode implements AutoCloseable {
 
     /** Turned on, brought up to date, turned off. */
     Phone pull() {
-      new Memberships(client)
-          .of(user)
-          .keySet()
-          .forEach(name -> im.awaitDelivery(ImStores.text(name, 0)));
+      awaitDeliveryTo(user);
       ImDevice device = reader(user).device(ImDeviceState.fromBytes(state));
       ImDevice.Pulled pulled;
       do {
@@ -151,6 +165,7 @@ final class ImNode implements AutoCloseable {
         case ImUpdate.Reset _ -> messages.clear();
         case ImUpdate.Removed removed -> of(removed.conversation()).remove(removed.id());
         case ImUpdate.Restarted restarted -> of(restarted.conversation()).clear();
+        case ImUpdate.Notice _, ImUpdate.Read _ -> others.add(update);
         case ImUpdate.Lost lost -> others.add(lost);
         case ImUpdate.ReadingConversations reading -> others.add(reading);
         case ImUpdate.ReadingInbox reading -> others.add(reading);

@@ -140,6 +140,40 @@ class ImTerminalTest {
   }
 
   @Test
+  void aSecondTerminalOfTheUserFollowsEveryChange() throws Exception {
+    Screen laptop = new Screen("--user", "kim");
+    laptop.awaitShown("You are kim.");
+    Screen lou = new Screen("--user", "lou", "--group", "club");
+    follows(laptop, lou, "/add kim", "group:club: you are a member");
+    follows(laptop, lou, "/rename Chess club", "group:club: the title is \"Chess club\"");
+    lou.type("one");
+    follows(laptop, lou, "two", "#3 lou: two");
+    follows(laptop, laptop, "/badge", "2 unread outside");
+
+    Screen phone = new Screen("--user", "kim", "--group", "club");
+    follows(laptop, phone, "/mute", "group:club: muted");
+    follows(laptop, laptop, "/badge", "0 unread outside");
+    follows(laptop, laptop, "/list", "group:club \"Chess club\" (muted)  2 unread  lou: two");
+    follows(laptop, phone, "/history", "group:club: read through #3, 0 unread");
+    follows(laptop, phone, "/delete 3", "group:club: #3 is deleted for you");
+    follows(laptop, phone, "/clear", "group:club: #1 to #3 are deleted for you");
+    follows(laptop, lou, "/timer 7d", "group:club: new messages disappear after 7 d");
+    follows(laptop, lou, "/kick kim", "group:club: you are no longer a member");
+    follows(phone, phone, "/timer off", "! kim is not in group:club");
+    follows(laptop, phone, "/forget group:club", "group:club: gone from your list");
+
+    assertThat(laptop.quit()).containsOnlyOnce("the title is").doesNotContain("!");
+    assertThat(phone.quit()).doesNotContain("read through", "the title is");
+    assertThat(lou.quit()).doesNotContain("muted", "deleted");
+  }
+
+  private static void follows(Screen watching, Screen acting, String typed, String shown)
+      throws IOException {
+    acting.type(typed);
+    watching.awaitShown(shown);
+  }
+
+  @Test
   void onAClosedNodeTheDeviceReadsWithItsUsersTokenAndTheRestIsTheAccounts(@TempDir Path home)
       throws Exception {
     try (ImNode closed = ImNode.closed(home, Duration.ofDays(1))) {

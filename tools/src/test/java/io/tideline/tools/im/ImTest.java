@@ -287,9 +287,7 @@ class ImTest {
 
     node.reader("m2").markRead(group, late);
 
-    assertThat(node.reader("m2").conversations())
-        .extracting(ConversationSummary::unread)
-        .containsExactly(0L);
+    assertThat(node.list("m2")).extracting(ConversationSummary::unread).containsExactly(0L);
   }
 
   @Test
@@ -345,8 +343,9 @@ class ImTest {
     assertThat(node.reader("v2").history(group, Long.MAX_VALUE, 10)).hasSize(5);
     assertThat(node.reader("v2").history(group, Long.MAX_VALUE, 3)).hasSize(3);
     node.reader("v2").markRead(group, 1);
-    assertThat(node.reader("v2").conversations())
-        .containsExactly(new ConversationSummary(group, 6, 2, false, im.message(group, 6)));
+    assertThat(node.list("v2"))
+        .containsExactly(
+            new ConversationSummary(group, 6, 2, false, im.message(group, 6), "", false));
   }
 
   @Test
@@ -357,12 +356,8 @@ class ImTest {
     im.recall(chat, im.send(chat, "u2", "two", Im.newKey()));
     im.send(chat, "u2", "three", Im.newKey());
 
-    assertThat(node.reader("u1").conversations())
-        .extracting(ConversationSummary::unread)
-        .containsExactly(2L);
-    assertThat(node.reader("u2").conversations())
-        .extracting(ConversationSummary::unread)
-        .containsExactly(1L);
+    assertThat(node.list("u1")).extracting(ConversationSummary::unread).containsExactly(2L);
+    assertThat(node.list("u2")).extracting(ConversationSummary::unread).containsExactly(1L);
   }
 
   @Test
@@ -376,13 +371,13 @@ class ImTest {
     node.reader("l1").markRead(busy, 3);
     node.reader("l1").markRead(busy, 2); // Another device, later than the first.
 
-    assertThat(node.reader("l1").conversations())
+    assertThat(node.list("l1"))
         .extracting(ConversationSummary::conversation, ConversationSummary::unread)
         .containsExactly(
             org.assertj.core.groups.Tuple.tuple(busy, 2L),
             org.assertj.core.groups.Tuple.tuple(quiet, 1L));
     im.send(quiet, "l1", "two", Im.newKey());
-    assertThat(node.reader("l1").conversations())
+    assertThat(node.list("l1"))
         .extracting(ConversationSummary::conversation)
         .containsExactly(quiet, busy);
   }
@@ -397,7 +392,7 @@ class ImTest {
     im.send(recent, "k1", "newer", Im.newKey());
     im.react(old, id, "k2", "👍", true, Im.newKey());
 
-    assertThat(node.reader("k1").conversations())
+    assertThat(node.list("k1"))
         .extracting(row -> row.unread() + " " + row.lastMessage().orElseThrow().text())
         .containsExactly("0 newer", "0 old news");
     assertThat(node.phone("k1").pull().shown(old)).containsExactly("k2: old news");
@@ -480,10 +475,10 @@ class ImTest {
     long own = im.send(group, "w2", "mine", Im.newKey());
 
     assertThat(reader.markUnread(group)).isTrue();
-    assertThat(reader.conversations().getFirst().unread()).isEqualTo(2);
+    assertThat(node.list(reader.user()).getFirst().unread()).isEqualTo(2);
     reader.markRead(group, own);
     assertThat(reader.markUnread(group)).isTrue();
-    assertThat(reader.conversations().getFirst().unread()).isEqualTo(1);
+    assertThat(node.list(reader.user()).getFirst().unread()).isEqualTo(1);
   }
 
   @Test

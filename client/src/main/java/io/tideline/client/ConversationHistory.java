@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.v1.ConversationTtl;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.ListConversationTtlsRequest;
@@ -16,10 +17,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /**
- * What a copy of a conversation store needs beside its timelines: the conversations' own TTLs, and
- * when messages were edited. Get it from {@link HistoryClient#conversations}.
+ * What a copy of a conversation store needs beside its timelines: the conversations' own TTLs and
+ * timers, and when messages were edited and will end. Get it from {@link
+ * HistoryClient#conversations}.
  *
  * <p>Thread-safe. Its methods block, and throw {@link TidelineException}.
  */
@@ -53,27 +56,40 @@ public final class ConversationHistory {
    * @param prefix their leading fields; empty for all
    */
   public Iterable<Map.Entry<Identifier, Duration>> ttls(List<Value> prefix) {
-    return () -> new PageIterator<>(token -> page(prefix, token));
+    return () ->
+        new PageIterator<>(
+            token -> page(prefix, false, token, one -> Map.entry(one.conversation(), one.ttl())));
   }
 
-  private PageIterator.ListingPage<Map.Entry<Identifier, Duration>> page(
-      List<Value> prefix, ByteString token) {
+  /** As {@link #ttls}, of the conversations with a TTL or a timer. */
+  public Iterable<ConversationExpiry> expiries(List<Value> prefix) {
+    return () -> new PageIterator<>(token -> page(prefix, true, token, one -> one));
+  }
+
+  private <T> PageIterator.ListingPage<T> page(
+      List<Value> prefix,
+      boolean withTimers,
+      ByteString token,
+      Function<ConversationExpiry, T> item) {
     ListConversationTtlsResponse page =
         calls.read(
             MemberServiceGrpc.getListConversationTtlsMethod(),
             ListConversationTtlsRequest.newBuilder()
                 .setStore(calls.store())
                 .addAllPrefix(prefix.stream().map(WireValues::toIdentifierValue).toList())
+                .setWithTimers(withTimers)
                 .setPageToken(token)
                 .build());
     return new PageIterator.ListingPage<>(
-        page.getTtlsList().stream()
-            .map(
-                one ->
-                    Map.entry(
-                        WireValues.fromWire(one.getTimeline()), Duration.ofMillis(one.getTtlMs())))
-            .toList(),
+        page.getTtlsList().stream().map(ConversationHistory::expiry).map(item).toList(),
         page.getNextPageToken());
+  }
+
+  private static ConversationExpiry expiry(ConversationTtl wire) {
+    return new ConversationExpiry(
+        WireValues.fromWire(wire.getTimeline()),
+        Duration.ofMillis(wire.getTtlMs()),
+        Duration.ofMillis(wire.getTimerMs()));
   }
 
   /** Sets TTLs, best after the entries; zero removes one. They run while the store has delivery. */
@@ -86,6 +102,38 @@ public final class ConversationHistory {
     }
   }
 
+  /** As {@link #loadTtls}, for timers. Needs cluster version 0.6. */
+  public void loadTimers(Map<Identifier, Duration> timers) {
+    LoadRequests.ofTimers(calls.store(), timers).forEach(this::sendTimers);
+  }
+
+  /**
+   * Fails with FEATURE_NOT_ACTIVE before cluster version 0.6, and changes nothing. Call it before
+   * loading entries with a TTL, which an older node would store without it.
+   *
+   * @param timeline any identifier that fits the store
+   */
+  public void requireTimers(Identifier timeline) {
+    // Reading the version needs a right that a store's owner lacks. An older node ignores this
+    // timer.
+    LoadTimelinesRequest.Builder probe = LoadTimelinesRequest.newBuilder().setStore(calls.store());
+    probe.addPiecesBuilder().setTimeline(WireValues.toWire(timeline)).setMessageTimerMs(-1);
+    try {
+      sendTimers(probe.build());
+    } catch (TidelineException refused) {
+      if (refused.code() != ErrorCode.OUT_OF_RANGE) {
+        throw refused;
+      }
+    }
+  }
+
+  private void sendTimers(LoadTimelinesRequest request) {
+    if (calls.write(HistoryServiceGrpc.getLoadTimelinesMethod(), request, null).getTimerCount()
+        == 0) {
+      throw OlderNodes.refusal("loading disappearing or hidden messages", "0.6").toException();
+    }
+  }
+
   /**
    * By the id of each edited message, the id of its last edit. Users who had left before that may
    * not read the message.
@@ -93,24 +141,41 @@ public final class ConversationHistory {
    * @param entries as they were read from the conversation
    */
   public Map<Long, Long> editIds(Identifier conversation, List<Entry> entries) {
-    TreeSet<Long> revised = new TreeSet<>();
-    entries.stream()
-        .filter(entry -> entry.revision() != 0)
-        .forEach(entry -> revised.add(entry.sequenceId()));
     Map<Long, Long> editIds = new HashMap<>();
-    while (!revised.isEmpty()) {
-      ScanResponse page = scanIds(conversation, revised.first(), revised.last());
+    extras(conversation, entries.stream().filter(entry -> entry.revision() != 0).toList())
+        .forEach((id, extras) -> editIds.put(id, extras.editSequenceId()));
+    editIds.values().removeIf(editId -> editId == 0);
+    return editIds;
+  }
+
+  /**
+   * By id, the extras of each of these entries that is still there. Do not copy the others: they
+   * may have had a TTL.
+   *
+   * @param entries as they were read from the conversation
+   */
+  public Map<Long, EntryExtras> extras(Identifier conversation, List<Entry> entries) {
+    TreeSet<Long> wanted = new TreeSet<>();
+    entries.forEach(entry -> wanted.add(entry.sequenceId()));
+    Map<Long, EntryExtras> extras = new HashMap<>();
+    while (!wanted.isEmpty()) {
+      ScanResponse page = scanIds(conversation, wanted.first(), wanted.last());
       for (io.tideline.proto.v1.Entry entry : page.getEntriesList()) {
-        if (entry.getEditSequenceId() != 0 && revised.contains(entry.getSequenceId())) {
-          editIds.put(entry.getSequenceId(), entry.getEditSequenceId());
+        if (wanted.contains(entry.getSequenceId())) {
+          extras.put(
+              entry.getSequenceId(),
+              new EntryExtras(
+                  entry.getEditSequenceId(),
+                  Duration.ofMillis(entry.getTtlMs()),
+                  entry.getTargetExpired()));
         }
       }
       if (!page.getCoverage().getHasMore()) {
         break;
       }
-      revised.headSet(page.getCoverage().getNextSequenceId()).clear();
+      wanted.headSet(page.getCoverage().getNextSequenceId()).clear();
     }
-    return editIds;
+    return extras;
   }
 
   private ScanResponse scanIds(Identifier conversation, long first, long last) {

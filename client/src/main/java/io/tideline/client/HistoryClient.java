@@ -2,6 +2,8 @@ package io.tideline.client;
 
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.LoadTimelinesRequest;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -49,9 +51,26 @@ public final class HistoryClient {
    */
   public CompletableFuture<LoadResult> loadAsync(
       String store, List<TimelinePiece> pieces, Map<Identifier, Map<Long, Long>> editIds) {
+    Map<Identifier, Map<Long, EntryExtras>> extras = new HashMap<>();
+    editIds.forEach(
+        (timeline, ids) -> {
+          Map<Long, EntryExtras> ofTimeline = new HashMap<>();
+          ids.forEach(
+              (id, edit) -> ofTimeline.put(id, new EntryExtras(edit, Duration.ZERO, false)));
+          extras.put(timeline, ofTimeline);
+        });
+    return loadWithExtrasAsync(store, pieces, extras);
+  }
+
+  /**
+   * As {@link #load}, without waiting, and with each timeline's {@link ConversationHistory#extras}.
+   * If any has a TTL, call {@link ConversationHistory#requireTimers} first.
+   */
+  public CompletableFuture<LoadResult> loadWithExtrasAsync(
+      String store, List<TimelinePiece> pieces, Map<Identifier, Map<Long, EntryExtras>> extras) {
     CompletableFuture<LoadResult> done = CompletableFuture.completedFuture(new LoadResult(0, 0, 0));
     HistoryClient ofCall = new HistoryClient(caller, settings.ofCall());
-    for (LoadTimelinesRequest request : LoadRequests.of(store, pieces, editIds)) {
+    for (LoadTimelinesRequest request : LoadRequests.of(store, pieces, extras)) {
       done = Futures.then(done, before -> ofCall.send(request, before));
     }
     return done;
@@ -72,10 +91,20 @@ public final class HistoryClient {
             settings),
         response -> {
           settings.saw(response.getSessionToken());
+          if (response.getTimerCount() == 0 && hasTtls(request)) {
+            throw OlderNodes.refusal("entries were loaded without their TTL, which", "0.6")
+                .toException();
+          }
           return new LoadResult(
               before.writtenCount() + response.getWrittenCount(),
               before.leftOutEntryCount() + response.getLeftOutEntryCount(),
               before.leftOutCursorCount() + response.getLeftOutCursorCount());
         });
+  }
+
+  private static boolean hasTtls(LoadTimelinesRequest request) {
+    return request.getPiecesList().stream()
+        .flatMap(piece -> piece.getEntriesList().stream())
+        .anyMatch(entry -> entry.getTtlMs() != 0);
   }
 }

@@ -36,9 +36,9 @@ final class LoadRequests {
   }
 
   static List<LoadTimelinesRequest> of(
-      String store, List<TimelinePiece> pieces, Map<Identifier, Map<Long, Long>> editIds) {
+      String store, List<TimelinePiece> pieces, Map<Identifier, Map<Long, EntryExtras>> extras) {
     LoadRequests cut = new LoadRequests(store);
-    pieces.forEach(piece -> cut.add(piece, editIds.getOrDefault(piece.timeline(), Map.of())));
+    pieces.forEach(piece -> cut.add(piece, extras.getOrDefault(piece.timeline(), Map.of())));
     cut.endRequest();
     return cut.requests;
   }
@@ -50,20 +50,34 @@ final class LoadRequests {
     return cut.requests;
   }
 
+  static List<LoadTimelinesRequest> ofTimers(String store, Map<Identifier, Duration> timers) {
+    LoadRequests cut = new LoadRequests(store);
+    timers.forEach(cut::addTimer);
+    cut.endRequest();
+    return cut.requests;
+  }
+
+  private void addTimer(Identifier conversation, Duration timer) {
+    timeline = WireValues.toWire(conversation);
+    roomFor(0).setMessageTimerMs(Limits.notNegative("timer", timer).toMillis());
+    endPart();
+  }
+
   private void addTtl(Identifier conversation, Duration ttl) {
     timeline = WireValues.toWire(conversation);
     roomFor(0).setConversationTtlMs(Limits.notNegative("ttl", ttl).toMillis());
     endPart();
   }
 
-  private void add(TimelinePiece piece, Map<Long, Long> editIds) {
+  private void add(TimelinePiece piece, Map<Long, EntryExtras> extras) {
     timeline = WireValues.toWire(piece.timeline());
     // First, so that nothing comes between the last entry and the head.
     for (long id : piece.deletedIds()) {
       roomFor(0).addDeletedSequenceIds(id);
     }
     for (Entry entry : piece.entries()) {
-      io.tideline.proto.v1.Entry wire = toWire(entry, editIds.getOrDefault(entry.sequenceId(), 0L));
+      io.tideline.proto.v1.Entry wire =
+          toWire(entry, extras.getOrDefault(entry.sequenceId(), EntryExtras.NONE));
       roomFor(wire.getSerializedSize()).addEntries(wire);
     }
     piece.head().ifPresent(head -> (part == null ? roomFor(0) : part).setHead(toWire(head)));
@@ -114,7 +128,7 @@ final class LoadRequests {
     }
   }
 
-  private static io.tideline.proto.v1.Entry toWire(Entry entry, long editId) {
+  private static io.tideline.proto.v1.Entry toWire(Entry entry, EntryExtras extras) {
     io.tideline.proto.v1.Entry.Builder out =
         io.tideline.proto.v1.Entry.newBuilder()
             .setSequenceId(entry.sequenceId())
@@ -122,7 +136,9 @@ final class LoadRequests {
             .setKind(toWire(entry.kind()))
             .setRevision(entry.revision())
             .setRecalled(entry.recalled())
-            .setEditSequenceId(editId)
+            .setEditSequenceId(extras.editSequenceId())
+            .setTtlMs(extras.ttl().toMillis())
+            .setTargetExpired(extras.targetExpired())
             .setTargetSequenceId(entry.targetSequenceId())
             .setChangeType(toWire(entry.changeType()));
     io.tideline.proto.v1.Message message = WireValues.toWire(entry.message());

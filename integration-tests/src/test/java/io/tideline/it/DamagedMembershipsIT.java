@@ -14,19 +14,12 @@ import io.tideline.client.MetaUpdate;
 import io.tideline.client.PartitionBacklog;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
-import io.tideline.it.harness.ChildProcess;
 import io.tideline.it.harness.PreviousRelease;
-import io.tideline.tools.Main;
-import io.tideline.tools.node.JavaLaunch;
-import io.tideline.tools.node.LocalCluster;
-import io.tideline.tools.node.NodePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,19 +33,11 @@ final class DamagedMembershipsIT {
 
   @TempDir private Path directory;
 
-  private final List<NodePorts> ports = NodePorts.free(1);
-
   @Test
   void theyOpenNothingAndAreRepairedAndReported() throws IOException {
-    JavaLaunch current =
-        JavaLaunch.likeThisProcess(Main.class.getName(), "384m").withQuickCompiler();
-    String jar = PreviousRelease.V0_5.toolsJar().toString();
-    run(
-        "old",
-        new JavaLaunch(current.java(), current.jvmOptions(), jar, current.mainClass()),
-        true,
-        DamagedMembershipsIT::damage);
-    run("new", current, false, DamagedMembershipsIT::repair);
+    UpgradedNode node = new UpgradedNode(directory);
+    node.runRelease(PreviousRelease.V0_5, DamagedMembershipsIT::damage);
+    node.runUpgraded(DamagedMembershipsIT::repair);
   }
 
   private static void damage(TidelineClient client) {
@@ -105,32 +90,6 @@ final class DamagedMembershipsIT {
         .extracting(ClusterEvent::text)
         .anyMatch(text -> text.contains("membership records that were deleted or overwritten"))
         .anyMatch(text -> text.contains("in 1 of users who are none"));
-  }
-
-  private void run(
-      String name, JavaLaunch program, boolean finalizes, Consumer<TidelineClient> application) {
-    List<String> arguments =
-        new ArrayList<>(List.of("server", "--data", directory.resolve("data").toString()));
-    List<String> settings =
-        new ArrayList<>(LocalCluster.place(0, LocalCluster.Hosts.loopback(1), ports));
-    settings.addAll(
-        List.of(
-            "memory.off_heap_bytes=256MiB",
-            "log.segment_bytes=4MiB",
-            "disk.reserve_bytes=1MiB",
-            "cluster.auto_finalize=" + finalizes));
-    settings.forEach(setting -> arguments.addAll(List.of("--set", setting)));
-    try (ChildProcess node =
-        ChildProcess.start(
-            name, program.command(arguments), Map.of(), directory.resolve(name + ".log"))) {
-      node.awaitOutput("ready: gRPC", TIMEOUT);
-      try (TidelineClient client =
-          TidelineClient.builder().addresses("127.0.0.1:" + ports.getFirst().grpc()).build()) {
-        application.accept(client);
-      }
-      node.terminate();
-      assertThat(node.awaitExit(TIMEOUT)).as(node.output()).isZero();
-    }
   }
 
   private static TimelineKey record(String user) {

@@ -47,6 +47,20 @@ final class BadLoads {
             "999",
             "1000..3153600000000"),
         invalid(
+            "load of a timer below a second",
+            load(piece().setMessageTimerMs(999)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "pieces[1].message_timer_ms",
+            "999",
+            "1000..3153600000000"),
+        invalid(
+            "load of an entry with a negative TTL",
+            load(piece().addEntries(entry(9).setTtlMs(-1))),
+            ERROR_REASON_OUT_OF_RANGE,
+            "pieces[1].entries[0].ttl_ms",
+            "-1",
+            "1000..3153600000000"),
+        invalid(
             "load of ids that fall",
             load(piece().addEntries(entry(9)).addEntries(entry(8))),
             ERROR_REASON_OUT_OF_RANGE,

@@ -15,18 +15,21 @@ import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.MetaListSpec;
 import io.tideline.client.ScanSpec;
+import io.tideline.client.SendOptions;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.TimelinePiece;
 import io.tideline.it.harness.InProcessCli;
 import io.tideline.server.node.TestNode;
+import io.tideline.tools.dump.StoreItem;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -40,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 final class MovedMessengerTest {
   private static final Message HELLO = Message.of("text", "hello");
+  private static final AtomicLong SECONDS_AHEAD = new AtomicLong();
 
   @TempDir private static Path directory;
   private static TestNode node;
@@ -47,7 +51,10 @@ final class MovedMessengerTest {
 
   @BeforeAll
   static void start() throws Exception {
-    node = TestNode.start(directory.resolve("data"));
+    node =
+        TestNode.start(
+            TestNode.config(directory.resolve("data")),
+            () -> Instant.now().plusSeconds(SECONDS_AHEAD.get()));
     client = TidelineClient.connect(endpoint()).withDeadline(Duration.ofMinutes(2));
   }
 
@@ -70,10 +77,12 @@ final class MovedMessengerTest {
     chat.react("team", 1, "ana", "like");
     Duration week = Duration.ofDays(7);
     List.of("ended", "silent", "team", "void").forEach(name -> chat.setTtl(name, week));
+    List.of("ended", "timed").forEach(name -> chat.setTimer(name, week));
     if (way.equals("copy")) {
       move(way, chat.store());
     }
     chat.setTtl("ended", Duration.ZERO);
+    chat.setTimer("ended", Duration.ZERO);
 
     move(way, chat.store());
     move(way, way + "_memberships");
@@ -84,6 +93,8 @@ final class MovedMessengerTest {
             Stream.of("silent", "team", "void")
                 .map(name -> Map.entry(Identifier.of(name), week))
                 .toList());
+    assertThat(moved.describe("timed").timer()).hasValue(week);
+    assertThat(moved.describe("ended").timer()).isEmpty();
     assertThat(moved.sync("bob", DevicePosition.START).events())
         .map(event -> event.entry().orElseThrow().message().getString("text"))
         .containsExactly(Optional.of("seen"), Optional.empty());
@@ -93,6 +104,58 @@ final class MovedMessengerTest {
       assertThat(InProcessCli.run(1, again.formatted(chat.store(), moved.store(), endpoint())))
           .contains("another TTL");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"load", "copy"})
+  void whatWasHiddenOrForgottenStaysSoAndSecretsStillDisappear(String way) {
+    MessengerSettings settings = MessengerSettings.defaults().withoutIndex();
+    String prefix = "secret_" + way;
+    Messenger chat = client.messenger(prefix).createStores(settings);
+    Duration ttl = Duration.ofMinutes(4);
+    chat.join("team", "ana", "bob", "eve");
+    chat.send("team", "ana", HELLO);
+    chat.send("team", "ana", HELLO, SendOptions.defaults().withTtl(ttl));
+    chat.send("team", "ana", HELLO);
+    chat.edit("team", 2, Message.of("text", "secret"));
+    chat.leave("team", "eve");
+    if (way.equals("copy")) {
+      move(way, prefix + "_memberships");
+    }
+    chat.hide("team", "bob", 3);
+    chat.forget("team", "eve");
+    chat.awaitDelivery("team");
+
+    move(way, chat.store());
+    move(way, prefix + "_memberships");
+    Messenger moved = client.messenger("new_" + prefix).createStores(settings);
+
+    assertThat(moved.history("bob", "team").entries())
+        .map(Entry::sequenceId)
+        .containsExactly(2L, 1L);
+    assertThat(moved.conversations("eve")).isEmpty();
+    assertThatThrownBy(() -> moved.history("eve", "team")).hasMessageContaining("NOT_A_MEMBER");
+    List<Entry> read = client.scanPage(ScanSpec.of(moved.conversation("team"))).entries();
+    DevicePosition before = moved.sync("ana", DevicePosition.START).position();
+
+    SECONDS_AHEAD.addAndGet(ttl.toSeconds());
+    await()
+        .atMost(Duration.ofMinutes(2))
+        .untilAsserted(
+            () ->
+                assertThat(moved.sync("ana", before).events())
+                    .map(event -> event.type() + " " + event.sequenceId())
+                    .contains("DELETED 2"));
+    assertThat(moved.history("ana", "team").entries())
+        .map(Entry::sequenceId)
+        .containsExactly(3L, 1L);
+    assertThat(
+            StoreItem.Entries.of(
+                    client.history().conversations(moved.store()), Identifier.of("team"), read)
+                .entries())
+        .as("a dump that has read the secret just before its end")
+        .map(Entry::sequenceId)
+        .containsExactly(1L, 3L, 4L);
   }
 
   @Test

@@ -151,7 +151,8 @@ final class Ancestry {
 
   /** Of a target that has had delivery: its users may have set the TTL. */
   ToolException ttlDiffers(Identifier conversation) {
-    return written(conversation, "has another TTL than the source's, and delivery has begun here");
+    return written(
+        conversation, "has another TTL or timer than the source's, and delivery has begun here");
   }
 
   /** After all of the target was seen. */

@@ -1,5 +1,6 @@
 package io.tideline.tools.copy;
 
+import io.tideline.client.ConversationExpiry;
 import io.tideline.client.ConversationHistory;
 import io.tideline.client.Identifier;
 import io.tideline.client.LoadResult;
@@ -14,10 +15,9 @@ import io.tideline.tools.dump.StoreItem;
 import io.tideline.tools.dump.StoreSource;
 import io.tideline.tools.dump.TtlQueue;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -105,11 +105,8 @@ final class CopyJob {
     Optional<ConversationHistory> conversations = source.conversations();
     Consumer<TimelinePiece> writer =
         piece ->
-            batches.add(
-                piece,
-                conversations
-                    .map(from -> from.editIds(piece.timeline(), piece.entries()))
-                    .orElse(Map.of()));
+            conversations.ifPresentOrElse(
+                from -> addWithExtras(from, piece, batches), () -> batches.add(piece));
     held.forEach(writer);
     held.clear();
     while (rest.hasNext()) {
@@ -125,24 +122,31 @@ final class CopyJob {
         result.leftOutEntryCount() + result.leftOutCursorCount());
   }
 
+  private static void addWithExtras(
+      ConversationHistory from, TimelinePiece piece, PieceBatches batches) {
+    StoreItem.Entries page = StoreItem.Entries.of(from, piece.timeline(), piece.entries());
+    batches.add(piece.withEntries(page.entries()), page.extras());
+  }
+
   private void copyTtls(ConversationHistory from, PieceBatches batches) {
     ConversationHistory to = client.history().conversations(target.name());
     boolean isInUse = to.hasEverDelivered();
-    BiConsumer<Identifier, Duration> set =
-        (conversation, ttl) -> {
-          if (isInUse) {
-            throw ancestry.ttlDiffers(conversation);
+    BiConsumer<StoreItem.Ttl, StoreItem.Ttl> change =
+        (present, wanted) -> {
+          if (isInUse && !present.equals(wanted)) {
+            throw ancestry.ttlDiffers(wanted.timeline());
           }
-          batches.addTtl(conversation, ttl);
+          batches.changeTtl(present, wanted);
         };
     TtlQueue copied = new TtlQueue(to, prefix);
-    Consumer<StoreItem.Ttl> remove = ended -> set.accept(ended.timeline(), Duration.ZERO);
-    for (Map.Entry<Identifier, Duration> ttl : from.ttls(prefix)) {
-      copied.drainWhile(conversation -> conversation.compareTo(ttl.getKey()) < 0, remove);
-      StoreItem.Ttl present = copied.pollIf(ttl.getKey()::equals);
-      if (present == null || !present.ttl().equals(ttl.getValue())) {
-        set.accept(ttl.getKey(), ttl.getValue());
-      }
+    Consumer<StoreItem.Ttl> remove =
+        ended -> change.accept(ended, StoreItem.Ttl.none(ended.timeline()));
+    for (ConversationExpiry wanted : from.expiries(prefix)) {
+      Identifier next = wanted.conversation();
+      copied.drainWhile(conversation -> conversation.compareTo(next) < 0, remove);
+      change.accept(
+          Objects.requireNonNullElse(copied.pollIf(next::equals), StoreItem.Ttl.none(next)),
+          new StoreItem.Ttl(next, wanted.ttl(), wanted.timer()));
     }
     copied.drainWhile(_ -> true, remove);
   }

@@ -1,6 +1,7 @@
 package io.tideline.tools.dump;
 
 import io.tideline.client.Entry;
+import io.tideline.client.EntryExtras;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.StoreOptions;
@@ -35,7 +36,7 @@ public final class ClusterSink implements StoreSink {
   /** Of that head's timeline, and in no piece yet. */
   private final List<Entry> entries = new ArrayList<>();
 
-  private final Map<Long, Long> editIds = new HashMap<>();
+  private final Map<Long, EntryExtras> extras = new HashMap<>();
   private long entriesBytes;
 
   /** Of that head's timeline so far. */
@@ -82,12 +83,12 @@ public final class ClusterSink implements StoreSink {
           addWithEntries(piece);
         }
         entries.addAll(page.entries());
-        editIds.putAll(page.editIds());
+        extras.putAll(page.extras());
         page.entries().forEach(entry -> entriesBytes += entry.message().encodedBytes());
       }
       case StoreItem.Metadata given -> batches.add(piece.withMeta(given.meta()));
       case StoreItem.Cursors page -> batches.add(piece.withCursors(page.cursors()));
-      case StoreItem.Ttl given -> batches.addTtl(given.timeline(), given.ttl());
+      case StoreItem.Ttl given -> batches.changeTtl(StoreItem.Ttl.none(given.timeline()), given);
     }
   }
 
@@ -118,8 +119,8 @@ public final class ClusterSink implements StoreSink {
   }
 
   private void addWithEntries(TimelinePiece piece) {
-    batches.add(piece.withEntries(entries), editIds);
-    editIds.clear();
+    batches.add(piece.withEntries(entries), extras);
+    extras.clear();
     entries.clear();
     entriesBytes = 0;
   }

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Adds TTLs and edit ids to the stream of a conversation store. */
+/** Adds TTLs, timers and the entries' extras to the stream of a conversation store. */
 final class ConversationSource implements StoreSource {
   private final StoreSource timelines;
   private final ConversationHistory history;
@@ -38,6 +38,14 @@ final class ConversationSource implements StoreSource {
 
   @Override
   public @Nullable StoreItem next() throws IOException {
+    StoreItem item;
+    do {
+      item = nextOrEmptyPage();
+    } while (item instanceof StoreItem.Entries page && page.entries().isEmpty());
+    return item;
+  }
+
+  private @Nullable StoreItem nextOrEmptyPage() throws IOException {
     ttls.drainWhile(dumped -> start != null && dumped.compareTo(start) < 0, _ -> {});
     StoreItem item = held != null ? held : timelines.next();
     StoreItem ttl =
@@ -48,7 +56,7 @@ final class ConversationSource implements StoreSource {
     }
     held = null;
     return item instanceof StoreItem.Entries(Identifier timeline, List<Entry> entries, _)
-        ? new StoreItem.Entries(timeline, entries, history.editIds(timeline, entries))
+        ? StoreItem.Entries.of(history, timeline, entries)
         : item;
   }
 

@@ -85,9 +85,15 @@ final class DumpReader implements StoreSource {
 
   @Override
   public @Nullable StoreItem next() throws IOException {
-    if (checksum != null) {
-      return null;
+    StoreItem item = null;
+    while (item == null && checksum == null) {
+      item = nextLine();
     }
+    return item;
+  }
+
+  /** Null for a line that has no item. */
+  private @Nullable StoreItem nextLine() throws IOException {
     lineNumber++;
     byte[] line = requireLine(lines, lineNumber);
     try {
@@ -97,6 +103,9 @@ final class DumpReader implements StoreSource {
         return null;
       }
       sum.addLine(line);
+      if (json.text("type").equals(NewerContent.LINE_TYPE)) {
+        return null;
+      }
       StoreItem item = TimelineLines.read(header.store().name(), json);
       order.check(item);
       return item;

@@ -12,6 +12,7 @@ import java.io.OutputStream;
 final class DumpWriter implements StoreSink {
   private final OutputStream out;
   private final Sha256 checksum = new Sha256();
+  private boolean hasNewerContent;
 
   /** Writes the first line. */
   DumpWriter(OutputStream out, DumpHeader header) throws IOException {
@@ -21,6 +22,10 @@ final class DumpWriter implements StoreSink {
 
   @Override
   public void accept(StoreItem item) throws IOException {
+    if (!hasNewerContent && NewerContent.isIn(item)) {
+      checksum.addLine(write(Json.object().put("type", NewerContent.LINE_TYPE)));
+      hasNewerContent = true;
+    }
     for (ObjectNode line : TimelineLines.write(item)) {
       checksum.addLine(write(line));
     }

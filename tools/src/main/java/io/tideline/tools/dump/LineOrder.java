@@ -51,7 +51,11 @@ final class LineOrder {
       }
       case StoreItem.Ttl given -> {
         follow(Type.TTL, false);
-        if (!given.ttl().isPositive()) {
+        if (given.timer().isNegative()) {
+          throw new IllegalArgumentException(
+              "'timer_ms' is " + given.timer().toMillis() + ", but must be positive");
+        }
+        if (given.ttl().isNegative() || (given.ttl().isZero() && given.timer().isZero())) {
           throw new IllegalArgumentException(
               "'ttl_ms' is " + given.ttl().toMillis() + ", but must be positive");
         }

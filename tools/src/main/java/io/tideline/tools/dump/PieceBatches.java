@@ -1,5 +1,6 @@
 package io.tideline.tools.dump;
 
+import io.tideline.client.EntryExtras;
 import io.tideline.client.Identifier;
 import io.tideline.client.LoadResult;
 import io.tideline.client.TidelineClient;
@@ -24,11 +25,13 @@ public final class PieceBatches {
   private final String store;
 
   private final List<TimelinePiece> batch = new ArrayList<>();
-  private final Map<Identifier, Map<Long, Long>> editIds = new HashMap<>();
+  private final Map<Identifier, Map<Long, EntryExtras>> extras = new HashMap<>();
   private final Map<Identifier, Duration> ttls = new HashMap<>();
+  private final Map<Identifier, Duration> timers = new HashMap<>();
   private int items;
   private long bytes;
   private boolean takesEditIds;
+  private boolean takesNewerContent;
 
   /** The sum of all batches that were sent. */
   private CompletableFuture<LoadResult> sent =
@@ -43,6 +46,9 @@ public final class PieceBatches {
   }
 
   public void add(TimelinePiece piece) {
+    if (piece.meta().filter(NewerContent::isIn).isPresent()) {
+      requireNewerCluster(piece);
+    }
     batch.add(piece);
     items += 1 + piece.entries().size() + piece.deletedIds().size() + piece.cursors().size();
     piece.entries().forEach(entry -> bytes += entry.message().encodedBytes());
@@ -52,9 +58,12 @@ public final class PieceBatches {
     }
   }
 
-  /** With the id of each edited message's last edit. */
-  public void add(TimelinePiece piece, Map<Long, Long> edits) {
-    if (!edits.isEmpty() && !takesEditIds) {
+  /** With the extras of its entries, by id. */
+  public void add(TimelinePiece piece, Map<Long, EntryExtras> more) {
+    if (NewerContent.isIn(more)) {
+      requireNewerCluster(piece);
+    }
+    if (!takesEditIds && more.values().stream().anyMatch(one -> one.editSequenceId() != 0)) {
       // A node before 0.5 would drop them in silence, but refuses this call.
       var _ =
           client
@@ -65,14 +74,26 @@ public final class PieceBatches {
               .hasNext();
       takesEditIds = true;
     }
-    editIds.computeIfAbsent(piece.timeline(), _ -> new HashMap<>()).putAll(edits);
+    extras.computeIfAbsent(piece.timeline(), _ -> new HashMap<>()).putAll(more);
     add(piece);
   }
 
-  /** It is written after the pieces so far. Zero removes a conversation's TTL. */
-  public void addTtl(Identifier conversation, Duration ttl) {
-    ttls.put(conversation, ttl);
-    if (ttls.size() >= BATCH_ITEMS) {
+  private void requireNewerCluster(TimelinePiece piece) {
+    if (!takesNewerContent) {
+      client.history().conversations(store).requireTimers(piece.timeline());
+      takesNewerContent = true;
+    }
+  }
+
+  /** What differs is written after the pieces so far. */
+  public void changeTtl(StoreItem.Ttl present, StoreItem.Ttl wanted) {
+    if (!wanted.ttl().equals(present.ttl())) {
+      ttls.put(wanted.timeline(), wanted.ttl());
+    }
+    if (!wanted.timer().equals(present.timer())) {
+      timers.put(wanted.timeline(), wanted.timer());
+    }
+    if (ttls.size() + timers.size() >= BATCH_ITEMS) {
       var _ = flush();
     }
   }
@@ -82,7 +103,9 @@ public final class PieceBatches {
     send();
     LoadResult sum = awaitSent();
     client.history().conversations(store).loadTtls(ttls);
+    client.history().conversations(store).loadTimers(timers);
     ttls.clear();
+    timers.clear();
     return sum;
   }
 
@@ -91,7 +114,7 @@ public final class PieceBatches {
     sent =
         client
             .history()
-            .loadAsync(store, List.copyOf(batch), Map.copyOf(editIds))
+            .loadWithExtrasAsync(store, List.copyOf(batch), Map.copyOf(extras))
             .thenApply(
                 more ->
                     new LoadResult(
@@ -99,7 +122,7 @@ public final class PieceBatches {
                         before.leftOutEntryCount() + more.leftOutEntryCount(),
                         before.leftOutCursorCount() + more.leftOutCursorCount()));
     batch.clear();
-    editIds.clear();
+    extras.clear();
     items = 0;
     bytes = 0;
   }

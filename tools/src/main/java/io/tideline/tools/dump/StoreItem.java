@@ -1,7 +1,9 @@
 package io.tideline.tools.dump;
 
+import io.tideline.client.ConversationHistory;
 import io.tideline.client.Cursor;
 import io.tideline.client.Entry;
+import io.tideline.client.EntryExtras;
 import io.tideline.client.Identifier;
 import io.tideline.client.Meta;
 import io.tideline.client.TimelineHead;
@@ -32,17 +34,26 @@ public sealed interface StoreItem {
    * The next entries of a timeline. An id that no item has is gone, or was never given.
    *
    * @param entries 1 to 1,000, with ascending ids
-   * @param editIds by the id of each edited message, that of its last edit
+   * @param extras by id, at least of the entries that have any
    */
-  record Entries(Identifier timeline, List<Entry> entries, Map<Long, Long> editIds)
+  record Entries(Identifier timeline, List<Entry> entries, Map<Long, EntryExtras> extras)
       implements StoreItem {
     public Entries {
       entries = List.copyOf(entries);
-      editIds = Map.copyOf(editIds);
+      extras = Map.copyOf(extras);
     }
 
     public Entries(Identifier timeline, List<Entry> entries) {
       this(timeline, entries, Map.of());
+    }
+
+    /** Adds the extras, and leaves out entries that have gone since they were read: perhaps all. */
+    public static Entries of(ConversationHistory source, Identifier timeline, List<Entry> read) {
+      Map<Long, EntryExtras> extras = source.extras(timeline, read);
+      return new Entries(
+          timeline,
+          read.stream().filter(entry -> extras.containsKey(entry.sequenceId())).toList(),
+          extras);
     }
   }
 
@@ -65,6 +76,10 @@ public sealed interface StoreItem {
     }
   }
 
-  /** A conversation's own TTL. */
-  record Ttl(Identifier timeline, Duration ttl) implements StoreItem {}
+  /** A conversation's own TTL and its timer; zero for none. */
+  record Ttl(Identifier timeline, Duration ttl, Duration timer) implements StoreItem {
+    public static Ttl none(Identifier timeline) {
+      return new Ttl(timeline, Duration.ZERO, Duration.ZERO);
+    }
+  }
 }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.ChangeType;
 import io.tideline.client.Cursor;
 import io.tideline.client.Entry;
+import io.tideline.client.EntryExtras;
 import io.tideline.client.EntryKind;
 import io.tideline.client.Identifier;
 import io.tideline.client.Meta;
@@ -43,12 +44,11 @@ final class TimelineLines {
   static List<ObjectNode> write(StoreItem item) {
     return switch (item) {
       case StoreItem.Head(TimelineHead head) -> List.of(write(head));
-      case StoreItem.Entries(Identifier timeline, List<Entry> entries, Map<Long, Long> editIds) ->
-          entries.stream().map(entry -> write(timeline, entry, editIds)).toList();
+      case StoreItem.Entries page ->
+          page.entries().stream().map(entry -> write(page, entry)).toList();
       case StoreItem.Metadata(Meta meta) -> List.of(write(meta));
       case StoreItem.Cursors page -> page.cursors().stream().map(TimelineLines::write).toList();
-      case StoreItem.Ttl(Identifier timeline, Duration ttl) ->
-          List.of(line(Type.TTL, timeline).put("ttl_ms", ttl.toMillis()));
+      case StoreItem.Ttl given -> List.of(write(given));
     };
   }
 
@@ -80,7 +80,8 @@ final class TimelineLines {
     return json;
   }
 
-  private static ObjectNode write(Identifier timeline, Entry entry, Map<Long, Long> editIds) {
+  private static ObjectNode write(StoreItem.Entries page, Entry entry) {
+    Identifier timeline = page.timeline();
     if (entry.kind() == EntryKind.UNKNOWN || entry.changeType() == ChangeType.UNKNOWN) {
       throw new ToolException(
           ExitCode.FAILED,
@@ -97,9 +98,15 @@ final class TimelineLines {
     if (entry.revision() != 0) {
       json.put("revision", entry.revision());
     }
-    Long editId = editIds.get(entry.sequenceId());
-    if (editId != null) {
-      json.put("edit_sequence_id", editId.toString());
+    EntryExtras extras = page.extras().getOrDefault(entry.sequenceId(), EntryExtras.NONE);
+    if (extras.editSequenceId() != 0) {
+      json.put("edit_sequence_id", Long.toString(extras.editSequenceId()));
+    }
+    if (!extras.ttl().isZero()) {
+      json.put("ttl_ms", extras.ttl().toMillis());
+    }
+    if (extras.targetExpired()) {
+      json.put("target_expired", true);
     }
     if (entry.recalled()) {
       json.put("recalled", true);
@@ -127,6 +134,11 @@ final class TimelineLines {
     return json;
   }
 
+  private static ObjectNode write(StoreItem.Ttl given) {
+    ObjectNode json = line(Type.TTL, given.timeline()).put("ttl_ms", given.ttl().toMillis());
+    return given.timer().isZero() ? json : json.put("timer_ms", given.timer().toMillis());
+  }
+
   /** The item of one line. */
   static StoreItem read(String store, JsonFields json) {
     Type type = json.choice("type", Type.values());
@@ -134,14 +146,12 @@ final class TimelineLines {
     TimelineKey timeline = new TimelineKey(store, identifier);
     return switch (type) {
       case HEAD -> new StoreItem.Head(readHead(timeline, json));
-      case ENTRY ->
-          new StoreItem.Entries(
+      case ENTRY -> new StoreItem.Entries(identifier, List.of(readEntry(json)), readExtras(json));
+      case TTL ->
+          new StoreItem.Ttl(
               identifier,
-              List.of(readEntry(json)),
-              json.has("edit_sequence_id")
-                  ? Map.of(json.digits("sequence_id"), json.digits("edit_sequence_id"))
-                  : Map.of());
-      case TTL -> new StoreItem.Ttl(identifier, Duration.ofMillis(json.number("ttl_ms")));
+              Duration.ofMillis(json.number("ttl_ms")),
+              durationOrZero(json, "timer_ms"));
       case META ->
           new StoreItem.Metadata(
               new Meta(
@@ -180,6 +190,19 @@ final class TimelineLines {
         skipped.stream()
             .map(ids -> new SkippedIds(ids.digits("after"), ids.digits("through")))
             .toList());
+  }
+
+  private static Map<Long, EntryExtras> readExtras(JsonFields json) {
+    EntryExtras extras =
+        new EntryExtras(
+            json.has("edit_sequence_id") ? json.digits("edit_sequence_id") : 0,
+            durationOrZero(json, "ttl_ms"),
+            json.flag("target_expired"));
+    return extras.equals(EntryExtras.NONE) ? Map.of() : Map.of(json.digits("sequence_id"), extras);
+  }
+
+  private static Duration durationOrZero(JsonFields json, String name) {
+    return Duration.ofMillis(json.has(name) ? json.number(name) : 0);
   }
 
   private static Entry readEntry(JsonFields json) {

@@ -1,32 +1,33 @@
 package io.tideline.tools.dump;
 
+import io.tideline.client.ConversationExpiry;
 import io.tideline.client.ConversationHistory;
 import io.tideline.client.Identifier;
 import io.tideline.client.Value;
-import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A listing of conversations' TTLs, to be merged with another stream. Not thread-safe. */
+/**
+ * A listing of conversations' TTLs and timers, to be merged with another stream. Not thread-safe.
+ */
 public final class TtlQueue {
-  private final Iterator<Map.Entry<Identifier, Duration>> listing;
+  private final Iterator<ConversationExpiry> listing;
 
   /** Taken from the listing, and not given out yet. */
   private StoreItem.@Nullable Ttl first;
 
   public TtlQueue(ConversationHistory store, List<Value> prefix) {
-    this.listing = store.ttls(prefix).iterator();
+    this.listing = store.expiries(prefix).iterator();
   }
 
   /** Takes the next one if there is one, and its conversation passes the test; else null. */
   public StoreItem.@Nullable Ttl pollIf(Predicate<Identifier> isDue) {
     if (first == null && listing.hasNext()) {
-      Map.Entry<Identifier, Duration> next = listing.next();
-      first = new StoreItem.Ttl(next.getKey(), next.getValue());
+      ConversationExpiry next = listing.next();
+      first = new StoreItem.Ttl(next.conversation(), next.ttl(), next.timer());
     }
     StoreItem.Ttl taken = first;
     if (taken == null || !isDue.test(taken.timeline())) {

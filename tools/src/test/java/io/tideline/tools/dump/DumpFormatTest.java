@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tideline.client.ChangeType;
 import io.tideline.client.Cursor;
 import io.tideline.client.Entry;
+import io.tideline.client.EntryExtras;
 import io.tideline.client.EntryKind;
 import io.tideline.client.GeoPoint;
 import io.tideline.client.Identifier;
@@ -119,11 +120,32 @@ class DumpFormatTest {
     Entry entry =
         new Entry(2, second(2), EntryKind.MESSAGE, Message.empty(), 1, false, 0, ChangeType.NONE);
     assertLine(
-        new StoreItem.Entries(team, List.of(entry), Map.of(2L, 5L)),
+        new StoreItem.Entries(
+            team, List.of(entry), Map.of(2L, new EntryExtras(5, Duration.ZERO, false))),
         "{'type':'entry','timeline':['team'],'sequence_id':'2','append_time_ms':1700000002000,'revision':1,'edit_sequence_id':'5','fields':{}}");
     assertLine(
-        new StoreItem.Ttl(team, Duration.ofMinutes(1)),
+        new StoreItem.Ttl(team, Duration.ofMinutes(1), Duration.ZERO),
         "{'type':'ttl','timeline':['team'],'ttl_ms':60000}");
+  }
+
+  @Test
+  void aConversationHasDisappearingMessagesAndATimer() {
+    Identifier team = Identifier.of("team");
+    Entry secret =
+        new Entry(2, second(2), EntryKind.MESSAGE, Message.empty(), 0, false, 0, ChangeType.NONE);
+    Entry notice =
+        new Entry(3, second(3), EntryKind.CHANGE, Message.empty(), 0, false, 1, ChangeType.DELETED);
+    assertLine(
+        new StoreItem.Entries(
+            team, List.of(secret), Map.of(2L, new EntryExtras(0, Duration.ofMinutes(1), false))),
+        "{'type':'entry','timeline':['team'],'sequence_id':'2','append_time_ms':1700000002000,'ttl_ms':60000,'fields':{}}");
+    assertLine(
+        new StoreItem.Entries(
+            team, List.of(notice), Map.of(3L, new EntryExtras(0, Duration.ZERO, true))),
+        "{'type':'entry','timeline':['team'],'sequence_id':'3','append_time_ms':1700000003000,'target_expired':true,'change':'deleted','target_sequence_id':'1','fields':{}}");
+    assertLine(
+        new StoreItem.Ttl(team, Duration.ZERO, Duration.ofMinutes(1)),
+        "{'type':'ttl','timeline':['team'],'ttl_ms':0,'timer_ms':60000}");
   }
 
   private static void assertLine(StoreItem item, String singleQuoted) {

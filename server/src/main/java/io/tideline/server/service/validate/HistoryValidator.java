@@ -101,6 +101,7 @@ public final class HistoryValidator {
       cursor(path.field("cursors").index(i), piece.getCursors(i));
     }
     MemberValidator.validateTtl(path.field("conversation_ttl_ms"), piece.getConversationTtlMs());
+    MemberValidator.validateTtl(path.field("message_timer_ms"), piece.getMessageTimerMs());
   }
 
   private void entry(FieldPath path, Entry entry) {
@@ -114,6 +115,10 @@ public final class HistoryValidator {
     long revision = Integer.toUnsignedLong(entry.getRevision());
     Check.range(path.field("revision"), revision, 0, REVISION_MAX, AS_READ);
     Check.range(path.field("edit_sequence_id"), entry.getEditSequenceId(), 0, idMax, AS_READ);
+    unset(
+        path.field("target_expired"),
+        entry.getTargetExpired() && entry.getChangeType() != ChangeType.CHANGE_TYPE_DELETED,
+        "an entry that announces no deletion");
     if (entry.getKind() == EntryKind.ENTRY_KIND_CHANGE) {
       id(path.field("target_sequence_id"), entry.getTargetSequenceId());
       Check.knownAndSet(
@@ -123,10 +128,12 @@ public final class HistoryValidator {
           ChangeType.CHANGE_TYPE_DELETED_VALUE);
       unset(path.field("message"), entry.getMessage().getFieldsCount() > 0, "a CHANGE entry");
       unset(path.field("recalled"), entry.getRecalled(), "a CHANGE entry");
+      unset(path.field("ttl_ms"), entry.getTtlMs() != 0, "a CHANGE entry");
       return;
     }
     unset(path.field("target_sequence_id"), entry.getTargetSequenceId() != 0, "a MESSAGE entry");
     unset(path.field("change_type"), entry.getChangeTypeValue() != 0, "a MESSAGE entry");
+    MemberValidator.validateTtl(path.field("ttl_ms"), entry.getTtlMs());
     if (!entry.getRecalled() || entry.getMessage().getFieldsCount() > 0) {
       messages.validate(path.field("message"), entry.hasMessage(), entry.getMessage());
     }

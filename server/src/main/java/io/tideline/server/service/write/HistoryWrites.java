@@ -76,22 +76,36 @@ public final class HistoryWrites {
             context);
     LoadTimelinesResponse.Builder reply =
         answer(load.write(store, pieces, request.getSerializedSize()));
-    return Reply.of(reply.setTtlCount(setTtls(store, keys, request, context)).build());
+    setTtls(store, keys, request, context);
+    for (TimelinePiece piece : request.getPiecesList()) {
+      reply
+          .setTtlCount(reply.getTtlCount() + (piece.hasConversationTtlMs() ? 1 : 0))
+          .setTimerCount(reply.getTimerCount() + timerCount(piece));
+    }
+    return Reply.of(reply.build());
   }
 
-  /** After the entries, which so count as delivered. Returns how many there are. */
-  private int setTtls(
+  private static int timerCount(TimelinePiece piece) {
+    return (piece.hasMessageTimerMs() ? 1 : 0)
+        + (int) piece.getEntriesList().stream().filter(entry -> entry.getTtlMs() != 0).count();
+  }
+
+  /** Sets TTLs and timers after the entries, which so count as delivered. */
+  private void setTtls(
       StoreDescriptor store, List<byte[]> keys, LoadTimelinesRequest request, CallContext context)
       throws Exception {
     List<Command.WriteConversation> ttls = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
-      if (request.getPieces(i).hasConversationTtlMs()) {
+      TimelinePiece piece = request.getPieces(i);
+      ConversationWrite.Builder write =
+          ConversationWrite.newBuilder().setConversation(ByteString.copyFrom(keys.get(i)));
+      if (piece.hasConversationTtlMs()) {
         ttls.add(
-            new Command.WriteConversation(
-                ConversationWrite.newBuilder()
-                    .setConversation(ByteString.copyFrom(keys.get(i)))
-                    .setSetTtlMs(request.getPieces(i).getConversationTtlMs())
-                    .build()));
+            new Command.WriteConversation(write.setSetTtlMs(piece.getConversationTtlMs()).build()));
+      }
+      if (piece.hasMessageTimerMs()) {
+        ttls.add(
+            new Command.WriteConversation(write.setSetTimerMs(piece.getMessageTimerMs()).build()));
       }
     }
     if (!ttls.isEmpty()) {
@@ -103,7 +117,6 @@ public final class HistoryWrites {
                   context)
               .write(store, ttls, request.getSerializedSize());
     }
-    return ttls.size();
   }
 
   /** Returns the encoded identifier of each piece. */
@@ -117,6 +130,11 @@ public final class HistoryWrites {
       byte[] key =
           Identifiers.encode(
               path.field("timeline"), piece.hasTimeline(), piece.getTimeline(), store.schema());
+      // Before the ranges: clients probe the version with a timer that is out of range.
+      if (timerCount(piece) > 0
+          || piece.getEntriesList().stream().anyMatch(Entry::getTargetExpired)) {
+        versions.require(ClusterVersion.V0_6, "loading disappearing or hidden messages");
+      }
       try {
         validator.validate(path, piece);
       } catch (FailureException wrong) {
@@ -177,6 +195,8 @@ public final class HistoryWrites {
             .setRevision(entry.getRevision())
             .setRecalled(entry.getRecalled())
             .setEditSequenceId(entry.getEditSequenceId())
+            .setTtlMs(entry.getTtlMs())
+            .setTargetExpired(entry.getTargetExpired())
             .setTargetSequenceId(entry.getTargetSequenceId())
             .setChangeType(entry.getChangeType());
     if (entry.getMessage().getFieldsCount() > 0) {

@@ -1,0 +1,36 @@
+package io.tideline.tools.dump;
+
+import io.tideline.client.EntryExtras;
+import io.tideline.client.Meta;
+import java.util.Map;
+
+/**
+ * Recognizes what a program or cluster before 0.6 would take without obeying it, so that
+ * disappearing or hidden messages would stay visible.
+ */
+final class NewerContent {
+
+  /** The type of a line that stands before such content, so that older programs refuse the dump. */
+  static final String LINE_TYPE = "needs_0.6";
+
+  private NewerContent() {}
+
+  static boolean isIn(StoreItem item) {
+    return switch (item) {
+      case StoreItem.Entries page -> isIn(page.extras());
+      case StoreItem.Metadata(Meta meta) -> isIn(meta);
+      case StoreItem.Ttl given -> !given.timer().isZero();
+      case StoreItem.Head _, StoreItem.Cursors _ -> false;
+    };
+  }
+
+  static boolean isIn(Map<Long, EntryExtras> extras) {
+    return extras.values().stream().anyMatch(EntryExtras::hasExpiry);
+  }
+
+  /** Of a membership record that the cluster has written. */
+  static boolean isIn(Meta meta) {
+    return meta.fields().get("member_version") != null
+        && meta.fields().get("member_hidden") != null;
+  }
+}

@@ -12,6 +12,7 @@ import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.internal.v1.StoreExists;
 import io.tideline.proto.internal.v1.StoreRecord;
 import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.proto.v1.StoreOptions;
 import java.util.ArrayList;
@@ -174,11 +175,16 @@ final class StoreChanges {
     }
     recent.note(Kind.ALTER, alter.getRequestId());
     var facts = store.facts().toBuilder();
+    if (options.getDeliveryId() != 0
+        && options.getTtlMs() != present.getTtlMs()
+        && facts.getClusterVersion() >= ClusterVersion.V0_6.number()) {
+      facts.setTtlChanges(facts.getTtlChanges() + 1);
+    }
     if (present.hasDelivery() && !options.hasDelivery()) {
       facts.setLastDelivery(present.getDelivery());
     } else if (options.hasDelivery()
         && (present.hasDelivery()
-            ? !present.getDelivery().getInboxStore().equals(options.getDelivery().getInboxStore())
+            ? outdatesIndexes(present.getDelivery(), options.getDelivery())
             : facts.hasLastDelivery())) {
       orderRepair(facts);
     }
@@ -187,10 +193,13 @@ final class StoreChanges {
             store.with(facts.setOptions(options).setOptionsRevision(store.optionsRevision() + 1))));
   }
 
-  /**
-   * While a store does not deliver, nothing guards its membership records. Another inbox store
-   * lacks the users' indexes.
-   */
+  /** The users' indexes lie in the inbox store, and count by the sender field. */
+  private static boolean outdatesIndexes(DeliveryOptions before, DeliveryOptions after) {
+    return !before.getInboxStore().equals(after.getInboxStore())
+        || !before.getSenderField().equals(after.getSenderField());
+  }
+
+  /** While a store does not deliver, nothing guards its membership records. */
   private static void orderRepair(StoreRecord.Builder facts) {
     if (facts.getClusterVersion() >= ClusterVersion.V0_6.number()) {
       facts.setMembershipRepairs(facts.getMembershipRepairs() + 1);

@@ -11,6 +11,7 @@ import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.InboxAppend;
 import io.tideline.proto.internal.v1.InboxItem;
 import io.tideline.proto.internal.v1.InboxMark;
+import io.tideline.proto.internal.v1.InboxMarkOrBuilder;
 import io.tideline.proto.internal.v1.InboxSearch;
 import io.tideline.proto.internal.v1.IndexEntry;
 import io.tideline.proto.internal.v1.MemberState;
@@ -199,16 +200,11 @@ final class Deliveries {
   private void notePlace(
       byte[] user, ApplyContext.Head inbox, InboxItem item, InboxMark.Builder mark)
       throws IOException {
-    if (!context.isActive(ClusterVersion.V0_6)) {
+    if (!mark.hasPlaces() && !context.isActive(ClusterVersion.V0_6)) {
       return;
     }
     long row = inbox.lastSequenceId();
-    CopyPlaces.Builder places = mark.getPlaces().toBuilder();
-    if (!mark.hasPlaces() && mark.getThrough() != 0) {
-      places
-          .setLateThrough(mark.getThrough())
-          .setLastRow(row - 1); // Earlier copies may be anywhere.
-    }
+    CopyPlaces.Builder places = placesOf(mark, row - 1);
     long delayMillis = inbox.lastMillis() - item.getTimeMs();
     if (delayMillis <= PROMPT_MILLIS_MAX) {
       places.setDelayMs(Math.max(places.getDelayMs(), delayMillis));
@@ -221,6 +217,13 @@ final class Deliveries {
       places.setLateThrough(item.getSequenceId()).setLastRow(row);
     }
     mark.setPlaces(places);
+  }
+
+  /** The copies of a mark without places may lie in any row so far. */
+  private static CopyPlaces.Builder placesOf(InboxMarkOrBuilder mark, long lastRow) {
+    return mark.hasPlaces() || mark.getThrough() == 0
+        ? mark.getPlaces().toBuilder()
+        : CopyPlaces.newBuilder().setLateThrough(mark.getThrough()).setLastRow(lastRow);
   }
 
   private void takeNotices(DeliveryWrite write) throws IOException {
@@ -237,7 +240,14 @@ final class Deliveries {
         IndexEntry entry =
             IndexEntries.noticed(
                 before, write, notice, context.head(user).lastMillis(), context.commandNumber());
-        marks.put(user, key, before, before.toBuilder().setIndex(entry).build());
+        marks.put(
+            user,
+            key,
+            before,
+            before.toBuilder()
+                .setIndex(entry)
+                .setPlaces(placesOf(before, context.head(user).lastSequenceId()))
+                .build());
       }
     }
   }

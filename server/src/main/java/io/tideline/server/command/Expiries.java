@@ -105,10 +105,7 @@ final class Expiries {
           RecordTables.TAGGED, TaggedKeys.expiry(conversation, end.timeMillis(), end.sequenceId()));
       delete(end.sequenceId());
     }
-    if (!ends.isEmpty()) {
-      // Else the conversation would keep its place in lists, and count as possibly unread.
-      OwedNotices.toMembers(context, conversation, OwedNotices.PRESENT);
-    }
+
     return ExpiryRecords.NEVER;
   }
 

@@ -197,6 +197,15 @@ final class MemberChanges {
             .setAfter(Math.min(known.getAfter(), range.getAfter()))
             .setThrough(Math.max(known.getThrough(), range.getThrough()));
       }
+      if (!MemberIds.isPresent(before) && before.getKeptMetaVersion() == 0) {
+        // Their version will no longer tell when they left. No meta is kept under this command's
+        // number.
+        MetaRecord meta = context.meta(conversation);
+        member.setKeptMetaVersion(
+            meta != null && KeptMetas.standsIn(meta.version(), before)
+                ? keepMeta()
+                : context.commandNumber());
+      }
       put(hiding.getUser(), member);
       finish(changedState(), last);
     }

@@ -7,6 +7,8 @@ import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.MovedCursor;
+import io.tideline.proto.v1.ChangeType;
+import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberNotices;
@@ -57,8 +59,27 @@ final class OwedNotices {
             moved(context, out.key(i), isDeleted);
           }
         }
-        case APPEND, PUT, DELETE, ERASE -> {}
+        case APPEND -> {
+          if (MessageRows.isChange(out.tag(i))) {
+            changed(context, out.key(i), out.value(i));
+          }
+        }
+        case PUT, DELETE, ERASE -> {}
       }
+    }
+  }
+
+  /**
+   * Without a notice, a removed message would keep its place in lists, and count as possibly
+   * unread.
+   */
+  private static void changed(ApplyContext context, byte[] conversation, byte[] change)
+      throws IOException {
+    PendingRecords records = context.conversations().records(conversation);
+    if (records.hasState()
+        && !records.state().hasLargeAfter()
+        && Entry.parseFrom(change).getChangeType() != ChangeType.CHANGE_TYPE_UPDATED) {
+      records.putDue(widened(context, context.conversations().due(conversation), PRESENT));
     }
   }
 

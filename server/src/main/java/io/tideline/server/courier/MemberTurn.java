@@ -80,6 +80,10 @@ record MemberTurn(Conversation conversation, Due due, boolean rechecks, Step ste
           0,
           member.getForgottenVersion() == 0 ? 0 : member.getJoinTimeMs());
     }
+    if (Sight.isForgotten(member)) {
+      // At an id that it lacks, a device without state reads the conversation, and is rewound.
+      return new Check(0, false, MemberIds.lastId(member) + 1, 0);
+    }
     long joinedAfter = member.getPeriodsList().getLast().getAfter();
     long changed =
         member.getPeriodsCount() == 1 || joinedAfter > due.lastId()

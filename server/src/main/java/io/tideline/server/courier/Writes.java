@@ -16,6 +16,7 @@ import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.IdFloor;
+import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.delivery.DeliveryWrites;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.MemberNotices;
@@ -113,7 +114,7 @@ record Writes(Route route, ByteString conversation) {
       return List.of();
     }
     MemberNotices notices =
-        new MemberNotices(view, conversation.toByteArray(), route.senderField());
+        new MemberNotices(view, MessageRows::scan, conversation.toByteArray(), route.senderField());
     List<DeliveryWrite> commands = new ArrayList<>();
     for (List<NamedMember> some :
         Lists.partition(members, NOTICE_BYTES_MAX / (ROW_BYTES + conversation.size()))) {

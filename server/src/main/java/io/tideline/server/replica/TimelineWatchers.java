@@ -2,6 +2,8 @@ package io.tideline.server.replica;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.LoadedPiece;
 import io.tideline.server.command.Removals;
@@ -191,11 +193,14 @@ public final class TimelineWatchers implements ChangeListener {
     return CursorRecord.key(timeline, reader);
   }
 
-  /**
-   * What to watch for all but new entries: removals, joins and meta, and an inbox's log of changes.
-   */
+  /** What to watch for all but new entries: removals and meta, and an inbox's log of changes. */
   public static byte[] stateOf(byte[] timeline) {
     return TaggedKeys.state(timeline);
+  }
+
+  /** What to watch for a former member's return, and for what they hide or forget. */
+  public static byte[] memberOf(byte[] conversation, byte[] user) {
+    return TaggedKeys.member(conversation, user);
   }
 
   /** From now on the watcher hears of changes that views made before do not show. */
@@ -232,10 +237,20 @@ public final class TimelineWatchers implements ChangeListener {
     }
   }
 
+  private static List<ByteString> usersOf(ConversationWrite write) {
+    return switch (write.getKindCase()) {
+      case HIDE -> List.of(write.getHide().getUser());
+      case FORGET_FOR -> List.of(write.getForgetFor());
+      default -> write.getChange().getJoinList();
+    };
+  }
+
   private static void forEachState(Command command, Consumer<byte[]> action) {
     switch (command) {
       case Command.Deliver c -> DeliveryWrites.forEachNoticed(c.write(), action);
-      case Command.WriteConversation c when !c.write().hasSettle() -> action.accept(c.timeline());
+      case Command.WriteConversation c
+          when !c.write().hasSettle() && !c.write().hasChange() && usersOf(c.write()).isEmpty() ->
+          action.accept(c.timeline());
       case Command.ReplaceEntry c when Removals.isRemoval(c) -> action.accept(c.timeline());
       case Command.UpdateFields c when c.sequenceId().isEmpty() || Removals.isRemoval(c) ->
           action.accept(c.timeline());
@@ -265,6 +280,8 @@ public final class TimelineWatchers implements ChangeListener {
           if (!c.write().hasSettle()) {
             changed(partitionId, c.timeline());
           }
+          usersOf(c.write())
+              .forEach(user -> changed(partitionId, memberOf(c.timeline(), user.toByteArray())));
           if (c.write().hasClose()) {
             changed(partitionId, cursorsOf(c.timeline()));
           }

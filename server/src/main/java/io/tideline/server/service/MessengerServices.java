@@ -99,7 +99,7 @@ final class MessengerServices {
             .on(MemberServiceGrpc.getListConversationTtlsMethod(), rosterListing::listTtls)
             .on(
                 MemberServiceGrpc.getAdoptMembersMethod(),
-                new Adoptions(shared.stores, shared.metas, node.events())::adopt)
+                new Adoptions(shared.stores, shared.versions, shared.metas, node.events())::adopt)
             .build(),
         new ServiceTable(NodeRosterServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeRosterServiceGrpc.getReadRosterMethod(), rosters::readForNode)

@@ -49,6 +49,7 @@ final class DeliveryCostTest {
                     MembersChange.newBuilder()
                         .addAllRemove(Stream.of(guests).map(Chat::name).toList())));
       }
+      chat.settle();
       chat.send("old", "quiet again");
       chat.settle();
 

@@ -26,6 +26,7 @@ final class ArchivedMessenger {
 
   private final Calls node;
   private ByteString devicePosition = ByteString.EMPTY;
+  private ByteString statePosition = ByteString.EMPTY;
   private ByteString streamPosition = ByteString.EMPTY;
 
   ArchivedMessenger(Calls node) {
@@ -71,7 +72,19 @@ final class ArchivedMessenger {
         "Update",
         AT + "sequence_id: 2 set_fields { key: 'text' value { string_value: 'edited' } }",
         conversation);
+    node.call("SetMessageTimer", AT + "timer_ms: 43200000", conversation);
+    node.call("HideMessages", AT + "user { string_value: 'ana' } sequence_ids: 1", conversation);
+    node.call("ChangeMembers", AT + "join { string_value: 'cy' }", conversation);
+    node.call("ChangeMembers", AT + "remove { string_value: 'cy' }", conversation);
+    node.call("ForgetConversation", AT + "user { string_value: 'cy' }", conversation);
+    node.call(
+        "CommitCursors",
+        "store: 'chat' cursors { timeline { fields { string_value: '?' } } reader: 'ana' sequence_id: 2 }",
+        conversation);
     send(conversation, "second");
+    statePosition =
+        ((SyncInboxResponse) node.call("SyncInbox", SYNC + " with_state: true limit: 2", "ana", ""))
+            .getPosition();
     node.call(
         "LeaseShares",
         "store: 'chat' consumer: '?' worker: 'w' start: CHANGE_START_NOW",
@@ -82,6 +95,17 @@ final class ArchivedMessenger {
     node.call("ReadChanges", "store: 'chat' position: '?'", TextFormat.escapeBytes(streamPosition));
     node.call("ListMeta", "store: 'chat_of'");
     node.call("ListUserConversations", "store: 'chat' user { string_value: 'bob' }");
+    for (String user : List.of("ana", "cy")) {
+      node.call(
+          "ListUserConversations",
+          "store: 'chat' user { string_value: '?' } limit: 1 as_delivered: true",
+          user);
+    }
+    node.call(
+        "SyncInbox",
+        SYNC + " with_state: true limit: 2",
+        "ana",
+        TextFormat.escapeBytes(statePosition));
     for (String conversation : conversations) {
       join(conversation);
       node.call("ListMembers", AT, conversation);

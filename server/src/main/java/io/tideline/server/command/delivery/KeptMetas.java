@@ -60,6 +60,15 @@ public final class KeptMetas {
     return FIELD_BYTES + Utf8.encodedLength(field.getKey()) + field.getValue().getSerializedSize();
   }
 
+  /**
+   * Whether the present meta serves a former member who keeps none, as before cluster version 0.6.
+   * It must be older than their leaving, whose time an adopted member may lack.
+   */
+  public static boolean standsIn(long metaVersion, MemberState former) {
+    return MemberIds.lastId(former) > former.getAdoptedThrough()
+        && metaVersion < former.getVersion();
+  }
+
   /** The encoded fields that a former member keeps. */
   public static Optional<byte[]> read(ReadView view, byte[] conversation, MemberState member)
       throws IOException {

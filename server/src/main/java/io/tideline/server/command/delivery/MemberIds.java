@@ -47,8 +47,9 @@ public final class MemberIds {
     return false;
   }
 
+  /** Also if they have hidden it: a device without state still has it. */
   public static boolean mayRead(MemberState member, long id) {
-    return Sight.of(member).has(id);
+    return Sight.granted(member).has(id);
   }
 
   /** The last id up to this one that the cluster owes the user's inbox; 0 for none. */

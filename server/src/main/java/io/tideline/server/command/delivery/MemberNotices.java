@@ -12,7 +12,6 @@ import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.Notice;
 import io.tideline.proto.internal.v1.Notices;
-import io.tideline.proto.v1.EntryKind;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -38,11 +37,18 @@ public final class MemberNotices {
   private static final int ROWS_MAX = 64;
 
   /**
-   * @param sender null if it is no message, or is recalled
+   * @param sender null if it is recalled
    */
   private record Row(long id, long timeMillis, @Nullable ByteString sender) {}
 
+  /** As {@link ReadView#scan}, without CHANGE entries. */
+  public interface Messages {
+    RowCursor scan(ReadView view, byte[] timeline, long low, long high, Direction direction)
+        throws IOException;
+  }
+
   private final ReadView view;
+  private final Messages messages;
   private final byte[] conversation;
   private final String senderField;
   private final ConversationState state;
@@ -52,8 +58,10 @@ public final class MemberNotices {
   /** The newest row through each id that was asked for. Most members ask for the same. */
   private final Map<Long, Optional<Row>> rows = new HashMap<>();
 
-  public MemberNotices(ReadView view, byte[] conversation, String senderField) throws IOException {
+  public MemberNotices(ReadView view, Messages messages, byte[] conversation, String senderField)
+      throws IOException {
     this.view = view;
+    this.messages = messages;
     this.conversation = conversation;
     this.senderField = senderField;
     this.state =
@@ -153,7 +161,7 @@ public final class MemberNotices {
   private Optional<Row> rowThrough(long id) throws IOException {
     Optional<Row> known = rows.get(id);
     if (known == null) {
-      try (RowCursor row = view.scan(conversation, 1, id + 1, Direction.BACKWARD)) {
+      try (RowCursor row = messages.scan(view, conversation, 1, id + 1, Direction.BACKWARD)) {
         known =
             row.next()
                 ? Optional.of(new Row(row.sequenceId(), row.timestampMillis(), senderOf(row)))
@@ -166,8 +174,6 @@ public final class MemberNotices {
 
   private @Nullable ByteString senderOf(RowCursor row) throws IOException {
     byte[] value = row.value();
-    return row.kind() == EntryKind.ENTRY_KIND_CHANGE_VALUE || Revision.isRecalled(value)
-        ? null
-        : InboxRows.senderOf(value, senderField);
+    return Revision.isRecalled(value) ? null : InboxRows.senderOf(value, senderField);
   }
 }

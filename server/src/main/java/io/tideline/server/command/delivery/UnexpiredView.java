@@ -43,7 +43,8 @@ public final class UnexpiredView implements ReadView {
     return nowMillis;
   }
 
-  private boolean hasEnded(byte[] timeline) throws IOException {
+  /** Whether it may leave out rows of a timeline. */
+  public boolean hasEnded(byte[] timeline) throws IOException {
     Boolean known = mayExpire;
     if (known == null) {
       known = ExpiryRecords.areUsed(view);

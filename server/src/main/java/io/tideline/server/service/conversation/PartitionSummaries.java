@@ -322,11 +322,8 @@ final class PartitionSummaries {
     if (former.getKeptMetaVersion() != 0) {
       return KeptMetas.read(view, facts.timeline(), former);
     }
-    // Before cluster version 0.6 none is kept. The present one serves if it is older than their
-    // leaving, whose time an adopted member may lack.
-    boolean hasLeftHere = Sight.of(former).top() > former.getAdoptedThrough();
     return presentMeta(facts)
-        .filter(meta -> hasLeftHere && meta.version() < former.getVersion())
+        .filter(meta -> KeptMetas.standsIn(meta.version(), former))
         .map(MetaRecord::value);
   }
 

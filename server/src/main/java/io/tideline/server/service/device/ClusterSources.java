@@ -156,12 +156,8 @@ final class ClusterSources implements Sources, AutoCloseable {
             .setLimit(room.events())
             .setLimitBytes(room.bytes())
             .build();
-    // Waits end at half of a part's time, as PARTITION_UNAVAILABLE.
-    CallContext.Part part = context.part(2 * CONVERSATION_MILLIS_MAX);
-    parts.add(part);
-    part.context().keepTimeToAnswer();
     try {
-      return readers.conversations().read(store, request, part.context());
+      return readers.conversations().read(store, request, fresh());
     } catch (FailureException e) {
       if (!ManyTimelines.passes(e.failure())) {
         throw e;
@@ -183,7 +179,9 @@ final class ClusterSources implements Sources, AutoCloseable {
   /** Without the call's read indexes, which may be older than what has led to this read. */
   private CallContext fresh() {
     MemoryOnly.beforeWaiting();
-    parts.add(context.part());
+    // Waits end at half of a part's time, as PARTITION_UNAVAILABLE.
+    parts.add(context.part(2 * CONVERSATION_MILLIS_MAX));
+    parts.getLast().context().keepTimeToAnswer();
     return parts.getLast().context();
   }
 

@@ -55,8 +55,12 @@ final class EventPage {
   }
 
   void fail(ItemError error) {
+    fail(Sources.failure("a conversation", error));
+  }
+
+  void fail(Failure why) {
     if (failure == null) {
-      failure = Sources.failure("a conversation", error);
+      failure = why;
     }
   }
 

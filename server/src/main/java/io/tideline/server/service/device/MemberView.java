@@ -89,6 +89,10 @@ final class MemberView {
   private final TimelineId conversation;
   private final MemberState member;
   private final Sight sight;
+
+  /** With what the user has hidden. A device without state keeps that until it changes. */
+  private final Sight granted;
+
   private final ConversationState state;
   private final long nowMillis;
   private final Budget budget;
@@ -111,6 +115,7 @@ final class MemberView {
     this.nowMillis = nowMillis;
     this.budget = budget;
     this.sight = Sight.of(member);
+    this.granted = Sight.granted(member);
     this.top = sight.top();
   }
 
@@ -217,6 +222,8 @@ final class MemberView {
   private boolean readRange(MemberRead read) throws IOException, InterruptedException {
     long start = floor(read.getAfter());
     if (start < read.getAfter()) {
+      // The lost entries may have changed any earlier message.
+      start = read.hasState() ? 0 : start;
       page.addEvents(rewound(conversation, start));
     }
     page.setCoveredThrough(start);
@@ -228,7 +235,10 @@ final class MemberView {
       }
       page.setCoveredThrough(skipped);
     }
-    long from = Math.max(skipped, firstAfter());
+    long from =
+        Math.max(
+            skipped,
+            read.hasState() || start == 0 ? firstAfter() : member.getPeriods(0).getAfter());
     return scan(
         from,
         end,
@@ -339,10 +349,13 @@ final class MemberView {
     long target = change.getTargetSequenceId();
     boolean isUpdate = change.getChangeType() == ChangeType.CHANGE_TYPE_UPDATED;
     if (told.contains(target)
-        || !sight.has(target)
+        || !granted.has(target)
         || (isUpdate && !withUpdates)
         || (row.sequenceId() > top && target > page.getCoveredThrough())) {
       return null;
+    }
+    if (!sight.has(target)) {
+      return event(DEVICE_EVENT_KIND_DELETED, target);
     }
     try (RowCursor original = rowOf(target)) {
       if (original.next()) {
@@ -355,7 +368,7 @@ final class MemberView {
 
   private boolean readWithdrawn(List<Long> targets) throws IOException, InterruptedException {
     for (long target : targets) {
-      boolean isTheirs = sight.has(target) && floor(target) == target;
+      boolean isTheirs = granted.has(target) && floor(target) == target;
       if (isTheirs && !add(withdrawalOf(target), target, 0)) {
         return false;
       }
@@ -365,7 +378,7 @@ final class MemberView {
 
   private @Nullable DeviceEvent withdrawalOf(long target) throws IOException, InterruptedException {
     try (RowCursor row = rowOf(target)) {
-      if (!row.next()) {
+      if (!sight.has(target) || !row.next()) {
         return event(DEVICE_EVENT_KIND_DELETED, target);
       }
       return StoredEntry.isRecalled(row) ? withEntry(DEVICE_EVENT_KIND_CHANGED, row) : null;

@@ -13,10 +13,11 @@ import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.Meta;
-import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.service.conversation.UserRows;
+import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.validate.Identifiers;
 import java.util.List;
 import java.util.OptionalInt;
@@ -73,8 +74,15 @@ final class StatePull {
         step < Pull.STEPS_MAX && !isComplete && !page.room().isFull() && page.failure() == null;
         step++) {
       hasNews = (hasNews || state.stored.getStamp() == 0) && !readNews();
-      refill();
-      readQueue();
+      try {
+        refill();
+        readQueue();
+      } catch (FailureException e) {
+        if (!ManyTimelines.passes(e.failure())) {
+          throw e;
+        }
+        page.fail(e.failure()); // Live messages need no membership record.
+      }
       isComplete = finish() && !hasNews;
     }
     return pull.reply(page, isComplete);
@@ -111,14 +119,13 @@ final class StatePull {
 
   /** Of all that changes conversations without a notice for each. Never 0. */
   private long stampOf(UserIndexPage changes) {
-    StoreOptions options = device.stores().conversations().options();
+
     return Hashing.murmur3_128()
             .newHasher()
             .putLong(sources.repairStamp())
             .putLong(changes.getErasedNumber())
             .putLong(changes.getInboxErasure())
-            .putLong(options.getTtlMs())
-            .putUnencodedChars(options.getDelivery().getSenderField())
+            .putInt(device.stores().conversations().facts().getTtlChanges())
             .hash()
             .asLong()
         | 1;

@@ -61,6 +61,7 @@ final class Contributions {
       copies.withdraw(page.getEntriesList().stream().filter(this::hasReactions).toList());
       covered = page.getCoverage();
     } while (covered.getHasMore());
+    conversation.removeEnded();
     if (wasMember || hasFoundAny) {
       // A cap removes entries and leaves their copies, and nothing tells whose these are.
       copies.withdrawThrough(covered.getFirstRetainedSequenceId() - 1);

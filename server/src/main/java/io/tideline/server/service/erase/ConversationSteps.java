@@ -88,6 +88,17 @@ record ConversationSteps(Steps steps, ByteString key) {
         });
   }
 
+  /** Removes the messages that earlier reads have left out because they had ended. */
+  void removeEnded() throws Exception {
+    ReadRosterResponse now = roster(ByteString.EMPTY, 1);
+    long readMillis = now.getReadTimeMs();
+    while (now.getOverdueSinceMs() != 0 && now.getOverdueSinceMs() <= readMillis) {
+      write(ConversationWrite.newBuilder().setExpire(true));
+      awaitDelivery();
+      now = roster(ByteString.EMPTY, 1);
+    }
+  }
+
   void awaitDelivery() throws Exception {
     steps.run(
         context ->

@@ -3,6 +3,7 @@ package io.tideline.server.service.member;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 
 import com.google.protobuf.ByteString;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationWrite;
@@ -17,6 +18,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.command.delivery.MemberPeriods;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.event.EventLog;
@@ -24,14 +26,17 @@ import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
+import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Listing;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -44,12 +49,14 @@ public final class Adoptions {
   public static final String HAD_DELIVERY = "tideline.had_delivery";
 
   private final Stores stores;
+  private final VersionGate versions;
   private final EventLog events;
   private final MetaListing metas;
 
-  public Adoptions(Stores stores, MetaListing metas, EventLog events) {
+  public Adoptions(Stores stores, VersionGate versions, MetaListing metas, EventLog events) {
     this.events = events;
     this.stores = stores;
+    this.versions = versions;
     this.metas = metas;
   }
 
@@ -72,6 +79,9 @@ public final class Adoptions {
       } else if (!isWrittenBy(store, record)
           && !MembershipRecords.isOfAStranger(record.getFields())
           && !hidden(record).contains(MemberIds.ALL_HIDDEN)) {
+        if (!hidden(record).isEmpty()) {
+          versions.require(ClusterVersion.V0_6, "adopting a member with hidden messages");
+        }
         Command.WriteConversation command = adoption(record, all.memberships());
         byPartition
             .computeIfAbsent(
@@ -115,6 +125,11 @@ public final class Adoptions {
       member.getPeriodsBuilder(member.getPeriodsCount() - 1).clearThrough();
     }
     List<Sight.Range> hidden = new ArrayList<>();
+    Check.countAtMost(
+        FieldPath.of(MemberIds.HIDDEN_FIELD),
+        hidden(record).size(),
+        MemberPeriods.HIDDEN_MAX,
+        "correct the membership record, and repeat the call");
     for (String text : hidden(record)) {
       Sight.Range range = Sight.Range.parse(text);
       if (range == null || range.after() < 0 || range.after() >= range.through()) {

@@ -15,11 +15,14 @@ import io.tideline.proto.internal.v1.ReadRosterResponse;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMembersResponse;
 import io.tideline.proto.v1.ReadOptions;
+import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.delivery.ConversationRecords;
+import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberNotices;
 import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.delivery.UnexpiredView;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -108,6 +111,11 @@ public final class Rosters {
     try (ReadView view = reads.view(stores.route(store, conversation))) {
       ReadRosterResponse.Builder page = page(view, conversation, request, context);
       ConversationRecords.state(view, conversation).ifPresent(page::setState);
+      if (IdFloor.detached(view) instanceof UnexpiredView unexpired
+          && unexpired.hasEnded(conversation)) {
+        page.setOverdueSinceMs(ExpiryRecords.next(view, conversation))
+            .setReadTimeMs(unexpired.nowMillis());
+      }
       if (request.getWithCursors()) {
         addCursors(view, conversation, page, context);
       }

@@ -11,6 +11,7 @@ import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.IdFloor;
+import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.PartitionOptions;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.DeliveryWrites;
@@ -151,7 +152,10 @@ final class RosterWalk implements Walk {
       if (notices == null || !writes.getLast().getConversation().equals(name)) {
         notices =
             new MemberNotices(
-                view, name.toByteArray(), conversations.options().getDelivery().getSenderField());
+                view,
+                MessageRows::scan,
+                name.toByteArray(),
+                conversations.options().getDelivery().getSenderField());
       }
       writes.add(
           DeliveryWrite.newBuilder()

@@ -92,6 +92,7 @@ public final class InboxFeed implements Feed {
     groups =
         new WatchedGroups(
             ofTheTail,
+            user,
             request.getWithState()
                 ? UserValidator.requireReader(request.getUser()).getBytes(UTF_8)
                 : null);

@@ -22,6 +22,7 @@ final class WatchedGroups {
   private record Watch(boolean hasLeft, Runnable end) {}
 
   private final Feed.Extras extras;
+  private final byte[] user;
 
   /** The user's, if the device has state; else null. */
   private final byte @Nullable [] reader;
@@ -34,8 +35,9 @@ final class WatchedGroups {
   /** Until a read that has finished them is sent. */
   private final Set<ByteString> unread = new HashSet<>();
 
-  WatchedGroups(Feed.Extras extras, byte @Nullable [] reader) {
+  WatchedGroups(Feed.Extras extras, byte[] user, byte @Nullable [] reader) {
     this.extras = extras;
+    this.user = user;
     this.reader = reader;
   }
 
@@ -82,9 +84,7 @@ final class WatchedGroups {
 
   private List<byte[]> keysOf(byte[] group, boolean hasLeft) {
     List<byte[]> keys = new ArrayList<>();
-    if (!hasLeft) {
-      keys.add(group);
-    }
+    keys.add(hasLeft ? TimelineWatchers.memberOf(group, user) : group);
     if (hasLeft || reader != null) {
       keys.add(TimelineWatchers.stateOf(group));
     }

@@ -22,6 +22,7 @@ import io.tideline.proto.v1.MemberMessage;
 import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.QueryMembersRequest;
 import io.tideline.proto.v1.SetConversationTtlRequest;
+import io.tideline.proto.v1.SetMessageTimerRequest;
 import io.tideline.proto.v1.UpdateMemberRequest;
 import java.util.Collections;
 import java.util.function.Consumer;
@@ -130,6 +131,19 @@ final class BadMembers {
             query(r -> r),
             Status.Code.FAILED_PRECONDITION,
             ERROR_REASON_FEATURE_NOT_ACTIVE),
+        invalid(
+            "a timer below a second",
+            w ->
+                members(w)
+                    .setMessageTimer(
+                        SetMessageTimerRequest.newBuilder()
+                            .setStore(Samples.DENSE)
+                            .setTimerMs(999)
+                            .build()),
+            ERROR_REASON_OUT_OF_RANGE,
+            "timer_ms",
+            "999",
+            "1000..3153600000000"),
         invalid(
             "conversation's TTL below a second",
             w ->

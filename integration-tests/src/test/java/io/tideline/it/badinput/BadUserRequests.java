@@ -7,6 +7,8 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 import io.grpc.Status;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.EraseUserRequest;
+import io.tideline.proto.v1.ForgetConversationRequest;
+import io.tideline.proto.v1.HideMessagesRequest;
 import io.tideline.proto.v1.ListUserConversationsRequest;
 import io.tideline.proto.v1.ReadHistoryRequest;
 import io.tideline.proto.v1.TotalUnreadRequest;
@@ -19,6 +21,27 @@ final class BadUserRequests {
 
   static Stream<BadRequest> all() {
     return Stream.of(
+        BadRequest.invalid(
+            "hiding the id 0",
+            wire ->
+                users(wire)
+                    .hideMessages(
+                        HideMessagesRequest.newBuilder()
+                            .setStore(Samples.DENSE)
+                            .addSequenceIds(0)
+                            .build()),
+            ERROR_REASON_OUT_OF_RANGE,
+            "sequence_ids[0]",
+            "0",
+            "1.." + (Long.MAX_VALUE - 1)),
+        BadRequest.refused(
+            "forgetting in a missing store",
+            wire ->
+                users(wire)
+                    .forgetConversation(
+                        ForgetConversationRequest.newBuilder().setStore("nowhere").build()),
+            Status.Code.NOT_FOUND,
+            ERROR_REASON_STORE_NOT_FOUND),
         BadRequest.invalid(
             "a history of 1,001 messages",
             wire ->

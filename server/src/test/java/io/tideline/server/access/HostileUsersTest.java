@@ -270,7 +270,7 @@ final class HostileUsersTest {
   @Test
   void requestsThatHaveArrivedHoldNothingOfTheUsers() throws Exception {
     Visitor user = callers.visitor(node, app.token("c"));
-    for (int i = 0; i < 8; i++) {
+    for (int i = 0; i < 18; i++) {
       for (Way way : Way.of(SCAN)) {
         assertThat(user.call(way, SCAN, scanOf("d".repeat(200_000))).code())
             .isEqualTo(Status.Code.PERMISSION_DENIED);
@@ -282,7 +282,7 @@ final class HostileUsersTest {
   @ValueSource(strings = {"identity", "gzip"})
   void requestsThatAreNotEndedCountAsWhatTheyGrowTo(String compression) {
     Channel user = as(compression);
-    for (int i = 0; i < 8; i++) {
+    for (int i = 0; i < 18; i++) {
       begin(user, compression).sendMessage(scanOf("d".repeat(200_000)));
     }
 

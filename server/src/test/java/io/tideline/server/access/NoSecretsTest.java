@@ -132,6 +132,9 @@ final class NoSecretsTest {
       ReadHistory {$D,$T,"user":$U}
       ListUserConversations {$D,"user":$U}
       TotalUnread {$D,"user":$U}
+      SetMessageTimer {$D,$T,"timerMs":86400000}
+      HideMessages {$D,$T,"user":$U,"sequenceIds":[1]}
+      ForgetConversation {$D,$T,"user":{"stringValue":"stranger"}}
       ReadChanges {$D,"start":"CHANGE_START_SNAPSHOT","limit":1}
       LeaseShares {$D,"consumer":"push","worker":"w","start":"CHANGE_START_NOW"}
       Recall {$S,$T,"sequenceId":1}

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ConversationWrite;
@@ -36,7 +37,14 @@ final class ConversationFixture implements AutoCloseable {
   final MachineFixture machine = new MachineFixture();
   long nowMillis = 1_000;
 
+  private final ClusterVersion version;
+
   ConversationFixture() throws IOException {
+    this(ClusterVersion.NEWEST);
+  }
+
+  ConversationFixture(ClusterVersion version) throws IOException {
+    this.version = version;
     alter(options());
   }
 
@@ -48,7 +56,7 @@ final class ConversationFixture implements AutoCloseable {
   }
 
   void alter(StoreOptions.Builder options) throws IOException {
-    apply(new Command.SetOptions(new PartitionOptions(options.build(), 0)));
+    apply(new Command.SetOptions(new PartitionOptions(options.build(), 0, version)));
   }
 
   /** Applies one log entry, and returns its last result. */
@@ -105,6 +113,7 @@ final class ConversationFixture implements AutoCloseable {
             .setDeliveredThrough(through)
             .setWithdrawnThrough(due.getWithdrawThrough())
             .setRecheckVersion(due.getRecheckVersion())
+            .setNoticeVersion(due.getNoticeVersion())
             .setMembersVersion(state().getMembersVersion());
     return write(write -> write.setSettle(done));
   }

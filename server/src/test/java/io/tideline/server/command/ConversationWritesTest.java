@@ -16,6 +16,7 @@ import com.google.protobuf.TextFormat;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.testing.Golden;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.internal.v1.FieldUpdate;
@@ -39,13 +40,15 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ConversationWritesTest {
   private static final byte[] NO_ID = {};
   private static final String LIKE =
       "operations { key: 'likes' value { add_to_set { values: 'ana' } } }";
 
-  private final ConversationFixture team = new ConversationFixture();
+  private ConversationFixture team = new ConversationFixture();
 
   ConversationWritesTest() throws IOException {
     team.apply(join("ana"));
@@ -309,8 +312,13 @@ final class ConversationWritesTest {
         .isEqualTo(ConversationOutcome.Status.NO_DELIVERY);
   }
 
-  @Test
-  void commandsResultsAndRecordsKeepTheirBytes() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"V0_5, conversation-records-v1", "V0_6, conversation-records-v2"})
+  void commandsResultsAndRecordsKeepTheirBytes(ClusterVersion version, String sample)
+      throws Exception {
+    team.close();
+    team = new ConversationFixture(version);
+    team.apply(join("ana"));
     team.alter(
         options()
             .setDelivery(
@@ -359,6 +367,6 @@ final class ConversationWritesTest {
         .putBytes(TaggedKeys.mark(name("ana").toByteArray(), TaggedKeys.hash(7, TEAM)))
         .putBytes(TaggedKeys.note(TEAM, 8))
         .putBytes(TaggedKeys.consumer("push"));
-    Golden.assertSame("conversation-records-v1", stored.toByteArray());
+    Golden.assertSame(sample, stored.toByteArray());
   }
 }

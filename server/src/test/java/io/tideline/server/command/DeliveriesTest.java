@@ -7,6 +7,7 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.CopyWithdrawal;
 import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.DeliveryWrite;
@@ -25,6 +26,7 @@ import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.MembershipRecords;
@@ -256,6 +258,8 @@ final class DeliveriesTest {
         .isEqualTo("0101" + "3309" + "0a07" + "0a03026100" + "1004");
     assertThat(ResultFormat.decode(ResultFormat.encode(results))).isEqualTo(results);
 
+    StoreOptions options = ConversationFixture.options().clearDelivery().build();
+    fixture.apply(1, new Command.SetOptions(new PartitionOptions(options, 0, ClusterVersion.V0_5)));
     apply(append(TEAM, 0, 2), follow(7), DeliveryWrite.newBuilder().setRepairedStamp(258));
     try (ReadView view = fixture.engine.view()) {
       byte[] mark = TaggedKeys.mark(ANA.toByteArray(), TaggedKeys.hash(1, TEAM.toByteArray()));

@@ -27,6 +27,7 @@ import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Message;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.delivery.UnexpiredView;
 import io.tideline.server.command.format.BinaryWriter;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
@@ -57,6 +58,12 @@ final class ConversationWritesTest {
   @AfterEach
   void close() throws IOException {
     team.close();
+  }
+
+  private void beginAt(ClusterVersion version) throws IOException {
+    team.close();
+    team = new ConversationFixture(version);
+    team.apply(join("ana"));
   }
 
   private void sendEachSecond(int count) throws IOException {
@@ -197,7 +204,23 @@ final class ConversationWritesTest {
   }
 
   @Test
+  void aTtlOfVersion05GetsItsDueTimeAtTheNextSettlement() throws IOException {
+    beginAt(ClusterVersion.V0_5);
+    sendEachSecond(1);
+    team.apply(write(w -> w.setSetTtlMs(60_000)));
+    team.apply(
+        new Command.SetOptions(new PartitionOptions(options().build(), 1)), team.settlement(1));
+
+    assertThat(team.due()).isEmpty();
+    try (ReadView view = team.machine.engine.view()) {
+      assertThat(new UnexpiredView(view, 60_999).firstRetainedSequenceId(TEAM)).contains(1L);
+      assertThat(new UnexpiredView(view, 61_000).firstRetainedSequenceId(TEAM)).contains(2L);
+    }
+  }
+
+  @Test
   void aTtlStaysDueUntilItHasEndedTheLastEntry() throws IOException {
+    beginAt(ClusterVersion.V0_5);
     sendEachSecond(3);
     team.apply(write(w -> w.setSetTtlMs(2_000)));
     assertThat(team.ids()).containsExactly(3L);
@@ -316,9 +339,7 @@ final class ConversationWritesTest {
   @CsvSource({"V0_5, conversation-records-v1", "V0_6, conversation-records-v2"})
   void commandsResultsAndRecordsKeepTheirBytes(ClusterVersion version, String sample)
       throws Exception {
-    team.close();
-    team = new ConversationFixture(version);
-    team.apply(join("ana"));
+    beginAt(version);
     team.alter(
         options()
             .setDelivery(

@@ -217,9 +217,9 @@ final class InboxWalk {
     if (state != null) {
       boolean isTaken = excerpt.takeThrough(id);
       // The queue's read also finds what was removed after the user had left.
-      return excerpt.read().hasError() || (isTaken && id > excerpt.read().getLastSequenceId())
-          ? state.defers(conversation.key)
-          : isTaken;
+      boolean needsQueue =
+          excerpt.read().hasError() || (isTaken && id > excerpt.read().getLastSequenceId());
+      return needsQueue ? state.defers(conversation.key) : isTaken;
     }
     if (row.isTrustedCopy() && id < excerpt.read().getFirstRetainedSequenceId()) {
       // A cap has removed the original, and leaves its copies.

@@ -10,6 +10,7 @@ import io.tideline.client.TimelinePiece;
 import io.tideline.client.Value;
 import io.tideline.tools.cli.Progress;
 import io.tideline.tools.dump.ClusterSource;
+import io.tideline.tools.dump.OrderedReads;
 import io.tideline.tools.dump.PieceBatches;
 import io.tideline.tools.dump.StoreItem;
 import io.tideline.tools.dump.StoreSource;
@@ -103,16 +104,12 @@ final class CopyJob {
   private Counts write(Differences rest) throws IOException {
     PieceBatches batches = new PieceBatches(client, target.name());
     Optional<ConversationHistory> conversations = source.conversations();
-    Consumer<TimelinePiece> writer =
-        piece ->
-            conversations.ifPresentOrElse(
-                from -> addWithExtras(from, piece, batches), () -> batches.add(piece));
-    held.forEach(writer);
-    held.clear();
-    while (rest.hasNext()) {
-      rest.next(writer);
+    if (conversations.isPresent()) {
+      writeWithExtras(rest, conversations.get(), batches);
+      copyTtls(conversations.get(), batches);
+    } else {
+      drain(rest, batches::add);
     }
-    conversations.ifPresent(from -> copyTtls(from, batches));
     LoadResult result = batches.flush();
     return new Counts(
         rest.timelineCount(),
@@ -122,10 +119,39 @@ final class CopyJob {
         result.leftOutEntryCount() + result.leftOutCursorCount());
   }
 
-  private static void addWithExtras(
-      ConversationHistory from, TimelinePiece piece, PieceBatches batches) {
-    StoreItem.Entries page = StoreItem.Entries.of(from, piece.timeline(), piece.entries());
-    batches.add(piece.withEntries(page.entries()), page.extras());
+  private void drain(Differences rest, Consumer<TimelinePiece> writer) throws IOException {
+    held.forEach(writer);
+    held.clear();
+    while (rest.hasNext()) {
+      rest.next(writer);
+    }
+  }
+
+  private void writeWithExtras(Differences rest, ConversationHistory from, PieceBatches batches)
+      throws IOException {
+    try (OrderedReads<WithExtras> reads = new OrderedReads<>()) {
+      drain(
+          rest,
+          piece -> {
+            reads.add(() -> WithExtras.read(from, piece), bytes(piece));
+            while (reads.isFull()) {
+              reads.take().addTo(batches);
+            }
+          });
+      while (!reads.isEmpty()) {
+        reads.take().addTo(batches);
+      }
+    }
+  }
+
+  private record WithExtras(TimelinePiece piece, StoreItem.Entries page) {
+    static WithExtras read(ConversationHistory from, TimelinePiece piece) {
+      return new WithExtras(piece, StoreItem.Entries.of(from, piece.timeline(), piece.entries()));
+    }
+
+    void addTo(PieceBatches batches) {
+      batches.add(piece.withEntries(page.entries()), page.extras());
+    }
   }
 
   private void copyTtls(ConversationHistory from, PieceBatches batches) {

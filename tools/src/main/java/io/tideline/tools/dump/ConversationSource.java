@@ -11,10 +11,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Adds TTLs, timers and the entries' extras to the stream of a conversation store. */
 final class ConversationSource implements StoreSource {
+  /** About what an entry or a cursor takes in memory beside its message. */
+  private static final long ITEM_BYTES = 256;
+
   private final StoreSource timelines;
   private final ConversationHistory history;
   private final TtlQueue ttls;
   private final @Nullable Identifier start;
+  private final OrderedReads<StoreItem> ahead = new OrderedReads<>();
 
   /** Taken from the timelines, and not given out yet. */
   private @Nullable StoreItem held;
@@ -38,14 +42,32 @@ final class ConversationSource implements StoreSource {
 
   @Override
   public @Nullable StoreItem next() throws IOException {
-    StoreItem item;
-    do {
-      item = nextOrEmptyPage();
-    } while (item instanceof StoreItem.Entries page && page.entries().isEmpty());
-    return item;
+    for (readAhead(); !ahead.isEmpty(); readAhead()) {
+      StoreItem item = ahead.take();
+      if (!(item instanceof StoreItem.Entries page && page.entries().isEmpty())) {
+        return item;
+      }
+    }
+    return null;
   }
 
-  private @Nullable StoreItem nextOrEmptyPage() throws IOException {
+  private void readAhead() throws IOException {
+    while (!ahead.isFull() && nextWithoutExtras() instanceof StoreItem item) {
+      ahead.add(() -> withExtras(item), bytes(item));
+    }
+  }
+
+  private static long bytes(StoreItem item) {
+    return switch (item) {
+      case StoreItem.Entries page ->
+          page.entries().stream().mapToLong(one -> ITEM_BYTES + one.message().encodedBytes()).sum();
+      case StoreItem.Metadata given -> given.meta().fields().encodedBytes();
+      case StoreItem.Cursors page -> ITEM_BYTES * page.cursors().size();
+      case StoreItem.Head _, StoreItem.Ttl _ -> ITEM_BYTES;
+    };
+  }
+
+  private @Nullable StoreItem nextWithoutExtras() throws IOException {
     ttls.drainWhile(dumped -> start != null && dumped.compareTo(start) < 0, _ -> {});
     StoreItem item = held != null ? held : timelines.next();
     StoreItem ttl =
@@ -55,6 +77,10 @@ final class ConversationSource implements StoreSource {
       return ttl;
     }
     held = null;
+    return item;
+  }
+
+  private StoreItem withExtras(StoreItem item) {
     return item instanceof StoreItem.Entries(Identifier timeline, List<Entry> entries, _)
         ? StoreItem.Entries.of(history, timeline, entries)
         : item;
@@ -62,6 +88,7 @@ final class ConversationSource implements StoreSource {
 
   @Override
   public void close() throws IOException {
+    ahead.close();
     timelines.close();
   }
 }

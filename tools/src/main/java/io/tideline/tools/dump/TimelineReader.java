@@ -142,7 +142,7 @@ final class TimelineReader {
     return page.isEmpty() ? null : new StoreItem.Cursors(identifier(), page);
   }
 
-  private static <T> T await(CompletableFuture<T> read) {
+  static <T> T await(CompletableFuture<T> read) {
     try {
       return read.join();
     } catch (CompletionException failed) {

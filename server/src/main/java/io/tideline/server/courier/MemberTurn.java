@@ -31,8 +31,10 @@ record MemberTurn(Conversation conversation, Due due, boolean rechecks, Step ste
    * @param missedThrough the last CHANGE entry of an absence that has ended; 0 if a later row tells
    *     of it, or there is none
    * @param rejoinMillis when someone has joined whose devices may have stopped following; else 0
+   * @param forgottenThrough as in {@code Origin}
    */
-  private record Check(long mark, boolean follows, long missedThrough, long rejoinMillis) {}
+  private record Check(
+      long mark, boolean follows, long missedThrough, long rejoinMillis, long forgottenThrough) {}
 
   List<DeliveryWrite> commands(List<NamedMember> members) throws IOException {
     List<DeliveryWrite> commands = new ArrayList<>();
@@ -78,18 +80,20 @@ record MemberTurn(Conversation conversation, Due due, boolean rechecks, Step ste
           mark,
           !Sight.isForgotten(member),
           0,
-          member.getForgottenVersion() == 0 ? 0 : member.getJoinTimeMs());
+          member.getForgottenVersion() == 0 ? 0 : member.getJoinTimeMs(),
+          0);
     }
     if (Sight.isForgotten(member)) {
       // At an id that it lacks, a device without state reads the conversation, and is rewound.
-      return new Check(0, false, MemberIds.lastId(member) + 1, 0);
+      long read = member.getForgottenThrough();
+      return new Check(0, false, read == 0 ? 0 : MemberIds.lastId(member) + 1, 0, read);
     }
     long joinedAfter = member.getPeriodsList().getLast().getAfter();
     long changed =
         member.getPeriodsCount() == 1 || joinedAfter > due.lastId()
             ? 0
             : ChangeIndex.read(view(), conversation.key).lastThrough(joinedAfter);
-    return new Check(mark, false, changed > mark ? changed : 0, 0);
+    return new Check(mark, false, changed > mark ? changed : 0, 0, 0);
   }
 
   private InboxAppend.Builder appendOf(Check check, long rowMillis) throws IOException {
@@ -117,6 +121,7 @@ record MemberTurn(Conversation conversation, Due due, boolean rechecks, Step ste
               writes.item(
                   writes
                       .origin(check.missedThrough, rowMillis)
+                      .setForgottenThrough(check.forgottenThrough)
                       .setKind(OriginKind.ORIGIN_KIND_CHANGES)));
     }
     return append;

@@ -84,7 +84,7 @@ final class Turn {
     for (Stretch.Row row : rows(after, through)) {
       if (row instanceof Stretch.Change change
           && change.removes()
-          && MemberIds.mayRead(member.getState(), change.target())) {
+          && MemberIds.mayHave(member.getState(), change.target())) {
         removals.add(row);
       }
     }

@@ -133,7 +133,7 @@ final class MemberChangesTest {
       owed = receives ? id : owed;
       assertThat(MemberIds.receives(member, id)).as(where).isEqualTo(receives);
       assertThat(MemberIds.lastOwed(member, id)).as(where).isEqualTo(owed);
-      assertThat(MemberIds.mayRead(member, id))
+      assertThat(MemberIds.mayHave(member, id))
           .as(where)
           .isEqualTo(sight.has(id))
           .isEqualTo(receives || id <= historyThrough.getOrDefault(user, 0L));

@@ -5,7 +5,11 @@ import static io.tideline.server.courier.FakeCluster.INBOXES;
 import static io.tideline.server.courier.FakeCluster.MEMBERSHIPS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.Origin;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.replica.Refusal;
 import java.io.IOException;
 import java.util.List;
@@ -33,6 +37,28 @@ final class CourierTest {
       assertThat(done).isCompletedWithValue(true);
       assertThat(chat.backlog().getConversations()).isZero();
       chat.settle();
+    }
+  }
+
+  @Test
+  void theRowOfAForgetNamesNoMessageThatTheUserCouldNotRead() throws IOException {
+    try (Chat chat = new Chat()) {
+      chat.join("team", "ana", "bob");
+      chat.send("team", "theirs");
+      chat.leave("team", "bob");
+      chat.send("team", "between");
+      chat.join("team", "bob");
+      chat.leave("team", "bob");
+      chat.send("team", "later");
+      chat.settle();
+      chat.write("team", it -> it.setForgetFor(Chat.name("bob")));
+      chat.settle();
+
+      Origin row = chat.origins("bob").getLast();
+      assertThat(Chat.describe(row)).isEqualTo("CHANGES 3");
+      Message fields =
+          Entry.parseFrom(new InboxRows(List.of("c")).withoutContent(row)).getMessage();
+      assertThat(fields.getFieldsOrThrow(InboxRows.SEQUENCE_ID_FIELD).getInt64Value()).isEqualTo(1);
     }
   }
 

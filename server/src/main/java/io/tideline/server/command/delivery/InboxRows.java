@@ -99,7 +99,10 @@ public record InboxRows(List<String> identifierFields) {
       fields.put(identifierFields.get(i), valueOf(identifier.get(i)));
     }
     // A group that is large from the start is followed after id 0, which InboxSync would refuse.
-    long id = Math.max(1, origin.getSequenceId());
+    long id =
+        origin.getForgottenThrough() != 0
+            ? origin.getForgottenThrough()
+            : Math.max(1, origin.getSequenceId());
     fields.put(SEQUENCE_ID_FIELD, Value.newBuilder().setInt64Value(id).build());
     return fields;
   }

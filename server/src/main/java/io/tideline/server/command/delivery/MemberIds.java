@@ -47,9 +47,13 @@ public final class MemberIds {
     return false;
   }
 
-  /** Also if they have hidden it: a device without state still has it. */
-  public static boolean mayRead(MemberState member, long id) {
-    return Sight.granted(member).has(id);
+  /**
+   * Whether a device may have a message. One without state keeps what its user has hidden, or
+   * forgotten before a return.
+   */
+  public static boolean mayHave(MemberState member, long id) {
+    return Sight.granted(member).has(id)
+        || (id <= member.getForgottenThrough() && !Sight.isForgotten(member));
   }
 
   /** The last id up to this one that the cluster owes the user's inbox; 0 for none. */

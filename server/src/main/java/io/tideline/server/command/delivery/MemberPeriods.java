@@ -55,12 +55,20 @@ public final class MemberPeriods {
   /** A former member without any id. As an adopted one, they may have copies that are not owed. */
   public static MemberState.Builder forgotten(MemberState before, long version) {
     long last = MemberIds.lastId(before);
+    long lastRead =
+        Sight.granted(before).ranges().stream()
+            .filter(range -> range.after() < range.through())
+            .mapToLong(Sight.Range::through)
+            .max()
+            .orElse(0);
+
     return MemberState.newBuilder()
         .addPeriods(new Sight.Range(last, last).toPeriod())
         .setAdoptedThrough(Math.max(last, before.getAdoptedThrough()))
         .setNewlyHidden(new Sight.Range(0, last).toPeriod())
         .setJoinTimeMs(before.getJoinTimeMs())
-        .setForgottenVersion(version);
+        .setForgottenVersion(version)
+        .setForgottenThrough(Math.max(lastRead, before.getForgottenThrough()));
   }
 
   /** A member as an application has recorded them, without bounds above the last id. */

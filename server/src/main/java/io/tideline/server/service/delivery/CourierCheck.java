@@ -13,11 +13,13 @@ import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.internal.v1.InspectRequest;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.CheckDeliveryRequest;
+import io.tideline.proto.v1.DeliveryFinding;
 import io.tideline.proto.v1.DeliveryStep;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.messenger.Sight;
 
 /**
  * Where the cluster delivers, the conversation knows why an inbox lacks a message for now, or by
@@ -39,12 +41,20 @@ record CourierCheck(Original original, ConversationFacts facts) {
     return new CourierCheck(original, lookups.inspect(question.build()).getFacts(0));
   }
 
-  /** The membership's step, unless the record only lags behind the conversation. */
+  /** The membership's step, unless the conversation knows better than the record. */
   DeliveryStep membership(DeliveryStep recorded) {
+    MemberState member = facts.getMember();
+    if (Sight.isForgotten(member)
+        || (Sight.granted(member).has(original.id()) && !Sight.of(member).has(original.id()))) {
+      return Steps.of(
+              DeliveryFinding.DELIVERY_FINDING_HIDDEN,
+              "The user has hidden the message, or forgotten the conversation.")
+          .build();
+    }
     return recorded.getStatus() == DELIVERY_STATUS_FAILED
             && facts.hasDue()
             && !isChange()
-            && MemberIds.mayRead(facts.getMember(), original.id())
+            && Sight.of(facts.getMember()).has(original.id())
         ? Steps.of(
                 DELIVERY_FINDING_WAITING,
                 "The user is a member, but their record is not written yet.")
@@ -56,9 +66,7 @@ record CourierCheck(Original original, ConversationFacts facts) {
   DeliveryStep inbox(DeliveryStep searched) {
     long id = original.id();
     MemberState member = facts.getMember();
-    if (original.entry() == null
-        || !MemberIds.mayRead(member, id)
-        || id <= member.getAdoptedThrough()) {
+    if (original.entry() == null || !Sight.of(member).has(id) || id <= member.getAdoptedThrough()) {
       return searched;
     }
     if (!MemberIds.receives(member, id)) {

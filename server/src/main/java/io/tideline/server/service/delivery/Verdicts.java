@@ -157,6 +157,10 @@ final class Verdicts {
           new Words(
               "The user was away when the message was written, and rejoined later.",
               BY_DESIGN + "add a range to the field earlier in the membership record.");
+      case DELIVERY_FINDING_HIDDEN ->
+          new Words(
+              "The user has removed the message for themselves.",
+              "Other members still have it, and can send it again.");
       case DELIVERY_FINDING_MALFORMED_MEMBERSHIP ->
           new Words(
               "The membership record is malformed, so it lets the user read nothing.",

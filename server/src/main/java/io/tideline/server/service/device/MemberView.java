@@ -90,9 +90,6 @@ final class MemberView {
   private final MemberState member;
   private final Sight sight;
 
-  /** With what the user has hidden. A device without state keeps that until it changes. */
-  private final Sight granted;
-
   private final ConversationState state;
   private final long nowMillis;
   private final Budget budget;
@@ -115,7 +112,7 @@ final class MemberView {
     this.nowMillis = nowMillis;
     this.budget = budget;
     this.sight = Sight.of(member);
-    this.granted = Sight.granted(member);
+
     this.top = sight.top();
   }
 
@@ -235,10 +232,7 @@ final class MemberView {
       }
       page.setCoveredThrough(skipped);
     }
-    long from =
-        Math.max(
-            skipped,
-            read.hasState() || start == 0 ? firstAfter() : member.getPeriods(0).getAfter());
+    long from = Math.max(skipped, read.hasState() || start == 0 ? firstAfter() : changesAfter());
     return scan(
         from,
         end,
@@ -257,6 +251,11 @@ final class MemberView {
   /** The user receives no id through this one. */
   private long firstAfter() {
     return Math.max(member.getPeriods(0).getAfter(), sight.ranges().getFirst().after());
+  }
+
+  /** No change through this id concerns a message that a device without state may have. */
+  private long changesAfter() {
+    return member.getForgottenThrough() == 0 ? member.getPeriods(0).getAfter() : 0;
   }
 
   /** The id through which a read of {@code (start, end]} leaves everything out. */
@@ -349,7 +348,7 @@ final class MemberView {
     long target = change.getTargetSequenceId();
     boolean isUpdate = change.getChangeType() == ChangeType.CHANGE_TYPE_UPDATED;
     if (told.contains(target)
-        || !granted.has(target)
+        || !MemberIds.mayHave(member, target)
         || (isUpdate && !withUpdates)
         || (row.sequenceId() > top && target > page.getCoveredThrough())) {
       return null;
@@ -368,7 +367,7 @@ final class MemberView {
 
   private boolean readWithdrawn(List<Long> targets) throws IOException, InterruptedException {
     for (long target : targets) {
-      boolean isTheirs = granted.has(target) && floor(target) == target;
+      boolean isTheirs = MemberIds.mayHave(member, target) && floor(target) == target;
       if (isTheirs && !add(withdrawalOf(target), target, 0)) {
         return false;
       }

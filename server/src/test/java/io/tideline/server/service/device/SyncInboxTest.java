@@ -8,9 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.tideline.proto.internal.v1.DevicePosition;
+import io.tideline.proto.v1.CheckDeliveryRequest;
+import io.tideline.proto.v1.DeliveryFinding;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.HideMessagesRequest;
 import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.MetaServiceGrpc;
@@ -19,6 +22,8 @@ import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.TrimRequest;
+import io.tideline.proto.v1.UserServiceGrpc;
+import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
@@ -177,6 +182,39 @@ final class SyncInboxTest {
             .doesNotContain(large + " 2 MESSAGE later");
       }
     }
+  }
+
+  @Test
+  void aHiddenMessageReachesNoDeviceAndTheDeliveryCheckSaysWhy() {
+    chat.join("hid", "uma");
+    SyncInboxRequest.Builder device = chat.device("uma");
+    assertNext(device);
+    chat.send("hid", "hidden", "kept");
+    var _ =
+        UserServiceGrpc.newBlockingStub(cluster.node(0).channel())
+            .hideMessages(
+                HideMessagesRequest.newBuilder()
+                    .setStore("chat")
+                    .setUser(device.getUser())
+                    .setTimeline(TestNode.timeline("hid"))
+                    .addSequenceIds(1)
+                    .build());
+    chat.awaitDelivery("hid");
+
+    assertNext(device, "hid 2 MESSAGE kept");
+    CheckDeliveryRequest why =
+        CheckDeliveryRequest.newBuilder()
+            .setStore("chat")
+            .setTimeline(TestNode.timeline("hid"))
+            .setSequenceId(1)
+            .setUser(TestNode.timeline("uma"))
+            .setMembershipStore(chat.memberships())
+            .setInboxStore(chat.inboxes())
+            .addConversationFields("f0")
+            .setSequenceIdField(InboxRows.SEQUENCE_ID_FIELD)
+            .build();
+    assertThat(cluster.node(0).timelines().checkDelivery(why).getVerdict())
+        .isEqualTo(DeliveryFinding.DELIVERY_FINDING_HIDDEN);
   }
 
   /** The first reply with such an event. */

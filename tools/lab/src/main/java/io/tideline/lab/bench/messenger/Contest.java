@@ -94,7 +94,7 @@ final class Contest {
           new Application(server.backend(byThreeCalls), plan.people, plan.questions, nanoClock);
       application.load(workloads, callers);
       server.flush();
-      awaitRest(server);
+      awaitRest(server, progress);
       if (!byThreeCalls) {
         report.loaded(server.name(), application.messages(), server.diskBytes());
       }
@@ -104,7 +104,8 @@ final class Contest {
   }
 
   /** The merges that loading has caused belong neither to a turn nor to the size on disk. */
-  private void awaitRest(Server server) throws IOException, InterruptedException {
+  static void awaitRest(Server server, Consumer<String> progress)
+      throws IOException, InterruptedException {
     for (long polls = REST_WAIT_MAX.dividedBy(REST); polls > 0; polls--) {
       long before = cpuMillis(server);
       Thread.sleep(REST);

@@ -53,6 +53,10 @@ record Conversations(TidelineClient client, String store) {
     return Message.builder().put(SENDER, userName(sender)).put(TEXT, text);
   }
 
+  static String text(Entry entry) {
+    return entry.message().getString(TEXT).orElseThrow();
+  }
+
   static Line line(String conversation, long id, Message message) {
     return new Line(
         number(conversation),

@@ -1,5 +1,6 @@
 package io.tideline.lab.bench.messenger;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.LabCommand;
 import io.tideline.lab.bench.NodeLaunch;
@@ -37,10 +38,13 @@ import picocli.CommandLine.Option;
       "operations from blocking callers. A failed call ends the run. A turn ends when all is",
       "delivered and indexed. Every answer is checked. A ratio is Tideline's rate divided by",
       "PostgreSQL's. Takes seven minutes. Linux only.",
+      "With --costs, Tideline runs alone, and a small and a large case take turns of a quarter of",
+      "--seconds. All --rounds count, after a warm-up. A --scale below 1 shrinks the cases.",
       "",
       "Examples:",
       "  tideline bench messenger --peers postgres",
       "  tideline bench messenger --nodes 3 --partitions 16 --callers 256",
+      "  tideline bench messenger --costs --nodes 3 --partitions 16",
       "  tideline bench messenger --scale 10 --output json",
       "  tideline bench messenger --peers none --workloads mixed --jvm-option=-XX:+UseParallelGC",
     })
@@ -86,6 +90,18 @@ public final class MessengerBenchCommand extends LabCommand {
           Column.number("MESSAGES LOADED", "messages"),
           Column.number("DISK BYTES EACH", "disk_bytes_per_message"));
 
+  private static final List<Column> COSTS =
+      List.of(
+          Column.text("COST", "cost"),
+          Column.text("FIGURE", "figure"),
+          Column.text("CASE", "case"),
+          decimal("MEDIAN", "median"),
+          decimal("MIN", "min"),
+          decimal("MAX", "max"),
+          decimal("RATIO", "ratio_median"),
+          decimal("RATIO MIN", "ratio_min"),
+          decimal("RATIO MAX", "ratio_max"));
+
   @Option(
       names = "--peers",
       paramLabel = "postgres|none",
@@ -100,6 +116,16 @@ public final class MessengerBenchCommand extends LabCommand {
       description = "Some of ${COMPLETION-CANDIDATES} (default: all but mixed-256 and mixed-1).")
   private Set<Workload> workloads =
       EnumSet.complementOf(EnumSet.of(Workload.MIXED_256, Workload.MIXED_1));
+
+  @Option(
+      names = "--costs",
+      paramLabel = "NAME",
+      arity = "0..*",
+      split = ",",
+      description =
+          "Instead, measure how costs grow with an account: all, or some of"
+              + " ${COMPLETION-CANDIDATES}.")
+  private Set<Cost> costs = EnumSet.noneOf(Cost.class);
 
   @Option(
       names = "--rounds",
@@ -202,9 +228,12 @@ public final class MessengerBenchCommand extends LabCommand {
     checkOptions();
     Output output = output();
     try (WorkDirectory where = new WorkDirectory(context, directory)) {
-      ObjectNode json = measure(where.path()).json();
+      ObjectNode json =
+          given("--costs") ? measureCosts(where.path()) : measure(where.path()).json();
       if (output.isJson()) {
         output.done("", json);
+      } else if (given("--costs")) {
+        output.list(COSTS, Json.objects(json, "costs"), "");
       } else {
         output.list(RESULTS, Json.objects(json, "results"), "");
         output.gap();
@@ -236,6 +265,40 @@ public final class MessengerBenchCommand extends LabCommand {
     require(nodes >= 1, "--nodes " + nodes + " is below 1");
     require(callerCount >= 1, "--callers " + callerCount + " is below 1");
     requireInRange("--partitions", partitions, 1, users());
+    if (given("--costs")) {
+      require(scale <= 1, "--scale " + scale + " is above 1, the most for --costs");
+      for (String option : List.of("--workloads", "--callers", "--history")) {
+        require(!given(option), option + " does not go with --costs");
+      }
+      require(
+          !given("--peers") || peer.equals("none"),
+          "--peers " + peer + " does not go with --costs");
+    }
+  }
+
+  private ObjectNode measureCosts(Path where) throws IOException, InterruptedException {
+    ObjectNode json =
+        asked()
+            .retain("processors", "nodes", "partitions", "seconds", "rounds")
+            .put("scale", scale);
+    ArrayNode rows = json.putArray("costs");
+    Duration turn = Duration.ofNanos(Math.round(seconds * 1e9 / 4));
+    try (Callers loaders = new Callers(CostStage.LOADERS, context.nanoClock());
+        TidelineServer node = new TidelineServer(cluster(where), partitions)) {
+      node.start();
+      CostStage stage = new CostStage(node, loaders, scale, this::tell);
+      stage.createStores(partitions);
+      Chats chats = new Chats(stage);
+      for (Cost cost : costs.isEmpty() ? EnumSet.allOf(Cost.class) : EnumSet.copyOf(costs)) {
+        tell("measuring " + cost + " ...");
+        CostTable table = new CostTable(cost);
+        cost.measure(stage, chats, new CostRounds(stage, table, rounds, turn, context.nanoClock()));
+        table.rows().forEach(row -> tell(row.toString()));
+        rows.addAll(table.rows());
+      }
+      node.stop();
+    }
+    return json;
   }
 
   private Report measure(Path where) throws IOException, InterruptedException {

@@ -9,6 +9,7 @@ import io.tideline.client.DeliverySettings;
 import io.tideline.client.DeviceEvent;
 import io.tideline.client.DevicePage;
 import io.tideline.client.DevicePosition;
+import io.tideline.client.ListOptions;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.PartitionBacklog;
@@ -21,8 +22,11 @@ import java.util.List;
 
 /** Tideline through {@link Messenger}: the cluster delivers. */
 final class OneCallBackend implements Backend {
-  private static final String INBOXES = "chat_inboxes";
-  private static final String MEMBERSHIPS = "chat_memberships";
+  static final String PREFIX = "chat";
+  static final String INBOXES = PREFIX + "_inboxes";
+  static final DeliverySettings DELIVERY = DeliverySettings.of(INBOXES, PREFIX + "_memberships");
+  static final ListOptions AS_DELIVERED = ListOptions.defaults().asDelivered();
+
   private static final Duration POLL = Duration.ofMillis(10);
   private static final Duration LAG_MAX = Duration.ofMinutes(5);
 
@@ -32,23 +36,26 @@ final class OneCallBackend implements Backend {
 
   OneCallBackend(TidelineClient client, int partitions) {
     this.partitions = partitions;
-    this.messenger = client.messenger("chat");
+    this.messenger = client.messenger(PREFIX);
     this.conversations = new Conversations(client, messenger.store());
+  }
+
+  static void createStores(TidelineClient client, Partitioning split, DeliverySettings delivery) {
+    StoreClient stores = client.stores();
+    stores.create(split.store(delivery.inboxStore(), USER).ttl(Conversations.INBOX_TTL).build());
+    stores.create(split.store(delivery.membershipStore(), USER, CONVERSATION).build());
+    stores.create(
+        split
+            .store(client.messenger(PREFIX).store(), CONVERSATION)
+            .delivery(delivery)
+            .messageIndex(Conversations.INDEX)
+            .build());
+    Leaders.spread(client);
   }
 
   @Override
   public void create(Population people, Callers callers) throws InterruptedException {
-    Partitioning split = new Partitioning(people, partitions);
-    StoreClient stores = conversations.client().stores();
-    stores.create(split.store(INBOXES, USER).ttl(Conversations.INBOX_TTL).build());
-    stores.create(split.store(MEMBERSHIPS, USER, CONVERSATION).build());
-    stores.create(
-        split
-            .store(messenger.store(), CONVERSATION)
-            .delivery(DeliverySettings.of(INBOXES, MEMBERSHIPS))
-            .messageIndex(Conversations.INDEX)
-            .build());
-    Leaders.spread(conversations.client());
+    createStores(conversations.client(), new Partitioning(people, partitions), DELIVERY);
     callers.forEach(
         people.conversations(),
         conversation ->
@@ -100,7 +107,7 @@ final class OneCallBackend implements Backend {
 
   @Override
   public List<Listed> list(int user) {
-    return Conversations.listed(messenger.conversations(userName(user)));
+    return Conversations.listed(messenger.conversations(userName(user), AS_DELIVERED));
   }
 
   @Override

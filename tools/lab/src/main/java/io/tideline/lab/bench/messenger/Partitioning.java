@@ -7,11 +7,26 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
-/** Splits stores into partitions with equally many users or conversations. */
-record Partitioning(Population people, int partitions) {
+/** Splits stores at points that lie between the names of users or conversations. */
+record Partitioning(List<String> userPoints, List<String> conversationPoints) {
   static final String CONVERSATION = "conversation";
   static final String USER = "user";
+
+  /** Into partitions with equally many users or conversations. */
+  Partitioning(Population people, int partitions) {
+    this(
+        points(people.users(), Conversations::userName, partitions),
+        points(people.conversations(), Conversations::name, partitions));
+  }
+
+  private static List<String> points(int count, IntFunction<String> name, int partitions) {
+    List<String> names = IntStream.range(0, count).mapToObj(name).sorted().toList();
+    return LongStream.range(1, partitions)
+        .mapToObj(i -> names.get((int) (i * count / partitions) - 1) + "!")
+        .toList();
+  }
 
   /** Each field is {@link #USER} or {@link #CONVERSATION}. */
   StoreSpec.Builder store(String name, String... fields) {
@@ -19,19 +34,10 @@ record Partitioning(Population people, int partitions) {
     for (String field : fields) {
       spec.identifierField(field, IdentifierType.STRING);
     }
-    List<String> names =
-        fields[0].equals(USER)
-            ? sorted(people.users(), Conversations::userName)
-            : sorted(people.conversations(), Conversations::name);
-    for (long i = 1; i < partitions; i++) {
+    for (String between : fields[0].equals(USER) ? userPoints : conversationPoints) {
       // A split point needs all fields. Between two names, it keeps the records of each together.
-      String between = names.get((int) (i * names.size() / partitions) - 1) + "!";
       spec.splitPoint(Identifier.of(Collections.nCopies(fields.length, between).toArray()));
     }
     return spec;
-  }
-
-  private static List<String> sorted(int count, IntFunction<String> name) {
-    return IntStream.range(0, count).mapToObj(name).sorted().toList();
   }
 }

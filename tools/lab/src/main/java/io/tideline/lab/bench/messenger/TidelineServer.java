@@ -96,7 +96,19 @@ final class TidelineServer implements Server {
     return RaftWork.of(nodes, replicas());
   }
 
-  private TidelineClient client() {
+  ThreadTimes threadTimes() throws IOException {
+    return new ThreadTimes(cluster);
+  }
+
+  String endpoint() {
+    return cluster.endpoint(0);
+  }
+
+  String httpEndpoint() {
+    return cluster.httpEndpoint(0);
+  }
+
+  TidelineClient client() {
     return Objects.requireNonNull(client);
   }
 

@@ -7,4 +7,10 @@ final class WrongAnswerException extends IllegalStateException {
   WrongAnswerException(String format, Object... values) {
     super(format.formatted(values));
   }
+
+  static <T> void expect(String what, T expected, T found) {
+    if (!expected.equals(found)) {
+      throw new WrongAnswerException("%s: expected %s, found %s", what, expected, found);
+    }
+  }
 }

@@ -26,6 +26,26 @@ class MessengerBenchCommandTest {
           + Stream.of(Workload.values()).map(Workload::toString).collect(Collectors.joining(","));
 
   @ParameterizedTest
+  @ValueSource(strings = {"", " --nodes 3 --partitions 4"})
+  void everyCostHasARatio(String cluster) {
+    TestSurroundings surroundings = new TestSurroundings(false, Map.of());
+    String options =
+        "--costs --scale 0.05 --seconds 0.1 --rounds 1 --jvm-option=-XX:TieredStopAtLevel=1";
+
+    int exitCode =
+        new CommandLine(new MessengerBenchCommand(surroundings.contextWithRunningClock()))
+            .setCaseInsensitiveEnumValuesAllowed(true)
+            .setErr(surroundings.context().err())
+            .execute((options + " --output json" + cluster).split(" "));
+
+    assertThat(exitCode).as(surroundings.err()).isEqualTo(ExitCode.OK);
+    assertThat(Json.objects(Json.parseObject(surroundings.out()), "costs"))
+        .filteredOn(row -> row.path("ratio_median").asDouble() > 0)
+        .map(row -> row.path("cost").asText())
+        .hasSameElementsAs(Stream.of(Cost.values()).map(Cost::toString).toList());
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"", " --nodes 3 --partitions 4 --callers 8"})
   void bothSystemsDoTheSameWorkAndAnswerRightly(String cluster) {
     String path = System.getenv("PATH");

@@ -109,7 +109,7 @@ class TortureIT {
   void threeNodesOfTheNewestReleaseAreUpgradedUnderLoad() throws IOException {
     Cli.Result run = upgrade(PreviousRelease.newest(), "none", "--messenger");
     assertFinalized(run);
-    assertMessengerHas(run, "sent", "joined", "events");
+    assertMessengerHas(run, "sent", "joined", "events", "hide", "state_events");
   }
 
   @Test

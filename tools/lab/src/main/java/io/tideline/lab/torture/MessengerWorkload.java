@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Runs a {@link MessengerWorld} beside the faults: writers, senders who go away in the middle of a
- * call, devices, and splits and merges of its three stores.
+ * Runs a {@link MessengerWorld} and its {@link StateWorld} beside the faults: writers, senders who
+ * go away in the middle of a call, devices, and splits and merges of its three stores.
  *
  * <p>Lifetime: {@link #start}, {@link #finish}, {@link #close}.
  */
@@ -35,7 +35,11 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   /** A new connection or a split costs many calls, so those who make them rest that much longer. */
   private static final int COSTLY_REST_FACTOR = 10;
 
+  /** Devices with state are many, and their pulls read conversations. */
+  private static final int STATE_REST_FACTOR = 4;
+
   private static final int WRITERS = 4;
+  private static final int STATE_WRITERS = 3;
 
   /** About as long as a send takes, so that a sender ends before, during or after it. */
   private static final int SENDER_LIFE_MILLIS_MAX = 20;
@@ -49,6 +53,8 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   private final LongSupplier nanoClock;
   private final TidelineClient client;
   private final MessengerWorld world;
+  private final StateWorld state;
+  private final Random seeds;
   private final Actors actors;
 
   /** In the order of their next split or merge. */
@@ -58,14 +64,20 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
    * @param beside takes the steps between faults, because the messenger has threads of its own
    */
   MessengerWorkload(
-      TortureCluster cluster, Torture.Errand beside, Tally tally, LongSupplier nanoClock) {
+      TortureCluster cluster,
+      Torture.Errand beside,
+      long seed,
+      Tally tally,
+      LongSupplier nanoClock) {
     this.cluster = cluster;
     this.beside = beside;
     this.tally = tally;
     this.nanoClock = nanoClock;
+    this.seeds = new Random(seed);
     this.client = connect();
     try {
       this.world = new MessengerWorld(client, tally);
+      this.state = new StateWorld(client, world, seeds, tally, nanoClock);
     } catch (RuntimeException e) {
       client.close();
       throw e;
@@ -84,8 +96,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   /**
    * @param restMillis lengthens the pauses of all actors
    */
-  void start(long seed, long restMillis, Consumer<String> diary) {
-    Random seeds = new Random(seed);
+  void start(long restMillis, Consumer<String> diary) {
     for (int i = 0; i < WRITERS; i++) {
       Random random = new Random(seeds.nextLong());
       actors.start(
@@ -98,6 +109,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
       actors.start(
           device.toString(), DEVICE_PAUSE.plusMillis(restMillis), () -> device.step(random));
     }
+    startState(restMillis);
     long longRestMillis = COSTLY_REST_FACTOR * restMillis;
     Random ofSenders = new Random(seeds.nextLong());
     actors.start(
@@ -121,6 +133,20 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
         "reshaping-messenger",
         RESHAPE_PAUSE.plusMillis(longRestMillis),
         () -> reshapeNext(ofChanges));
+  }
+
+  private void startState(long restMillis) {
+    for (int i = 0; i < STATE_WRITERS; i++) {
+      Random random = new Random(seeds.nextLong());
+      actors.start("state-" + i, WRITER_PAUSE.plusMillis(restMillis), () -> state.step(random));
+    }
+    for (StateDevice device : state.devices()) {
+      Random random = new Random(seeds.nextLong());
+      actors.start(
+          device.toString(),
+          DEVICE_PAUSE.plusMillis(restMillis).multipliedBy(STATE_REST_FACTOR),
+          () -> device.step(random, state.hasState()));
+    }
   }
 
   private static String anyUser(Random random) {
@@ -155,6 +181,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   @Override
   public void step() throws IOException, InterruptedException {
     beside.step();
+    state.checkVersion();
   }
 
   @Override
@@ -162,6 +189,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
     actors.close();
     beside.finish().forEach(tally::find);
     world.judge().forEach(tally::find);
+    state.judge(seeds).forEach(tally::find);
     if (tally.count("sent") == 0) {
       tally.find("the messenger has sent nothing; give the run more --seconds");
     }
@@ -200,6 +228,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   @Override
   public void close() {
     actors.close();
+    state.close();
     world.close();
     client.close();
   }

@@ -40,9 +40,14 @@ final class MessengerWorld implements AutoCloseable {
                     .withFanOutMembersMax(FAN_OUT_MEMBERS_MAX));
     for (int i = 0; i + FAN_OUT_MEMBERS_MAX <= USERS.size(); i++) {
       talks.add(
-          new Talk(client, messenger, "talk-" + i, USERS.subList(i, i + FAN_OUT_MEMBERS_MAX)));
+          new Talk(
+              client,
+              messenger,
+              "talk-" + i,
+              USERS.subList(i, i + FAN_OUT_MEMBERS_MAX),
+              /* isTrimmed= */ false));
     }
-    talks.add(new Talk(client, messenger, "town", USERS));
+    talks.add(new Talk(client, messenger, "town", USERS, /* isTrimmed= */ false));
     for (int i = 0; i < USERS.size(); i++) {
       devices.add(new ModelDevice(messenger, USERS.get(i), i % 2 == 1, tally));
     }
@@ -51,6 +56,10 @@ final class MessengerWorld implements AutoCloseable {
   /** Every third is the one that becomes large. */
   Talk anyTalk(Random random) {
     return random.nextInt(3) == 0 ? talks.getLast() : talks.get(random.nextInt(talks.size() - 1));
+  }
+
+  List<Talk> talks() {
+    return talks;
   }
 
   List<ModelDevice> devices() {

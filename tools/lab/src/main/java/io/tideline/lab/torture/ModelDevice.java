@@ -113,7 +113,12 @@ final class ModelDevice implements AutoCloseable {
         }
       }
       case DELETED -> messages.remove(id);
-      case REWOUND, DIRECT, UNKNOWN -> tally.find(this + " got " + event);
+      case REWOUND -> {
+        if (!StateWorld.tellsOfForgetting(event)) {
+          tally.find(this + " got " + event);
+        }
+      }
+      case DIRECT, UNKNOWN -> tally.find(this + " got " + event);
     }
   }
 

@@ -41,6 +41,7 @@ final class Talk {
   private final Messenger messenger;
   private final String name;
   private final List<String> users;
+  private final boolean isTrimmed;
   private final AtomicLong texts = new AtomicLong();
   private final NavigableSet<Long> sent = new ConcurrentSkipListSet<>();
   private final Set<Long> mayBeDeleted = ConcurrentHashMap.newKeySet();
@@ -51,12 +52,19 @@ final class Talk {
 
   /**
    * @param users who may join
+   * @param isTrimmed whether others remove its oldest messages
    */
-  Talk(TidelineClient client, Messenger messenger, String name, List<String> users) {
+  Talk(
+      TidelineClient client,
+      Messenger messenger,
+      String name,
+      List<String> users,
+      boolean isTrimmed) {
     this.client = client;
     this.messenger = messenger;
     this.name = name;
     this.users = List.copyOf(users);
+    this.isTrimmed = isTrimmed;
   }
 
   String name() {
@@ -113,7 +121,9 @@ final class Talk {
       return alter(id, user, random.nextInt(10));
     } catch (TidelineException e) {
       // Another writer has deleted or recalled it.
-      if (e.code() != ErrorCode.ENTRY_NOT_FOUND && e.code() != ErrorCode.CONDITION_FAILED) {
+      if (e.code() != ErrorCode.ENTRY_NOT_FOUND
+          && e.code() != ErrorCode.CONDITION_FAILED
+          && !(isTrimmed && e.code() == ErrorCode.NOT_RETAINED)) {
         throw e;
       }
       return "refused";
@@ -146,7 +156,7 @@ final class Talk {
     return "deleted";
   }
 
-  private String anyUser(Random random) {
+  String anyUser(Random random) {
     return users.get(random.nextInt(users.size()));
   }
 

@@ -51,7 +51,8 @@ import picocli.CommandLine.Option;
       "With --upgrade-from, the nodes begin with that release. Between the faults they are upgraded",
       "one by one, one goes back, and the cluster is finalized, while that release's client works too.",
       "With --messenger, users also join, leave, send, edit and recall in a store with delivery.",
-      "Each inbox and each device must end with exactly its user's messages.",
+      "Each inbox and each device must end with exactly its user's messages. They also rename, mute,",
+      "read, hide, trim and set timers; devices with state must end with the server's list and history.",
       "Exit code 0 says that all this held.",
       "",
       "Examples:",
@@ -297,8 +298,8 @@ public final class TortureCommand extends LabCommand {
     }
     Tally tally = new Tally(diary);
     try (MessengerWorkload workload =
-        new MessengerWorkload(cluster, errand, tally, context.nanoClock())) {
-      workload.start(seed, thinkMillis, diary);
+        new MessengerWorkload(cluster, errand, seed, tally, context.nanoClock())) {
+      workload.start(thinkMillis, diary);
       Torture.Result result = run(cluster, faults, workload, diary, progress);
       messengerCounts = tally.counts();
       diary.accept("the messenger: " + messengerCounts);

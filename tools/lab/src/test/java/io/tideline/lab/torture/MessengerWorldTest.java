@@ -2,6 +2,7 @@ package io.tideline.lab.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.client.Entry;
 import io.tideline.client.MemberChange;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
@@ -21,10 +22,7 @@ final class MessengerWorldTest {
   @Test
   void devicesEqualTheModelUntilADeliveryIsLost(@TempDir Path directory) throws Exception {
     Tally tally = new Tally(_ -> {});
-    Network network = Network.readyFor(List.of(), 1, _ -> {});
-    try (TortureCluster node =
-        new TortureCluster(
-            directory, 1, network, List.of(), List.of(), Pace.STEADY, System::nanoTime)) {
+    try (TortureCluster node = oneNode(directory)) {
       node.startAll();
       try (TidelineClient client = node.processes().connect(Duration.ofMinutes(1));
           MessengerWorld world = new MessengerWorld(client, tally)) {
@@ -47,6 +45,39 @@ final class MessengerWorldTest {
                 "the inbox of user-0 lacks the ids [" + lost + "] of talk-3");
       }
     }
+  }
+
+  @Test
+  @Tag("long")
+  void devicesWithStateEqualTheServerAfterEachKindOfChange(@TempDir Path directory)
+      throws Exception {
+    Tally tally = new Tally(_ -> {});
+    Random random = new Random(Long.getLong("seed", 1));
+    try (TortureCluster node = oneNode(directory)) {
+      node.startAll();
+      try (TidelineClient client = node.processes().connect(Duration.ofMinutes(1));
+          MessengerWorld world = new MessengerWorld(client, tally);
+          StateWorld state = new StateWorld(client, world, random, tally, System::nanoTime)) {
+        for (int step = 0; step < 600; step++) {
+          var _ = world.anyTalk(random).step(random);
+          state.step(random);
+          state
+              .devices()
+              .get(random.nextInt(state.devices().size()))
+              .step(random, state.hasState());
+        }
+        assertThat(world.judge()).isEmpty();
+        assertThat(state.judge(random)).isEmpty();
+      }
+    }
+    assertThat(tally.examples()).isEmpty();
+    assertThat(StateChange.values()).allMatch(change -> tally.count(change.toString()) > 0);
+  }
+
+  private static TortureCluster oneNode(Path directory) throws Exception {
+    Network network = Network.readyFor(List.of(), 1, _ -> {});
+    return new TortureCluster(
+        directory, 1, network, List.of(), List.of(), Pace.STEADY, System::nanoTime);
   }
 
   /** Has a stranger join, and deletes the copy of the announcement. */
@@ -73,9 +104,12 @@ final class MessengerWorldTest {
             .orElseThrow();
     messenger.awaitDelivery(talk);
     TimelineKey inbox = TimelineKey.of(MessengerWorld.INBOXES, user);
-    var _ =
-        client.delete(
-            inbox, client.scanPage(ScanSpec.of(inbox)).coverage().lastSequenceId(), false);
+    Entry copy =
+        client.scanPage(ScanSpec.builder(inbox).backward().build()).entries().stream()
+            .filter(row -> row.message().getString(Talk.JOINED).isPresent())
+            .findFirst()
+            .orElseThrow();
+    var _ = client.delete(inbox, copy.sequenceId(), false);
     return id;
   }
 }

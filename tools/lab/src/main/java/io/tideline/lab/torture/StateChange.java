@@ -1,0 +1,57 @@
+package io.tideline.lab.torture;
+
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import java.util.stream.Stream;
+
+/**
+ * A write that only devices with state are sure to hear of. In this order, each leaves something
+ * for the next to change.
+ */
+enum StateChange {
+  RENAME(6),
+  MUTE(6),
+  READ(12),
+  LOWER_CURSOR(6),
+  HIDE(8),
+  CLEAR(3),
+  TRIM(2),
+  /** Stands for an inbox that has expired. */
+  TRIM_INBOX(2),
+  TIMER(4),
+  EXPIRING_SEND(8),
+  TTL(1),
+  DELETE_TIMELINE(1),
+  FORGET(3);
+
+  private final int weight;
+
+  StateChange(int weight) {
+    this.weight = weight;
+  }
+
+  static StateChange draw(Random random, boolean hasState) {
+    List<StateChange> lots =
+        Stream.of(values())
+            .filter(change -> hasState || change.isInRelease05())
+            .flatMap(change -> Collections.nCopies(change.weight, change).stream())
+            .toList();
+    return lots.get(random.nextInt(lots.size()));
+  }
+
+  private boolean isInRelease05() {
+    return !EnumSet.of(MUTE, HIDE, CLEAR, TIMER, EXPIRING_SEND, FORGET).contains(this);
+  }
+
+  boolean keepsMessages() {
+    return EnumSet.of(RENAME, MUTE, READ, LOWER_CURSOR).contains(this);
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

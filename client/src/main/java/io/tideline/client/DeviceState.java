@@ -63,7 +63,7 @@ public final class DeviceState {
       case CHANGED -> find(name).ifPresent(one -> one.replace(event));
       case DELETED -> find(name).ifPresent(one -> one.drop(id - 1, id));
       case REWOUND -> find(name).ifPresent(one -> one.drop(id, Long.MAX_VALUE));
-      case SKIPPED -> find(name).ifPresent(one -> one.drop(Long.MIN_VALUE, id));
+      case SKIPPED -> find(name).ifPresent(one -> one.skip(id));
       case STATE -> {
         hold(name).set(event.state().orElseThrow());
         unconfirmed.remove(name);

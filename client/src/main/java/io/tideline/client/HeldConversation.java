@@ -72,6 +72,14 @@ final class HeldConversation {
 
   void drop(long after, long through) {
     messages.subMap(after, false, through, true).clear();
+    if (last != null && after < last.entry().sequenceId() && last.entry().sequenceId() <= through) {
+      last = previews().findFirst().orElse(null);
+    }
+  }
+
+  /** These messages still exist, so the preview stays. */
+  void skip(long through) {
+    messages.headMap(through, true).clear();
   }
 
   List<Entry> messages(Instant now) {
@@ -110,9 +118,12 @@ final class HeldConversation {
     if (last == null || !hasExpired(last, now)) {
       return Optional.ofNullable(last);
     }
-    return messages.descendingMap().values().stream()
-        .filter(one -> !one.entry().recalled() && !hasExpired(one, now))
-        .findFirst();
+    return previews().filter(one -> !hasExpired(one, now)).findFirst();
+  }
+
+  /** Newest first. */
+  private Stream<Held> previews() {
+    return messages.descendingMap().values().stream().filter(one -> !one.entry().recalled());
   }
 
   /** If so, those that the device never got are gone too, because they were older. */

@@ -13,7 +13,7 @@ record MemberSends(ClientCore core, CallSettings settings) {
         sendAsync(sent, sender, ttlMillis),
         true,
         interrupted -> {
-          throw interrupted.withAppendItem(sent);
+          throw new TidelineException(explain(interrupted.failure(), sent, ttlMillis), interrupted);
         });
   }
 
@@ -31,7 +31,7 @@ record MemberSends(ClientCore core, CallSettings settings) {
               settings.saw(response.getSessionToken());
               return WireEntries.fromWire(response);
             },
-            failure -> explain(failure.failure(), ttlMillis).withAppendItem(sent).toException());
+            failure -> explain(failure.failure(), sent, ttlMillis).toException());
   }
 
   private byte[] request(AppendItem item, String sender, long ttlMillis) {
@@ -39,8 +39,14 @@ record MemberSends(ClientCore core, CallSettings settings) {
         item, core.caller().clock().epochMillis(), WireNames.toWire(sender), ttlMillis);
   }
 
+  /** An item has no TTL, so appending it again would keep a disappearing message for ever. */
+  private static Failure explain(Failure failure, AppendItem sent, long ttlMillis) {
+    Failure explained = ofOlderNode(failure, ttlMillis);
+    return ttlMillis == 0 ? explained.withAppendItem(sent) : explained;
+  }
+
   /** An older node discards a member's message, and misses the plain one. */
-  private static Failure explain(Failure failure, long ttlMillis) {
+  private static Failure ofOlderNode(Failure failure, long ttlMillis) {
     if (failure.code() != ErrorCode.REQUIRED || !failure.field().equals("message")) {
       return failure;
     }

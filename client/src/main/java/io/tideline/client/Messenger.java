@@ -191,7 +191,10 @@ public final class Messenger {
     return send(conversation, sender, message, SendOptions.defaults().withMessageKey(messageKey));
   }
 
-  /** Sends with a TTL, a message key, or both. */
+  /**
+   * Sends with a TTL, a message key, or both. With a TTL, a failure has no {@link
+   * TidelineException#appendItem}: give a key, and repeat the call if the outcome is unknown.
+   */
   public AppendResult send(
       String conversation, String sender, Message message, SendOptions options) {
     return sends.send(item(conversation, message, options), sender, options.ttlMillis);
@@ -261,8 +264,8 @@ public final class Messenger {
   }
 
   /**
-   * Deletes messages for this user alone, and for good. They leave the user's history, search, list
-   * and counts, and their devices with state. Needs cluster version 0.6.
+   * Deletes messages for this user alone. They leave the user's history, search, list and counts,
+   * and their devices with state. Needs cluster version 0.6.
    *
    * @throws TidelineException NOT_A_MEMBER; OUT_OF_RANGE beyond the last id; TOO_MANY above 1,000
    *     ids, or if the user would have more than 1,000 separate ranges hidden in the conversation

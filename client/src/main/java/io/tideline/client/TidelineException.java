@@ -117,7 +117,7 @@ public final class TidelineException extends RuntimeException {
   /**
    * For a failed append: the append as it was last sent, with its message key and the time of the
    * first attempt. Appending this very item again is safe even if the outcome is unknown, if it has
-   * a key.
+   * a key. Empty for a send {@linkplain SendOptions#withTtl with a TTL}.
    */
   public Optional<AppendItem> appendItem() {
     return Optional.ofNullable(failure.appendItem());

@@ -66,6 +66,17 @@ class DeviceStateTest {
   }
 
   @Test
+  void aRemovedMessageLeavesThePreviewAtOnceAndASkippedOneDoesNot() {
+    apply(message("a", 1, "ana"), message("a", 2, "ana"), state("a", 2, 0));
+    apply(event(DEVICE_EVENT_KIND_DELETED, "a", 2));
+    assertThat(screen()).containsExactly("a last 1 unread 0 [1]");
+    apply(event(DEVICE_EVENT_KIND_SKIPPED, "a", 1));
+    assertThat(screen()).containsExactly("a last 1 unread 0 []");
+    apply(event(DEVICE_EVENT_KIND_REWOUND, "a", 0));
+    assertThat(screen()).containsExactly("a last 0 unread 0 []");
+  }
+
+  @Test
   void onlyAStateConfirmsAConversation() {
     apply(state("a", 1, 0), state("b", 1, 0), event(DEVICE_EVENT_KIND_LIST_STARTED, "", 0));
     apply(state("a", 1, 0), message("b", 2, "bob"), event(DEVICE_EVENT_KIND_LIST_ENDED, "", 0));

@@ -26,6 +26,7 @@ import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.UpdateRequest;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -440,6 +441,24 @@ class RetryMatrixTest {
 
       assertThat(repeated.duplicate()).isTrue();
       assertThat(repeated.sequenceId()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void aFailedSendWithATtlGivesNoItemThatWouldLoseIt() {
+    try (TidelineClient keyed = client(true).withRetryPolicy(RetryPolicy.never())) {
+      Messenger chat = keyed.messenger("chat");
+      SendOptions plain = SendOptions.defaults();
+      List<Boolean> hasItem = new ArrayList<>();
+      for (SendOptions options : List.of(plain, plain.withTtl(Duration.ofDays(1)))) {
+        server.faults().next("Append", Fault.loseAnswer(UNAVAILABLE));
+        TidelineException e =
+            catchThrowableOfType(
+                TidelineException.class, () -> chat.send("room", "ana", HELLO, options));
+        assertThat(e.isOutcomeUnknown()).isTrue();
+        hasItem.add(e.appendItem().isPresent());
+      }
+      assertThat(hasItem).containsExactly(true, false);
     }
   }
 

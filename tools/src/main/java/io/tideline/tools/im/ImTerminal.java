@@ -61,7 +61,7 @@ final class ImTerminal {
           "/add USER        make a user a member of the open group",
           "/leave           leave the open group",
           "/kick USER       remove a user from the open group",
-          "/forget ID       take a group that you have left off your list, for good",
+          "/forget ID       take a group that you have left off your list",
           "/rename TITLE    give the open conversation a title",
           "/mute, /unmute   leave the open conversation out of the badge, or count it again",
           "/badge           how many messages are unread in all",

@@ -16,7 +16,7 @@ public final class HidingCommands {
   /** Hides single messages. */
   @Command(
       name = "hide",
-      description = "Delete messages for one user, for good.",
+      description = "Delete messages for one user alone.",
       footer = {
         "",
         "Examples:",
@@ -49,7 +49,7 @@ public final class HidingCommands {
   /** Hides all messages through an id. */
   @Command(
       name = "clear",
-      description = "Delete all messages through an id for one user, for good.",
+      description = "Delete all messages through an id for one user alone.",
       footer = {
         "",
         "Examples:",

@@ -5,15 +5,22 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import com.google.protobuf.Descriptors;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.TailRequest;
+import io.tideline.server.service.call.WireFields;
+import io.tideline.server.service.error.Limits;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A tail as server-sent events (html.spec.whatwg.org/#server-sent-events). The data of an event is
  * a response in JSON. In a tail of entries, its id tells where the reader stands once they have it.
- * A tail of cursors has no positions, and so no ids. Nor has that of a device, whose position may
- * not fit a header.
+ * A tail of cursors has no positions, and so no ids.
+ *
+ * <p>A device's position may not fit a header, so it travels only in bodies. But libraries
+ * reconnect by sending the first body again, which would repeat events, and give patches for a
+ * position that the reader no longer has. So the first event of a stream with patches has a fixed
+ * id, and a request that returns an id is refused.
  */
 final class EventDialect implements Dialect {
 
@@ -25,10 +32,13 @@ final class EventDialect implements Dialect {
   /** Heap of those objects for each byte, at worst: an empty message of 2 bytes takes 64. */
   private static final int OBJECTS_FACTOR = 32;
 
+  private static final String PATCHES_ID = "patches";
+
   private final Exchange exchange;
   private final Descriptors.MethodDescriptor method;
   private @Nullable TailPositions positions;
   private boolean begun;
+  private boolean owesPatchesId;
 
   EventDialect(Exchange exchange, Descriptors.MethodDescriptor method) {
     this.exchange = exchange;
@@ -37,8 +47,14 @@ final class EventDialect implements Dialect {
 
   @Override
   public byte[] request(HttpMemory.Share memory) throws IOException {
-    RequestBody body = exchange.body(REQUEST_BYTES_MAX, memory);
+    boolean isOfDevice = method.getInputType().equals(SyncInboxRequest.getDescriptor());
+    RequestBody body =
+        exchange.body(method, isOfDevice ? Limits.REQUEST_BYTES_MAX : REQUEST_BYTES_MAX, memory);
     byte[] wire = body.toWire(Codec.JSON, method.getInputType(), body.read());
+    if (isOfDevice && asksForPatches(wire)) {
+      requireNoId();
+      owesPatchesId = true;
+    }
     if (!method.getInputType().equals(TailRequest.getDescriptor())) {
       return wire;
     }
@@ -54,6 +70,25 @@ final class EventDialect implements Dialect {
     return resumed;
   }
 
+  private static boolean asksForPatches(byte[] request) {
+    for (WireFields at = new WireFields(request); at.next(); ) {
+      if (at.number() == SyncInboxRequest.POSITION_PATCHES_FIELD_NUMBER) {
+        return at.bits() != 0;
+      }
+    }
+    return false;
+  }
+
+  private void requireNoId() {
+    String id = exchange.header(TailPositions.HEADER);
+    if (id != null && !id.isEmpty()) {
+      throw Headers.wrong(
+          TailPositions.HEADER,
+          id,
+          "absent with position_patches; resume with the patched position in the body");
+    }
+  }
+
   @Override
   public void begin(Metadata headers) throws IOException {
     begun = true;
@@ -62,9 +97,16 @@ final class EventDialect implements Dialect {
 
   @Override
   public void reply(byte[] wire) throws IOException {
-    String id = positions != null && positions.pass(wire) ? "id: " + positions.id() + "\n" : "";
-    event(id, JsonReply.of(method.getOutputType(), wire));
+    event(idLine(wire), JsonReply.of(method.getOutputType(), wire));
     exchange.flush();
+  }
+
+  private String idLine(byte[] reply) {
+    if (owesPatchesId) {
+      owesPatchesId = false;
+      return "id: " + PATCHES_ID + "\n";
+    }
+    return positions != null && positions.pass(reply) ? "id: " + positions.id() + "\n" : "";
   }
 
   @Override

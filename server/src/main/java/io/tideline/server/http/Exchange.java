@@ -1,12 +1,15 @@
 package io.tideline.server.http;
 
+import com.google.protobuf.Descriptors;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
+import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.server.access.Caller;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.access.UserPermit;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
+import io.tideline.server.service.error.Limits;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -135,9 +138,14 @@ final class Exchange {
     user = caller;
   }
 
-  /** The request's body, which may have so many bytes; nothing of it is read yet. */
-  RequestBody body(int bytesMax, HttpMemory.Share memory) {
-    return new RequestBody(request, bytesMax, memory, user);
+  /** The request's body, which may have so many bytes, or fewer of an end user. It is unread. */
+  RequestBody body(Descriptors.MethodDescriptor method, int bytesMax, HttpMemory.Share memory) {
+    int ofUser =
+        method.getInputType().equals(SyncInboxRequest.getDescriptor())
+            ? Limits.DEVICE_REQUEST_BYTES_MAX
+            : Limits.USER_REQUEST_BYTES_MAX;
+    return new RequestBody(
+        request, user == null ? bytesMax : Math.min(bytesMax, ofUser), memory, user);
   }
 
   /**

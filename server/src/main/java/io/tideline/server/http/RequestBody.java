@@ -9,7 +9,6 @@ import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.access.UserPermit;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
-import io.tideline.server.service.error.Limits;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -55,13 +54,11 @@ final class RequestBody {
   private final @Nullable UserPermit user;
 
   /**
-   * @param user null unless an end user calls, whose body is small and counts against their limits
+   * @param user null unless an end user calls, whose body counts against their limits
    */
-  RequestBody(
-      Request request, int anyBytesMax, HttpMemory.Share memory, @Nullable UserPermit user) {
+  RequestBody(Request request, int bytesMax, HttpMemory.Share memory, @Nullable UserPermit user) {
     this.request = request;
-    this.bytesMax =
-        user == null ? anyBytesMax : Math.min(anyBytesMax, Limits.USER_REQUEST_BYTES_MAX);
+    this.bytesMax = bytesMax;
     this.memory = memory;
     this.user = user;
   }

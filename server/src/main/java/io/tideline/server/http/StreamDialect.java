@@ -41,7 +41,7 @@ final class StreamDialect implements Dialect {
 
   @Override
   public byte[] request(HttpMemory.Share memory) throws IOException {
-    RequestBody body = exchange.body(Limits.REQUEST_BYTES_MAX, memory);
+    RequestBody body = exchange.body(method, Limits.REQUEST_BYTES_MAX, memory);
     return body.toWire(codec, method.getInputType(), message(body, memory));
   }
 

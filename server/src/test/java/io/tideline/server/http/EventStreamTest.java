@@ -5,11 +5,17 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.util.JsonFormat;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SyncInboxRequest;
+import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.server.http.Caller.Refusal;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.service.device.Chat;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -100,6 +106,59 @@ final class EventStreamTest {
           .asString()
           .startsWith("{\"heartbeat\"");
     }
+  }
+
+  @Test
+  void aDeviceResumesByItsPatchedPositionAndNeverByAnId() throws Exception {
+    Chat chat = new Chat(node, "chat", 10);
+    chat.join("team", "ana");
+    SyncInboxRequest.Builder device = chat.device("ana").setPositionPatches(true);
+    List<String> seen = new ArrayList<>();
+    List<String> ids = new ArrayList<>();
+    for (int stream = 0; stream < 2; stream++) {
+      try (Events events = new Events(http, tailInbox(device))) {
+        for (String text : List.of("a", "b")) {
+          chat.send("team", text);
+          SyncInboxResponse reply;
+          do {
+            Map<String, String> event = events.next();
+            Stream.ofNullable(event.get("id")).forEach(ids::add);
+            reply = Caller.parse(event.get("data"), SyncInboxResponse.newBuilder()).build();
+            assertThat(reply.getPosition()).isEmpty();
+            device.setPosition(patched(device.getPosition(), reply.getPositionPatch()));
+          } while (!seen.addAll(Chat.describe(reply)));
+        }
+      }
+    }
+
+    assertThat(seen)
+        .containsExactly(
+            "team 1 MESSAGE a", "team 2 MESSAGE b", "team 3 MESSAGE a", "team 4 MESSAGE b");
+    assertThat(ids).containsExactly("patches", "patches");
+    assertThat(http.refused(400, tailInbox(device).header("Last-Event-ID", "patches")).message())
+        .contains("Last-Event-ID", "position in the body");
+    try (Events events =
+        new Events(http, tailInbox(device.clearPositionPatches()).header("Last-Event-ID", "1"))) {
+      assertThat(events.next()).containsOnlyKeys("data");
+    }
+  }
+
+  /** The body is as long as with the position of 50,000 conversations. */
+  private static HttpRequest.Builder tailInbox(SyncInboxRequest.Builder device) throws IOException {
+    String body = " ".repeat(700_000) + JsonFormat.printer().print(device);
+    return http.json("TailInbox", body, "Accept", "text/event-stream");
+  }
+
+  private static ByteString patched(ByteString previous, ByteString patch) throws IOException {
+    ByteString next = ByteString.EMPTY;
+    ByteString rest = previous;
+    for (CodedInputStream steps = patch.newCodedInput(); !steps.isAtEnd(); ) {
+      int keep = steps.readUInt32();
+      int drop = steps.readUInt32();
+      next = next.concat(rest.substring(0, keep)).concat(steps.readBytes());
+      rest = rest.substring(keep + drop);
+    }
+    return next.concat(rest);
   }
 
   @Test

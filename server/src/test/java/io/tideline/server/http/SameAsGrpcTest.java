@@ -150,6 +150,10 @@ final class SameAsGrpcTest {
       ChangeMembers {$D,$T,"join":[$U],"message":$M}
       Append {$D,$T,"memberMessage":{"sender":$U,"message":$M}}
       SetConversationTtl {$D,$T,"ttlMs":86400000}
+      SetMessageTimer {$D,$T,"timerMs":7200000}
+      Append {$D,$T,"expiringMessage":{"memberMessage":{"sender":$U,"message":$M},"ttlMs":3600000}}
+      HideMessages {$D,$T,"user":$U,"sequenceIds":[1]}
+      ForgetConversation {$D,$T,"user":{"stringValue":"stranger"}}
       AwaitDelivery {$D,$T}
       ListMembers {$D,$T}
       UpdateMember {$D,$T,"user":$U,"operations":{"muted":{"set":{"boolValue":true}}}}
@@ -160,6 +164,7 @@ final class SameAsGrpcTest {
       ReadHistory {$D,$T,"user":$U}
       ListUserConversations {$D,"user":$U}
       TotalUnread {$D,"user":$U}
+      TotalUnread {$D,"user":$U,"asDelivered":true}
       ReadChanges {$D,"start":"CHANGE_START_SNAPSHOT","limit":1}
       LeaseShares {$D,"consumer":"push","worker":"w","start":"CHANGE_START_NOW"}
       ListConsumers {$D}

@@ -3,6 +3,7 @@ export { jsonReplacer } from "./data/json.js";
 export { query } from "./data/queries.js";
 export { double, GeoPoint, json } from "./data/values.js";
 export { BatchError, TidelineError } from "./errors.js";
+export { DeviceState } from "./state/device-state.js";
 export { Tideline } from "./tideline.js";
 
 export type {
@@ -36,7 +37,7 @@ export type { Fields, Stored, Typed } from "./data/values.js";
 export type { Reason } from "./errors.js";
 export type { InboxBatch, InboxEvent, InboxOptions, InboxReference, Membership } from "./inbox/events.js";
 export type { InboxSync } from "./inbox/sync.js";
-export type { DeviceEvent, DeviceOptions, DevicePage } from "./messenger/devices.js";
+export type { DeviceEvent, DeviceOptions, DevicePage, StateOptions, StatePage } from "./messenger/devices.js";
 export type {
   ConversationInfo,
   MemberChange,
@@ -49,14 +50,17 @@ export type {
 export type { Messenger } from "./messenger/messenger.js";
 export type { PartitionBacklog, SendOptions, Sent } from "./messenger/sends.js";
 export type { MessengerOptions } from "./messenger/setup.js";
+export type { ConversationView, StateEvent } from "./messenger/state-events.js";
 export type {
   EraseUserOptions,
   ErasureReport,
   HistoryOptions,
   MembershipFilter,
   UnreadTotal,
+  UserListOptions,
 } from "./messenger/users.js";
 export type { Page, PageOptions, Pages } from "./pages.js";
 export type { CallOptions, ClientOptions } from "./rpc/caller.js";
 export type { TlsOptions } from "./rpc/link.js";
+export type { DeviceConversation } from "./state/held.js";
 export type { Store } from "./store.js";

@@ -122,7 +122,7 @@ function encodeWanted(fields: true | readonly string[] | undefined) {
   return fields === true ? {} : encodeProjection(fields);
 }
 
-function decodeConversation<M>(conversation: wire.Conversation): Conversation<M> {
+export function decodeConversation<M>(conversation: wire.Conversation): Conversation<M> {
   const timeline = decodeTimeline(conversation.timeline);
   return {
     timeline,

@@ -14,8 +14,10 @@ export interface Entry<M = Fields> {
   recalled: boolean;
   /** Set if the message is left out, because it was edited after the reading user had left. */
   withheld?: true;
-  /** Set if this entry announces that another one has changed. */
-  change?: { type: "updated" | "recalled" | "deleted"; target: bigint };
+  /** Set if the message disappears so long after `time`, by its own TTL or the timer at its send. */
+  ttlMs?: number;
+  /** Set if this entry announces that another one has changed. `expired` marks a deletion by its `ttlMs`. */
+  change?: { type: "updated" | "recalled" | "deleted"; target: bigint; expired?: true };
 }
 
 /** What a read covers of one timeline. */
@@ -67,7 +69,8 @@ export function decodeEntry<M>(timeline: Timeline, entry: wire.Entry): Entry<M> 
     revision: entry.revision,
     recalled: entry.recalled,
     ...(entry.withheld && { withheld: true }),
-    ...(type && { change: { type, target: entry.targetSequenceId } }),
+    ...(entry.ttlMs > 0n && { ttlMs: Number(entry.ttlMs) }),
+    ...(type && { change: { type, target: entry.targetSequenceId, ...(entry.targetExpired && { expired: true }) } }),
   };
 }
 

@@ -4,17 +4,30 @@ import { decodeEntry, type Entry } from "../data/entries.js";
 import { decodeTime } from "../data/scalars.js";
 import { decodeTimeline, encodeUser } from "../data/timelines.js";
 import type { Fields } from "../data/values.js";
+import { ofOlderNode } from "../errors.js";
 import * as wire from "../gen/tideline/v1/inbox_pb.js";
 import { decodePosition, encodePosition } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
+import { applyPatch } from "./patches.js";
+import { decodeStateEvent, type StateEvent } from "./state-events.js";
 
 export interface DeviceOptions extends Pick<CallOptions, "signal" | "traceparent"> {
   /** Of the last page that the device has stored. A new device has none. */
   position?: string | null;
   /** Without a position: skips what was sent before. */
   fromNow?: boolean;
-  /** Events in a page: by default 100, at most 1,000. */
+  /** Events in a page: at most 1,000. By default 100, or 1,000 with `recent`. */
   pageSize?: number;
+}
+
+export interface StateOptions extends DeviceOptions {
+  /** Also brings the user's list, and all that is removed. Any position will do. Needs cluster version 0.6. */
+  state: true;
+  /**
+   * For a quick first screen, 0 to 1,000. A device that is new or far behind gets the newest conversations first, each
+   * with at most so many messages.
+   */
+  recent?: number;
 }
 
 export interface DeviceEvent<M = Fields> {
@@ -31,7 +44,7 @@ export interface DeviceEvent<M = Fields> {
   conversation: string | undefined;
   id: bigint;
   entry: Entry<M> | undefined;
-  /** When the device should remove the message, by the conversation's TTL. */
+  /** When the device should remove the message, by its own TTL or the conversation's. */
   expires: Date | undefined;
 }
 
@@ -41,6 +54,10 @@ export interface DevicePage<M = Fields> {
   position: string;
   /** Whether the device has yet to catch up, even if there are no events. */
   hasMore: boolean;
+}
+
+export interface StatePage<M = Fields> extends Omit<DevicePage<M>, "events"> {
+  events: (DeviceEvent<M> | StateEvent<M>)[];
 }
 
 const { method } = wire.InboxService;
@@ -56,29 +73,43 @@ const KINDS: Partial<Record<wire.DeviceEventKind, DeviceEvent["kind"]>> = {
 export async function sync<M>(
   { caller, store }: Target,
   user: string,
-  options: DeviceOptions & CallOptions,
-): Promise<DevicePage<M>> {
-  return decodePage(user, await caller.call("read", method.syncInbox, encode(store, user, options), options));
+  options: Partial<StateOptions> & CallOptions,
+): Promise<StatePage<M>> {
+  const request = encode(store, user, options);
+  return advance(user, request, await caller.call("read", method.syncInbox, request, options));
 }
 
 export async function* tail<M>(
   { caller, store }: Target,
   user: string,
-  options: DeviceOptions,
-): AsyncGenerator<DevicePage<M>, void> {
+  options: Partial<StateOptions>,
+): AsyncGenerator<StatePage<M>, void> {
   const request = encode(store, user, options);
   for await (const reply of caller.follow(method.tailInbox, () => request, timing({}).silenceMs, options)) {
-    request.position = reply.position;
-    yield decodePage(user, reply);
+    yield advance(user, request, reply);
   }
 }
 
-function encode(store: string, user: string, { position, fromNow, pageSize }: DeviceOptions) {
-  return { store, user: encodeUser(user), position: encodePosition(position), fromNow, limit: pageSize };
+function encode(store: string, user: string, { position, fromNow, pageSize, state, recent }: Partial<StateOptions>) {
+  return {
+    store,
+    user: encodeUser(user),
+    position: encodePosition(position),
+    fromNow,
+    limit: pageSize,
+    positionPatches: true,
+    // A shared object of options may have a `state` of another meaning, such as that of `inboxSync`.
+    withState: state === true,
+    recent,
+  };
 }
 
-function decodePage<M>(user: string, { events, position, hasMore }: wire.SyncInboxResponse): DevicePage<M> {
-  return { events: events.map((event) => decodeEvent<M>(user, event)), position: decodePosition(position), hasMore };
+/** Moves the request's position past the reply. An older node sends whole positions. */
+function advance<M>(user: string, request: ReturnType<typeof encode>, reply: wire.SyncInboxResponse): StatePage<M> {
+  if (request.withState && !reply.withState) throw ofOlderNode("the option state", undefined, "0.6");
+  request.position = reply.position.length > 0 ? reply.position : applyPatch(request.position, reply.positionPatch);
+  const events = reply.events.map((event) => decodeStateEvent<M>(event) ?? decodeEvent<M>(user, event));
+  return { events, position: decodePosition(request.position), hasMore: reply.hasMore };
 }
 
 function decodeEvent<M>(user: string, event: wire.DeviceEvent): DeviceEvent<M> {

@@ -62,6 +62,8 @@ export interface ConversationInfo {
   large: boolean;
   /** 0 for none. */
   ttlMs: number;
+  /** Set while the conversation has a timer. */
+  timerMs?: number;
 }
 
 const { method } = MemberService;
@@ -163,8 +165,13 @@ export async function describe(
   options: CallOptions,
 ): Promise<ConversationInfo> {
   const request = { store, timeline: encodeTimeline(conversation), limit: 1 };
-  const { memberCount, large, ttlMs } = await caller.call("read", method.listMembers, request, options);
-  return { memberCount: Number(memberCount), large, ttlMs: Number(ttlMs) };
+  const { memberCount, large, ttlMs, timerMs } = await caller.call("read", method.listMembers, request, options);
+  return {
+    memberCount: Number(memberCount),
+    large,
+    ttlMs: Number(ttlMs),
+    ...(timerMs > 0n && { timerMs: Number(timerMs) }),
+  };
 }
 
 export async function setTtl(
@@ -176,4 +183,14 @@ export async function setTtl(
   const { removeOlder } = options;
   const request = { store, timeline: encodeTimeline(conversation), ttlMs: encodeInt64(ttlMs, "ttlMs"), removeOlder };
   await caller.call("repeatable", method.setConversationTtl, request, options);
+}
+
+export async function setTimer(
+  { caller, store }: Target,
+  conversation: string,
+  timerMs: number,
+  options: CallOptions,
+): Promise<void> {
+  const request = { store, timeline: encodeTimeline(conversation), timerMs: encodeInt64(timerMs, "timerMs") };
+  await caller.call("repeatable", method.setMessageTimer, request, options);
 }

@@ -23,6 +23,9 @@ import * as users from "./users.js";
 
 type EditOptions = Omit<UpdateOptions, "announce">;
 
+/** For a first overload, so that options of the type `any` do not choose the one with state. */
+type WithoutState = devices.DeviceOptions & { state?: false };
+
 const REACTION_PREFIX = "reaction:";
 
 /**
@@ -109,6 +112,11 @@ export class Messenger<M extends object = Fields> {
     return members.setTtl(this.#target, conversation, ttlMs, options);
   }
 
+  /** Later messages disappear at this age; 0 switches it off. Earlier ones keep theirs. Needs cluster version 0.6. */
+  async setTimer(conversation: string, timerMs: number, options: CallOptions = {}): Promise<void> {
+    return members.setTimer(this.#target, conversation, timerMs, options);
+  }
+
   /** The message gets the field "sender". Once this resolves, the cluster delivers it. May fail with NOT_A_MEMBER. */
   async send(
     conversation: string,
@@ -166,8 +174,26 @@ export class Messenger<M extends object = Fields> {
     return this.store.cursors.commit(conversation, user, id, options);
   }
 
+  /** Deletes up to 1,000 messages for this user alone. Needs cluster version 0.6, as the next two do. */
+  async hide(conversation: string, user: string, ids: readonly Int64[], options: CallOptions = {}): Promise<void> {
+    return users.hide(this.#target, conversation, user, { ids }, options);
+  }
+
+  /** Hides all messages through this id. */
+  async clear(conversation: string, user: string, throughId: Int64, options: CallOptions = {}): Promise<void> {
+    return users.hide(this.#target, conversation, user, { through: throughId }, options);
+  }
+
+  /** Makes a former member a stranger, who has nothing of the conversation. CONDITION_FAILED for a present one. */
+  async forget(conversation: string, user: string, options: CallOptions = {}): Promise<void> {
+    return users.forget(this.#target, conversation, user, options);
+  }
+
   /** What is new for a device. Call again with the page's position while it `hasMore`. */
-  async sync(user: string, options: devices.DeviceOptions & CallOptions = {}): Promise<devices.DevicePage<M>> {
+  sync(user: string, options: WithoutState & CallOptions): Promise<devices.DevicePage<M>>;
+  sync(user: string, options: devices.StateOptions & CallOptions): Promise<devices.StatePage<M>>;
+  sync(user: string, options?: devices.DeviceOptions & CallOptions): Promise<devices.DevicePage<M>>;
+  async sync(user: string, options: devices.DeviceOptions & CallOptions = {}): Promise<devices.StatePage<M>> {
     checkOptions(options, names.DEVICE_SYNC);
     return devices.sync<M>(this.#target, user, options);
   }
@@ -176,7 +202,10 @@ export class Messenger<M extends object = Fields> {
    * The pages of `sync` as they come, with an empty one once it has caught up and then every 15 seconds. It opens at
    * the first read, and resumes on any node. Leave the loop, or close the client, to end it.
    */
-  tail(user: string, options: devices.DeviceOptions = {}): AsyncGenerator<devices.DevicePage<M>, void> {
+  tail(user: string, options: WithoutState): AsyncGenerator<devices.DevicePage<M>, void>;
+  tail(user: string, options: devices.StateOptions): AsyncGenerator<devices.StatePage<M>, void>;
+  tail(user: string, options?: devices.DeviceOptions): AsyncGenerator<devices.DevicePage<M>, void>;
+  tail(user: string, options: devices.DeviceOptions = {}): AsyncGenerator<devices.StatePage<M>, void> {
     checkOptions(options, names.DEVICE_SYNC);
     return interruptible(options.signal, (signal) => devices.tail<M>(this.#target, user, { ...options, signal }));
   }
@@ -188,13 +217,13 @@ export class Messenger<M extends object = Fields> {
   }
 
   /** The conversations that the user is or was in, newest first. */
-  conversations(user: string, options: users.MembershipFilter & PageOptions = {}): Pages<Conversation<M>> {
+  conversations(user: string, options: users.UserListOptions & PageOptions = {}): Pages<Conversation<M>> {
     checkOptions(options, names.FILTERED);
     return users.conversations<M>(this.#target, user, options);
   }
 
   /** The number for a badge. The user's own messages are not unread. */
-  async unread(user: string, options: users.MembershipFilter & CallOptions = {}): Promise<users.UnreadTotal> {
+  async unread(user: string, options: users.UserListOptions & CallOptions = {}): Promise<users.UnreadTotal> {
     checkOptions(options, names.FILTERED);
     return users.unread(this.#target, user, options);
   }

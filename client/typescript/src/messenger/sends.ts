@@ -1,7 +1,7 @@
 // Appends whose sender must be a member, and their delivery.
 import { type Appended, type AppendOptions, decodeAppended } from "../calls/appends.js";
 import type { Target } from "../calls/target.js";
-import { encodeInt64, type Int64 } from "../data/scalars.js";
+import { encodeInt64, encodeOptionalInt64, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { encodeMessage } from "../data/values.js";
 import { hasReason, ofOlderNode, TidelineError } from "../errors.js";
@@ -14,6 +14,8 @@ import { attemptTimes, withKey } from "../rpc/keys.js";
 export interface SendOptions extends CallOptions, Pick<AppendOptions, "key"> {
   /** Also waits until the inboxes have the message, with a timeout of its own. See `waitError`. */
   wait?: boolean;
+  /** The message disappears at this age, or by a shorter timer. At least 1,000; needs cluster version 0.6. */
+  ttlMs?: number;
 }
 
 export interface Sent extends Appended {
@@ -59,14 +61,17 @@ function append(
 ) {
   return withKey(options.key, "message_key", async (messageKey) => {
     const memberMessage = { message: encodeMessage(message, "message"), sender: encodeUser(sender, "sender") };
-    const request = { store, timeline: encodeTimeline(conversation), memberMessage, messageKey };
+    const ttlMs = encodeOptionalInt64(options.ttlMs, "ttlMs");
+    const content = ttlMs === undefined ? { memberMessage } : { expiringMessage: { memberMessage, ttlMs } };
+    const request = { store, timeline: encodeTimeline(conversation), ...content, messageKey };
     const times = attemptTimes();
     const work = (attempt: Attempt) => attempt.send(TimelineService.method.append, { ...request, ...times() });
     try {
       return decodeAppended(await caller.retry("repeatable", options, work));
     } catch (error) {
       // An older node discards a member's message, and misses the plain one.
-      throw hasReason(error, "REQUIRED") && error.field === "message" ? ofOlderNode("a send", error) : error;
+      if (!hasReason(error, "REQUIRED") || error.field !== "message") throw error;
+      throw ttlMs === undefined ? ofOlderNode("a send", error) : ofOlderNode("a send with ttlMs", error, "0.6");
     }
   });
 }

@@ -2,7 +2,7 @@ import { type Conversation, conversationPage } from "../calls/conversations.js";
 import type { Target } from "../calls/target.js";
 import { decodeEntry, type Entry } from "../data/entries.js";
 import type { Filter } from "../data/filters.js";
-import { decodeTime, encodeOptionalInt64, type Int64 } from "../data/scalars.js";
+import { decodeTime, encodeInt64, encodeOptionalInt64, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { promised, unless } from "../errors.js";
 import type { EraseResponse } from "../gen/tideline/v1/erasure_pb.js";
@@ -19,6 +19,11 @@ export interface HistoryOptions extends PageOptions {
 export interface MembershipFilter {
   /** Only conversations whose membership record matches, such as those without the field "muted". */
   where?: Filter;
+}
+
+export interface UserListOptions extends MembershipFilter {
+  /** Lets the answer lack what is not yet delivered. It then costs by its size, not by the user's conversations. */
+  asDelivered?: boolean;
 }
 
 export interface UnreadTotal {
@@ -68,9 +73,9 @@ export function history<M>(
 export function conversations<M>(
   { caller, store }: Target,
   user: string,
-  options: MembershipFilter & PageOptions,
+  options: UserListOptions & PageOptions,
 ): Pages<Conversation<M>> {
-  const request = { store, user: encodeUser(user), membershipFilter: options.where, limit: options.pageSize ?? 1000 };
+  const request = { store, ...encodeSelection(user, options), limit: options.pageSize ?? 1000 };
   return new Pages(async (token) => {
     const page = { ...request, pageToken: encodePageToken(token) };
     return conversationPage<M>(caller, options, (rest) =>
@@ -82,11 +87,42 @@ export function conversations<M>(
 export async function unread(
   { caller, store }: Target,
   user: string,
-  options: MembershipFilter & CallOptions,
+  options: UserListOptions & CallOptions,
 ): Promise<UnreadTotal> {
-  const request = { store, user: encodeUser(user), membershipFilter: options.where };
+  const request = { store, ...encodeSelection(user, options) };
   const reply = await caller.call("read", method.totalUnread, request, options);
   return { messages: Number(reply.messages), conversations: reply.conversations, capped: reply.capped };
+}
+
+function encodeSelection(user: string, { where, asDelivered }: UserListOptions) {
+  return { user: encodeUser(user), membershipFilter: where, asDelivered };
+}
+
+export async function hide(
+  { caller, store }: Target,
+  conversation: string,
+  user: string,
+  { ids = [], through }: { ids?: readonly Int64[]; through?: Int64 },
+  options: CallOptions,
+): Promise<void> {
+  const request = {
+    store,
+    user: encodeUser(user),
+    timeline: encodeTimeline(conversation),
+    sequenceIds: Array.from(ids, (id, index) => encodeInt64(id, `sequence_ids[${index}]`)),
+    throughSequenceId: encodeOptionalInt64(through, "through_sequence_id"),
+  };
+  await caller.call("repeatable", method.hideMessages, request, options);
+}
+
+export async function forget(
+  { caller, store }: Target,
+  conversation: string,
+  user: string,
+  options: CallOptions,
+): Promise<void> {
+  const request = { store, user: encodeUser(user), timeline: encodeTimeline(conversation) };
+  await caller.call("repeatable", method.forgetConversation, request, options);
 }
 
 export function erase({ caller, store }: Target, user: string, options: EraseUserOptions): Promise<ErasureReport> {

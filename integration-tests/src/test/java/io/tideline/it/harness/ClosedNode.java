@@ -57,6 +57,15 @@ public final class ClosedNode implements AutoCloseable {
     return node.server().info().address().grpcAddress();
   }
 
+  /** Lets the end user ana use the messenger "im". Returns what a client's tests need for that. */
+  public Map<String, String> admitEndUser() {
+    tideline("issuer create app --preset im --dir ./");
+    return Map.of(
+        "TIDELINE_SECURED_ENDPOINT", endpoint(),
+        "TIDELINE_SECURED_CERTS", directory.resolve("certs/accounts/admin").toString(),
+        "TIDELINE_USER_TOKEN", tideline("token sign ana --issuer-key ./app.1.pem"));
+  }
+
   /** As Prometheus reads them. */
   public String metrics() throws Exception {
     URI uri = URI.create("https://" + node.server().info().address().httpAddress() + "/metrics");

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from inspect import Parameter
 from pathlib import Path
 from types import ModuleType, UnionType
-from typing import Literal, TypeVar, Union, get_args, get_origin, get_type_hints
+from typing import Literal, TypeVar, Union, get_args, get_origin, get_overloads, get_type_hints
 
 import tideline
 
@@ -67,6 +67,10 @@ class Listing:
             self._add_function(path, member)
 
     def _add_function(self, path: str, function: Callable[..., object]) -> None:
+        for signature in get_overloads(function) or [function]:
+            self._add_signature(path, signature)
+
+    def _add_signature(self, path: str, function: Callable[..., object]) -> None:
         hints = get_type_hints(function)
         if not hints:  # The `__eq__` of a dataclass.
             self.lines.add(f"{path} exists")

@@ -1,6 +1,7 @@
 """These tests cover what the shared table of client behaviours cannot say.
 
 They need a node: PythonClientIT starts one, and names it in TIDELINE_ENDPOINT.
+It also starts a secured one, for the tests of end users.
 """
 
 import os

@@ -35,7 +35,7 @@ from tideline._nodes import Tls
 from tideline._sync.change_stream import ChangeStream
 from tideline._sync.change_worker import ChangeWorker
 from tideline._sync.client import Client
-from tideline._sync.devices import DeviceTail
+from tideline._sync.devices import DeviceTail, StateTail
 from tideline._sync.inbox import InboxSync
 from tideline._sync.messenger import Messenger
 from tideline._sync.pages import Listing, Scan
@@ -82,6 +82,7 @@ __all__ = [
     "Removed",
     "Scan",
     "SetIfAbsent",
+    "StateTail",
     "Store",
     "Synced",
     "Tail",

@@ -143,10 +143,10 @@ def invalid(reason: str, field: str, value: object, limit: str) -> InvalidReques
     return error
 
 
-def older_node(what: str) -> TidelineError:
-    """For a request that a node before 0.5 has not understood."""
-    error = TidelineError(f"{what} needs cluster version 0.5; upgrade and finalize")
-    error.reason, error.status, error.limit = "FEATURE_NOT_ACTIVE", "FAILED_PRECONDITION", "0.5"
+def older_node(what: str, version: str = "0.5") -> TidelineError:
+    """For a request that a node before this version has not understood."""
+    error = TidelineError(f"{what} needs cluster version {version}; upgrade and finalize")
+    error.reason, error.status, error.limit = "FEATURE_NOT_ACTIVE", "FAILED_PRECONDITION", version
     return error
 
 

@@ -1,7 +1,7 @@
 """What calls return. All times are in UTC."""
 
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any, Generic, Literal, TypeVar
 
 from tideline._errors import TidelineError
@@ -25,6 +25,10 @@ class Entry:
     target_id: int | None = None
     withheld: bool = field(default=False, kw_only=True, repr=False)
     """Whether the message is left out, because it was edited after the reading user had left."""
+    ttl: timedelta | None = field(default=None, kw_only=True, repr=False)
+    """The message disappears so long after `time`, by its own TTL or the timer at its send."""
+    target_expired: bool = field(default=False, kw_only=True, repr=False)
+    """Whether the entry `target_id` was deleted by its `ttl`."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,7 @@ from typing import Literal, TypeVar
 from tideline import _errors
 from tideline._errors import Kind, TidelineError
 from tideline._model import Appended, Conversation, Coverage, Cursor, Entry, Head, Hit, Meta, Synced
-from tideline._values import TimelineId, decode_id, decode_message, decode_time
+from tideline._values import TimelineId, decode_id, decode_message, decode_retention, decode_time
 from tideline.v1 import conversation_pb2, cursor_pb2, meta_pb2, search_pb2, timeline_pb2, types_pb2
 
 T = TypeVar("T")
@@ -29,6 +29,8 @@ def entry(timeline: TimelineId, wire: types_pb2.Entry) -> Entry:
         change=_CHANGES.get(wire.change_type),
         target_id=wire.target_sequence_id if wire.kind == types_pb2.ENTRY_KIND_CHANGE else None,
         withheld=wire.withheld,
+        ttl=decode_retention(wire.ttl_ms),
+        target_expired=wire.target_expired,
     )
 
 

@@ -248,5 +248,9 @@ def encode_retention(duration: timedelta | None, field: str) -> int:
     return 0 if duration is None else duration // _MILLISECOND
 
 
+def decode_retention(milliseconds: int) -> timedelta | None:
+    return milliseconds * _MILLISECOND if milliseconds else None
+
+
 def decode_time(milliseconds: int) -> datetime:
     return _EPOCH + milliseconds * _MILLISECOND

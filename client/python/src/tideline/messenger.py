@@ -1,13 +1,14 @@
 """What the calls of a `Messenger` take and return."""
 
-from dataclasses import KW_ONLY, dataclass
+from dataclasses import KW_ONLY, dataclass, field
 from datetime import datetime, timedelta
 from typing import Any, Literal, TypeAlias
 
 from tideline._errors import TidelineError
-from tideline._model import Appended, Entry
+from tideline._model import Appended, Conversation, Entry
 
 DeviceEventKind: TypeAlias = Literal["message", "changed", "deleted", "rewound", "direct", "other"]
+StateEventKind: TypeAlias = Literal["state", "skipped", "gone", "list_started", "list_ended"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +56,7 @@ class ConversationInfo:
     large: bool
     """Whether devices read it directly, instead of copies in their inboxes."""
     ttl: timedelta | None
+    timer: timedelta | None = field(default=None, kw_only=True, repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,7 +76,7 @@ class DeviceEvent:
     id: int
     entry: Entry | None
     expires: datetime | None
-    """When the device should remove the message, by the conversation's TTL."""
+    """When the device should remove the message, by its own TTL or the conversation's."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,6 +86,49 @@ class DevicePage:
     """Store it together with the events. It never expires."""
     has_more: bool
     """Whether the device has yet to catch up, even if there are no events."""
+
+
+@dataclass(frozen=True, slots=True)
+class ConversationView:
+    """What a user has of a conversation, beside its messages."""
+
+    row: Conversation
+    """As in `conversations`. Until the next state, each new message that is not recalled becomes
+    its last one, and is unread unless the user has sent it."""
+    member: bool
+    """False once the user has left."""
+    removed: list[range]
+    """Drop the messages with these ids. A range can be huge, so test with `in`."""
+    ttl: timedelta | None
+    """Drop every message at this age, which is the conversation's or the store's TTL."""
+    timer: timedelta | None
+    sender_field: str
+
+
+@dataclass(frozen=True, slots=True)
+class StateEvent:
+    """Only a device that asks for `state` gets these. By its `kind`:
+
+    - state: `state` replaces what the device knows of the conversation. It may repeat.
+    - skipped: messages and changes through `id` were left out. Drop those, and use `history`.
+    - gone: drop the conversation with its messages.
+    - list_started: mark all conversations as unconfirmed, until each gets a state.
+    - list_ended: drop those that are still unconfirmed.
+    """
+
+    kind: StateEventKind
+    conversation: str | None
+    id: int
+    state: ConversationView | None
+
+
+@dataclass(frozen=True, slots=True)
+class StatePage:
+    """As `DevicePage`, for a device that asks for `state`."""
+
+    events: list[DeviceEvent | StateEvent]
+    position: bytes
+    has_more: bool
 
 
 @dataclass(frozen=True, slots=True)

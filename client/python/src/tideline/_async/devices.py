@@ -1,40 +1,35 @@
 """What is new for one device of a user, once or as a stream."""
 
 from collections.abc import Iterable
+from typing import Literal, TypeVar, overload
 
 from google.protobuf.message import Message
 
-from tideline import _replies
 from tideline._async.caller import Caller
 from tideline._async.calls import StoreCalls
 from tideline._async.tails import _Stream
-from tideline._values import Name, decode_id, decode_time, encode_user
-from tideline.messenger import DeviceEvent, DeviceEventKind, DevicePage
+from tideline._device_pages import device_page, state_page
+from tideline._values import Name, encode_user
+from tideline.messenger import DevicePage, StatePage
 from tideline.v1 import inbox_pb2 as wire
 
-_KINDS: dict[int, DeviceEventKind] = {
-    wire.DEVICE_EVENT_KIND_MESSAGE: "message",
-    wire.DEVICE_EVENT_KIND_CHANGED: "changed",
-    wire.DEVICE_EVENT_KIND_DELETED: "deleted",
-    wire.DEVICE_EVENT_KIND_REWOUND: "rewound",
-    wire.DEVICE_EVENT_KIND_DIRECT: "direct",
-}
+AnyPage = TypeVar("AnyPage", bound=DevicePage | StatePage)
 
 
-class DeviceTail(_Stream[DevicePage]):
-    """Yields a device's pages, with an empty one once it has caught up and every 15 seconds."""
+class _PageStream(_Stream[AnyPage]):
+    """Its request has the position of the last page handed out, which the next reply patches."""
 
     def __init__(self, caller: Caller, request: wire.SyncInboxRequest) -> None:
         super().__init__(caller)
         self._wire = request
 
-    async def __anext__(self) -> DevicePage:
+    async def _next_page(self) -> AnyPage:
         page = await self._next_event()
         if page is None:
             raise StopAsyncIteration
         return page
 
-    async def _next_event(self) -> DevicePage | None:
+    async def _next_event(self) -> AnyPage | None:
         page = await super()._next_event()
         if page is not None:
             self._wire.position = page.position
@@ -43,11 +38,29 @@ class DeviceTail(_Stream[DevicePage]):
     def _request(self) -> Message:
         return self._wire
 
+
+class DeviceTail(_PageStream[DevicePage]):
+    """Yields a device's pages, with an empty one once it has caught up and every 15 seconds."""
+
+    async def __anext__(self) -> DevicePage:
+        return await self._next_page()
+
     def _decode(self, reply: bytes) -> Iterable[DevicePage]:
-        return [_page(self._wire.user.string_value, wire.SyncInboxResponse.FromString(reply))]
+        return [device_page(self._wire, wire.SyncInboxResponse.FromString(reply))]
+
+
+class StateTail(_PageStream[StatePage]):
+    """As `DeviceTail`, for a device that asks for `state`."""
+
+    async def __anext__(self) -> StatePage:
+        return await self._next_page()
+
+    def _decode(self, reply: bytes) -> Iterable[StatePage]:
+        return [state_page(self._wire, wire.SyncInboxResponse.FromString(reply))]
 
 
 class Devices(StoreCalls):
+    @overload
     async def sync(
         self,
         user: Name,
@@ -55,16 +68,44 @@ class Devices(StoreCalls):
         *,
         from_now: bool = False,
         page_size: int = 100,
-    ) -> DevicePage:
+        state: Literal[False] = False,
+    ) -> DevicePage: ...
+
+    @overload
+    async def sync(
+        self,
+        user: Name,
+        position: bytes | None = None,
+        *,
+        from_now: bool = False,
+        page_size: int | None = None,
+        state: Literal[True],
+        recent: int | None = None,
+    ) -> StatePage: ...
+
+    async def sync(
+        self,
+        user: Name,
+        position: bytes | None = None,
+        *,
+        from_now: bool = False,
+        page_size: int | None = None,
+        state: bool = False,
+        recent: int | None = None,
+    ) -> DevicePage | StatePage:
         """What is new for a device. Call again with the page's position while it `has_more`.
 
         A new device has no position. It begins with the user's first message, or `from_now`.
-        """
-        request = self._request(user, position, from_now, page_size)
-        return _page(
-            request.user.string_value, await self._caller.call(request, wire.SyncInboxResponse)
-        )
 
+        `state` adds the events of `StateEvent`, from any position, and needs cluster version 0.6.
+        With `recent`, a device that is new or far behind gets the newest conversations first, each
+        with at most so many messages. A page then has up to 1,000 events by default, and else 100.
+        """
+        request = self._request(user, position, from_now, page_size, state, recent)
+        reply = await self._caller.call(request, wire.SyncInboxResponse)
+        return state_page(request, reply) if state else device_page(request, reply)
+
+    @overload
     def tail(
         self,
         user: Name,
@@ -72,12 +113,43 @@ class Devices(StoreCalls):
         *,
         from_now: bool = False,
         page_size: int = 100,
-    ) -> DeviceTail:
+        state: Literal[False] = False,
+    ) -> DeviceTail: ...
+
+    @overload
+    def tail(
+        self,
+        user: Name,
+        position: bytes | None = None,
+        *,
+        from_now: bool = False,
+        page_size: int | None = None,
+        state: Literal[True],
+        recent: int | None = None,
+    ) -> StateTail: ...
+
+    def tail(
+        self,
+        user: Name,
+        position: bytes | None = None,
+        *,
+        from_now: bool = False,
+        page_size: int | None = None,
+        state: bool = False,
+        recent: int | None = None,
+    ) -> DeviceTail | StateTail:
         """The pages of `sync` as they come. It opens at the first read, and resumes on any node."""
-        return DeviceTail(self._caller, self._request(user, position, from_now, page_size))
+        request = self._request(user, position, from_now, page_size, state, recent)
+        return StateTail(self._caller, request) if state else DeviceTail(self._caller, request)
 
     def _request(
-        self, user: Name, position: bytes | None, from_now: bool, limit: int
+        self,
+        user: Name,
+        position: bytes | None,
+        from_now: bool,
+        limit: int | None,
+        state: bool,
+        recent: int | None,
     ) -> wire.SyncInboxRequest:
         return wire.SyncInboxRequest(
             store=self._store,
@@ -85,20 +157,7 @@ class Devices(StoreCalls):
             position=position,
             from_now=from_now,
             limit=limit,
+            with_state=state,
+            recent=recent,
+            position_patches=True,
         )
-
-
-def _page(user: str, reply: wire.SyncInboxResponse) -> DevicePage:
-    return DevicePage([_event(user, each) for each in reply.events], reply.position, reply.has_more)
-
-
-def _event(user: str, event: wire.DeviceEvent) -> DeviceEvent:
-    is_direct = not event.HasField("conversation")
-    timeline = user if is_direct else decode_id(event.conversation)
-    return DeviceEvent(
-        kind=_KINDS.get(event.kind, "other"),
-        conversation=None if is_direct else str(timeline),
-        id=event.sequence_id,
-        entry=_replies.entry(timeline, event.entry) if event.HasField("entry") else None,
-        expires=decode_time(event.expire_time_ms) if event.expire_time_ms else None,
-    )

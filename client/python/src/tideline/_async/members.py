@@ -12,6 +12,7 @@ from tideline._filters import Where, encode_filter
 from tideline._values import (
     Name,
     decode_message,
+    decode_retention,
     encode_id,
     encode_message,
     encode_retention,
@@ -164,8 +165,8 @@ class Members(StoreCalls):
             store=self._store, timeline=encode_id(conversation), limit=1
         )
         reply = await self._caller.call(request, wire.ListMembersResponse)
-        ttl = timedelta(milliseconds=reply.ttl_ms) or None
-        return ConversationInfo(reply.member_count, reply.large, ttl)
+        ttl, timer = decode_retention(reply.ttl_ms), decode_retention(reply.timer_ms)
+        return ConversationInfo(reply.member_count, reply.large, ttl, timer=timer)
 
     async def set_ttl(
         self, conversation: Name, ttl: timedelta | None, *, remove_older: bool = False
@@ -178,6 +179,18 @@ class Members(StoreCalls):
             remove_older=remove_older,
         )
         await self._caller.call(request, wire.SetConversationTtlResponse, Kind.REPEATABLE)
+
+    async def set_timer(self, conversation: Name, timer: timedelta | None) -> None:
+        """Later messages disappear at this age. Earlier ones keep theirs, also after None.
+
+        Needs cluster version 0.6.
+        """
+        request = wire.SetMessageTimerRequest(
+            store=self._store,
+            timeline=encode_id(conversation),
+            timer_ms=encode_retention(timer, "timer"),
+        )
+        await self._caller.call(request, wire.SetMessageTimerResponse, Kind.REPEATABLE)
 
 
 def _decode_member(member: wire.RosterMember) -> RosterMember:

@@ -8,7 +8,15 @@ from tideline import _errors
 from tideline._async.appends import _timed, key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._errors import InvalidRequestError, Kind, TidelineError
-from tideline._values import Name, decode_time, encode_id, encode_text, fill_id, fill_message
+from tideline._values import (
+    Name,
+    decode_time,
+    encode_id,
+    encode_retention,
+    encode_text,
+    fill_id,
+    fill_message,
+)
 from tideline.messenger import PartitionBacklog, Sent
 from tideline.v1 import members_pb2 as wire
 from tideline.v1.timeline_pb2 import AppendRequest, AppendResponse
@@ -23,16 +31,23 @@ class Sends(StoreCalls):
         *,
         key: Name | None = None,
         wait: bool = False,
+        ttl: timedelta | None = None,
     ) -> Sent:
         """Sends a message, which gets the field "sender". A stranger gets NOT_A_MEMBER.
 
         Once this returns, the cluster delivers it. `wait` also waits for that, with a timeout of
         its own; see `Sent.wait_error`.
+
+        The message disappears after `ttl`, or a shorter timer. That needs cluster version 0.6.
         """
         request = AppendRequest(store=self._store, message_key=key_or_new(key))
         fill_id(request.timeline, conversation)
-        fill_message(request.member_message.message, message)
-        request.member_message.sender.string_value = encode_text(sender, "sender")
+        content = request.member_message
+        if ttl is not None:
+            request.expiring_message.ttl_ms = encode_retention(ttl, "ttl")
+            content = request.expiring_message.member_message
+        fill_message(content.message, message)
+        content.sender.string_value = encode_text(sender, "sender")
         sent = await self._append(request)
         if wait:
             try:
@@ -53,7 +68,10 @@ class Sends(StoreCalls):
             # An older node discards a member's message, and misses the plain one.
             if (error.reason, error.field) != ("REQUIRED", "message"):
                 raise
-            inactive = _errors.older_node("a send")
+            if request.HasField("expiring_message"):
+                inactive = _errors.older_node("a send with a ttl", "0.6")
+            else:
+                inactive = _errors.older_node("a send")
             inactive.outcome_unknown, inactive.key = error.outcome_unknown, error.key
             raise inactive from error
         return Sent(reply.sequence_id, decode_time(reply.append_time_ms), reply.duplicate)

@@ -1,6 +1,6 @@
 """What one user of a messenger sees, and that user's erasure."""
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterable
 
 from tideline import _replies
 from tideline._async.appends import key_or_new
@@ -45,9 +45,18 @@ class Users(StoreCalls):
             request.before_sequence_id = reply.next_before_sequence_id
 
     def conversations(
-        self, user: Name, *, where: Where | None = None, page_size: int = PAGE_SIZE_MAX
+        self,
+        user: Name,
+        *,
+        where: Where | None = None,
+        page_size: int = PAGE_SIZE_MAX,
+        as_delivered: bool = False,
     ) -> Listing[Conversation]:
-        """Those that the user is or was in, newest first. `where` tests the membership record."""
+        """Those that the user is or was in, newest first. `where` tests the membership record.
+
+        `as_delivered` lets the answer lack what is not yet delivered. It then costs by its size,
+        not by the user's conversations.
+        """
         return ConversationListing(
             self._caller,
             lambda token: wire.ListUserConversationsRequest(
@@ -56,16 +65,50 @@ class Users(StoreCalls):
                 membership_filter=encode_filter(where),
                 limit=page_size,
                 page_token=token,
+                as_delivered=as_delivered,
             ),
         )
 
-    async def unread(self, user: Name, *, where: Where | None = None) -> UnreadTotal:
-        """The number for a badge, without own messages. `where` tests the membership record."""
+    async def unread(
+        self, user: Name, *, where: Where | None = None, as_delivered: bool = False
+    ) -> UnreadTotal:
+        """The number for a badge, without own messages. The options are as in `conversations`."""
         request = wire.TotalUnreadRequest(
-            store=self._store, user=encode_user(user), membership_filter=encode_filter(where)
+            store=self._store,
+            user=encode_user(user),
+            membership_filter=encode_filter(where),
+            as_delivered=as_delivered,
         )
         reply = await self._caller.call(request, wire.TotalUnreadResponse)
         return UnreadTotal(reply.messages, reply.conversations, reply.capped)
+
+    async def hide(self, conversation: Name, user: Name, ids: Iterable[int]) -> None:
+        """Deletes up to 1,000 messages for this user alone.
+
+        Needs cluster version 0.6, as `clear` and `forget` do.
+        """
+        await self._hide(conversation, user, ids, 0)
+
+    async def clear(self, conversation: Name, user: Name, through_id: int) -> None:
+        """Hides all messages through this id."""
+        await self._hide(conversation, user, (), through_id)
+
+    async def _hide(self, conversation: Name, user: Name, ids: Iterable[int], through: int) -> None:
+        request = wire.HideMessagesRequest(
+            store=self._store,
+            user=encode_user(user),
+            timeline=encode_id(conversation),
+            sequence_ids=ids,
+            through_sequence_id=through,
+        )
+        await self._caller.call(request, wire.HideMessagesResponse, Kind.REPEATABLE)
+
+    async def forget(self, conversation: Name, user: Name) -> None:
+        """Makes a former member a stranger. A present one gets CONDITION_FAILED."""
+        request = wire.ForgetConversationRequest(
+            store=self._store, user=encode_user(user), timeline=encode_id(conversation)
+        )
+        await self._caller.call(request, wire.ForgetConversationResponse, Kind.REPEATABLE)
 
     async def erase_user(
         self, user: Name, *, with_messages: bool = False, key: Name | None = None

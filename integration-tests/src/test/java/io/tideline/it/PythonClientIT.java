@@ -9,6 +9,7 @@ import io.tideline.server.node.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,11 +43,12 @@ class PythonClientIT {
   @TempDir Path directory;
 
   @Test
-  void theTestsOfThePackagePass() throws Exception {
-    try (TestCluster node = TestCluster.start(directory, 1)) {
-      passes(
-          "'%s' --ignore '%s'".formatted(PythonPackage.TESTS, DEPLOYED),
-          Map.of("TIDELINE_ENDPOINT", node.grpcAddress(0)));
+  void theTestsOfThePackagePass(@TempDir Path ofSecured) throws Exception {
+    try (TestCluster node = TestCluster.start(directory, 1);
+        ClosedNode secured = new ClosedNode(ofSecured, InstantSource.system())) {
+      Map<String, String> environment = new HashMap<>(secured.admitEndUser());
+      environment.put("TIDELINE_ENDPOINT", node.grpcAddress(0));
+      passes("'%s' --ignore '%s'".formatted(PythonPackage.TESTS, DEPLOYED), environment);
     }
   }
 

@@ -27,7 +27,8 @@ function cut() {
   sockets.forEach((socket) => socket.destroy());
 }
 
-let browser, page;
+/** `other` is her second window. */
+let browser, page, other;
 const scriptErrors = [], tokensShown = new Set();
 
 before(async () => {
@@ -36,12 +37,17 @@ before(async () => {
     executablePath: CHROMIUM,
     args: ["--disable-gpu", "--disable-quic", `--ignore-certificate-errors-spki-list=${NODE_KEY_SHA256}`],
   });
-  page = await browser.newPage({ viewport: { width: 1000, height: 640 } });
+  page = await newWindow();
+});
+
+async function newWindow() {
+  const page = await browser.newPage({ viewport: { width: 1000, height: 640 } });
   page.setDefaultTimeout(60_000);
   page.on("pageerror", (error) => scriptErrors.push(error.stack));
   page.on("console", (line) => /Content Security Policy/.test(line.text()) && scriptErrors.push(line.text()));
   page.on("request", (request) => request.headers().authorization && tokensShown.add(request.headers().authorization));
-});
+  return page;
+}
 
 after(async () => {
   await browser?.close();
@@ -175,6 +181,14 @@ test("S13: her token opens her inbox, not his, and writes nothing", async () => 
   assert.deepEqual([await status("Scan", "ana"), await status("Scan", "bob"), await status("Append", "ana")], [200, 403, 403]);
 });
 
+test("her sync may be as long as the position of 100,000 conversations", async () => {
+  const status = await page.evaluate(async ([url, Authorization]) => {
+    const body = `{"store": "im_conversations"}`.padEnd(1_300_000);
+    return (await fetch(url, { method: "POST", headers: { "Content-Type": "application/json", Authorization }, body })).status;
+  }, [`https://localhost:${RELAY_PORT}/tideline.v1.InboxService/SyncInbox`, [...tokensShown].at(-1)]);
+  assert.equal(status, 200);
+});
+
 test("of a group she sees what came after she joined, and counts what is unread", async () => {
   await post("/open", { user: "carl", group: "team" });
   await sendAs("carl", "group:team", "before her time");
@@ -182,8 +196,10 @@ test("of a group she sees what came after she joined, and counts what is unread"
   const news = Array.from({ length: 52 }, (_, i) => `news ${i}`);
   for (const text of news) await sendAs("carl", "group:team", text);
   await page.getByText("52 new").waitFor();
-  await pictures();
+  await pictures(page, "chat");
 
+  await page.reload();
+  await page.getByText("52 new").waitFor();
   await page.getByRole("button", { name: "#team" }).press("Enter");
   await page.getByRole("button", { name: "Earlier messages" }).press("Enter");
   await shown("ana joined");
@@ -204,6 +220,105 @@ test("she searches as she types, whatever she types, and only in what she may re
   await page.getByRole("button", { name: "#team" }).waitFor();
 });
 
+const TEAM = "group:team";
+const teamRow = (window) => window.locator(`[data-conversation="${TEAM}"]`);
+const message = (window, text) => window.locator("#messages li").filter({ hasText: text });
+const titled = (window, title) => window.locator(`//title[.="${title}"]`).waitFor({ state: "attached" });
+const GONE = { state: "detached" };
+
+/** In her first window. `answer` is for the dialog that it opens. */
+async function press(name, answer) {
+  if (answer !== undefined) page.once("dialog", (dialog) => dialog.accept(answer));
+  await page.getByRole("button", { name, exact: true }).click();
+}
+
+test("a second window follows her reading and muting, with one call", async () => {
+  await sendAs("carl", TEAM, "lunch?");
+  other = await newWindow();
+  const calls = [];
+  other.on("request", (request) => request.url().includes("/tideline.v1.") && calls.push(request.url().split("/").at(-1)));
+  await other.goto(`${SITE}/?user=ana`);
+  await teamRow(other).getByText("1 new").waitFor();
+  await titled(other, "(1) ana · Tideline chat");
+
+  await teamRow(page).press("Enter");
+  await teamRow(other).getByText("1 new").waitFor(GONE);
+  await press("Mute");
+  await teamRow(other).getByText("muted").waitFor();
+  await press("Mark unread");
+  await teamRow(other).getByText("1 new").waitFor();
+  assert.equal(await other.title(), "ana · Tideline chat");
+  assert.deepEqual(calls, ["TailInbox"]);
+});
+
+test("what she deletes or clears in one window leaves the other", async () => {
+  for (const window of [page, other]) await teamRow(window).press("Enter");
+  await message(other, "news 20").waitFor();
+  await message(page, "lunch?").getByRole("button", { name: "Delete for me" }).click();
+  await message(other, "lunch?").waitFor(GONE);
+  await teamRow(other).getByText("news 51").waitFor();
+
+  await press("Clear", "");
+  await other.locator("#messages li").first().waitFor(GONE);
+  assert.equal(await teamRow(other).locator(".preview").textContent(), "");
+});
+
+test("a new name, a new member and a timer reach it, and its own clock ends a message", async () => {
+  await press("Rename", "Hikers");
+  await other.getByRole("heading", { name: "Hikers" }).waitFor();
+  await press("Add member", "dora");
+  await sendAs("carl", TEAM, "this stays");
+  await message(other, "dora joined").waitFor();
+  await page.locator("#timer").selectOption("Timer: 1 day");
+  await other.locator("#timer :checked").getByText("1 day").waitFor({ state: "attached" });
+  await sendAs("dora", TEAM, "a secret");
+  await message(other, "a secret").getByText("disappears after 1 day").waitFor();
+  await pictures(other, "other");
+
+  await other.evaluate(() => {
+    const { now } = Date;
+    Date.now = () => now() + 2 * 86_400_000;
+  });
+  await message(other, "a secret").waitFor(GONE);
+  assert.equal(await message(other, "this stays").count(), 1);
+  assert.doesNotMatch(await teamRow(other).textContent(), /secret/);
+  await page.locator("#timer").selectOption("Timer: off");
+  await other.locator("#timer :checked").getByText("off").waitFor({ state: "attached" });
+});
+
+test("she is removed from the group, and forgets it", async () => {
+  const asCarl = (path, body) => post(path, { user: "carl", conversation: TEAM, ...body });
+  const any = { on: true, name: "Mine", member: "dora", timerMs: 0 };
+  for (const path of ["/mute", "/rename", "/add", "/remove", "/timer"]) {
+    assert.equal((await asCarl(path, { ...any, user: "eve" })).status, 400);
+  }
+  assert.equal((await asCarl("/add", { ...any, user: "bob", conversation: CHAT })).status, 400);
+
+  await press("Remove member", "dora");
+  await message(other, "dora left").waitFor();
+  await press("Leave");
+  await other.getByPlaceholder("You have left this group").waitFor();
+  assert.equal((await asCarl("/add", { member: "ana" })).status, 200);
+  await other.getByPlaceholder("Message").waitFor();
+  assert.equal((await asCarl("/remove", { member: "ana" })).status, 200);
+  await other.getByPlaceholder("You have left this group").waitFor();
+  await press("Forget", "");
+  await teamRow(other).waitFor(GONE);
+  assert.equal(await other.locator("#messages li").count(), 0);
+  assert.equal(await other.locator("#problem").textContent(), "");
+  await other.close();
+});
+
+test("she can chat while the cluster refuses state", async () => {
+  const json = { message: "not finalized", details: [{ debug: { reason: "ERROR_REASON_FEATURE_NOT_ACTIVE" } }] };
+  await page.route("**/TailInbox", (route) => route.fulfill({ status: 400, json }), { times: 1 });
+  await page.reload();
+  await page.locator(`[data-conversation="${CHAT}"]`).press("Enter");
+  await type("say as before");
+  await goesOn("say as before", "as before");
+  assert.ok(await page.locator("#mute").isHidden());
+});
+
 test("the server takes no calls of other sites, and no message of who is no member", async () => {
   const status = async (headers) => {
     const request = http.request(`${SITE}/token`, { method: "POST", headers }).end(`{"user": "ana"}`);
@@ -221,11 +336,11 @@ test("no script has failed, and no problem is shown", async () => {
 });
 
 /** For people to look at, if SCREENSHOTS names a directory. */
-async function pictures() {
+async function pictures(page, name) {
   if (!SCREENSHOTS) return;
   for (const [colorScheme, width] of [["dark", 360], ["light", 1000]]) {
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize({ width, height: 640 });
-    await page.screenshot({ path: `${SCREENSHOTS}/chat-${colorScheme}.png` });
+    await page.screenshot({ path: `${SCREENSHOTS}/${name}-${colorScheme}.png` });
   }
 }

@@ -42,7 +42,7 @@ class BrowserChatIT {
 
   private static final Path PROGRAM = Path.of("src", "test", "browser");
   private static final int NODE_JS_VERSION_MIN = 20;
-  private static final int TESTS_MIN = 13;
+  private static final int TESTS_MIN = 19;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String CHAT = "single:ana:bob";
 

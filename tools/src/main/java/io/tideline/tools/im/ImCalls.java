@@ -22,7 +22,10 @@ import java.util.UUID;
  */
 record ImCalls(Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl) {
 
-  static final List<String> PATHS = List.of("/token", "/open", "/send", "/react", "/search");
+  static final List<String> PATHS =
+      List.of(
+          "/token", "/open", "/send", "/react", "/search", "/mute", "/rename", "/timer", "/add",
+          "/remove", "/leave");
 
   /** About what fits beside a conversation. */
   private static final int HITS_MAX = 20;
@@ -43,8 +46,39 @@ record ImCalls(Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl) 
       case "/send" -> send(user, request);
       case "/react" -> react(user, request);
       case "/search" -> search(user, request);
-      default -> throw new IllegalStateException(path + " is none of " + PATHS);
+      case "/leave" -> leave(user, request);
+      default -> change(path, conversation(user, request), user, request);
     };
+  }
+
+  /** Any member may do these. The page learns the result from its stream. */
+  private ObjectNode change(String path, String conversation, String user, ObjectNode request) {
+    switch (path) {
+      case "/mute" -> im.mute(conversation, user, isOn(request));
+      case "/rename" -> im.rename(conversation, user, text(request, "name"));
+      case "/timer" ->
+          im.setTimer(
+              conversation,
+              user,
+              Duration.ofMillis(number(request, "timerMs", "a number of milliseconds")));
+      case "/add" -> im.join(requireGroup(conversation), text(request, "member"));
+      case "/remove" -> im.leave(requireGroup(conversation), text(request, "member"));
+      default -> throw new IllegalStateException(path + " is none of " + PATHS);
+    }
+    return Json.object();
+  }
+
+  /** It needs no membership, so that it can be repeated. */
+  private ObjectNode leave(String user, ObjectNode request) {
+    im.leave(requireGroup(text(request, "conversation")), user);
+    return Json.object();
+  }
+
+  private static String requireGroup(String conversation) {
+    if (conversation.startsWith("single:")) {
+      throw new IllegalArgumentException(conversation + " is no group, so its members are fixed");
+    }
+    return conversation;
   }
 
   private ObjectNode token(String user) {
@@ -67,19 +101,10 @@ record ImCalls(Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl) 
   }
 
   private ObjectNode react(String user, ObjectNode request) {
-    if (!request.path("id").isIntegralNumber() || !request.path("id").canConvertToLong()) {
-      throw new IllegalArgumentException("'id' must be the number of a message");
-    }
-    if (!request.path("on").isBoolean()) {
-      throw new IllegalArgumentException("'on' must be true or false");
-    }
+    long id = number(request, "id", "the number of a message");
+    boolean isOn = isOn(request);
     im.react(
-        conversation(user, request),
-        request.path("id").longValue(),
-        user,
-        text(request, "reaction"),
-        request.path("on").booleanValue(),
-        key(user, request));
+        conversation(user, request), id, user, text(request, "reaction"), isOn, key(user, request));
     return Json.object();
   }
 
@@ -116,6 +141,20 @@ record ImCalls(Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl) 
               span -> spans.addObject().put("text", span.text()).put("matched", span.matched()));
     }
     return reply;
+  }
+
+  private static long number(ObjectNode request, String field, String meaning) {
+    if (!request.path(field).isIntegralNumber() || !request.path(field).canConvertToLong()) {
+      throw new IllegalArgumentException("'" + field + "' must be " + meaning);
+    }
+    return request.path(field).longValue();
+  }
+
+  private static boolean isOn(ObjectNode request) {
+    if (!request.path("on").isBoolean()) {
+      throw new IllegalArgumentException("'on' must be true or false");
+    }
+    return request.path("on").booleanValue();
   }
 
   private static String text(ObjectNode request, String field) {

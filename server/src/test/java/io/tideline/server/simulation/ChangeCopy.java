@@ -78,6 +78,11 @@ final class ChangeCopy {
       }
       case CHANGE_EVENT_KIND_DELETED, CHANGE_EVENT_KIND_GONE -> copy.messages.remove(id);
       case CHANGE_EVENT_KIND_TRIMMED -> copy.messages.headMap(id, true).clear();
+      case CHANGE_EVENT_KIND_TIMELINE_DELETED -> {
+        copy.messages.headMap(id, true).clear();
+        copy.cursors.clear();
+        copy.title = "";
+      }
       case CHANGE_EVENT_KIND_META ->
           copy.title =
               event
@@ -107,6 +112,7 @@ final class ChangeCopy {
 
   /** Catches up, and compares the copy with the model. */
   void check(Simulation run) {
+    run.restIfNeeded();
     run.transcript.add("check the change stream");
     int limit = run.random.nextInt(1, 4);
     for (int pages = 1; !read(run, limit); pages++) {

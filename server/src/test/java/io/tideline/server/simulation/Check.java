@@ -1,5 +1,6 @@
 package io.tideline.server.simulation;
 
+import java.util.List;
 import java.util.function.BiConsumer;
 
 /** The reads of a user that must agree with the model. */
@@ -7,15 +8,24 @@ enum Check {
   HISTORY(When.ALWAYS, MessageChecks::history),
   SCAN(When.ALWAYS, MessageChecks::scan),
   SEARCH(When.ALWAYS, MessageChecks::search),
-  LIST(When.ALWAYS, ListChecks::list),
-  BADGE(When.ALWAYS, ListChecks::badge),
+  LIST(When.ALWAYS, (run, user) -> ListChecks.list(run, user, false)),
+  BADGE(When.ALWAYS, (run, user) -> ListChecks.badge(run, user, false)),
+  DELIVERED_LIST(When.DELIVERED, (run, user) -> ListChecks.list(run, user, true)),
+  DELIVERED_BADGE(When.DELIVERED, (run, user) -> ListChecks.badge(run, user, true)),
   INBOX(When.DELIVERED, InboxCheck::check),
-  SYNC(When.DELIVERED, (run, user) -> run.any(run.devicesOf(user)).check(run)),
-  FIRST_SYNC(When.DELIVERED, (run, user) -> new Device(user, "new device").check(run));
+  SYNC(When.DELIVERED, (run, user) -> run.deviceOf(user, Device.Kind.PLAIN).check(run)),
+  STATE_SYNC(When.RESTED, (run, user) -> run.deviceOf(user, run.any(Device.WITH_STATE)).check(run)),
+  FIRST_SYNC(
+      When.RESTED_ONE_USER,
+      (run, user) -> new Device(user, "new", run.any(List.of(Device.Kind.values()))).check(run));
 
   enum When {
     ALWAYS,
-    DELIVERED
+    DELIVERED,
+    /** Member fields and expiry are delivered too. */
+    RESTED,
+    /** Likewise, but too costly for each user. */
+    RESTED_ONE_USER
   }
 
   final When when;

@@ -38,6 +38,7 @@ final class ClusterSteps {
   static void rest(Simulation run) {
     run.transcript.add("rest");
     run.courier.drain();
+    run.needsRest = false;
     assertThat(backlog(run)).allMatch(partition -> partition.getConversations() == 0);
   }
 
@@ -49,7 +50,11 @@ final class ClusterSteps {
 
   static void expireInboxes(Simulation run) {
     run.transcript.add("expire the inboxes");
-    run.node.advance(2 * SimulatedNode.INBOX_TTL_MILLIS);
+    run.advance(2 * SimulatedNode.INBOX_TTL_MILLIS);
+    moveTimeOfInboxes(run);
+  }
+
+  static void moveTimeOfInboxes(Simulation run) {
     for (String user : Simulation.USERS) {
       run.inboxHasLostRows(user);
       // A write moves the partition's time. Otherwise a timer would, at a moment that no seed

@@ -2,6 +2,7 @@ package io.tideline.server.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -24,11 +25,19 @@ final class ConversationModel {
   /** With the title at which each has left. */
   final Map<String, String> formerMembers = new TreeMap<>();
 
+  /** Those who have ever forgotten it. The roster keeps their names. */
+  final Set<String> forgetters = new TreeSet<>();
+
   final Set<String> muted = new TreeSet<>();
   final Map<String, Long> cursors = new TreeMap<>();
   String title = "";
   long trimmedThrough;
   boolean isLarge;
+
+  /** 0 for none, as the next. */
+  long ttlMillis;
+
+  long timerMillis;
 
   ConversationModel(String name) {
     this.name = name;
@@ -39,10 +48,13 @@ final class ConversationModel {
     this.title = other.title;
     this.trimmedThrough = other.trimmedThrough;
     this.isLarge = other.isLarge;
+    this.ttlMillis = other.ttlMillis;
+    this.timerMillis = other.timerMillis;
     other.messages.forEach((id, message) -> messages.put(id, new MessageModel(message)));
     members.addAll(other.members);
     formerMembers.putAll(other.formerMembers);
     muted.addAll(other.muted);
+    forgetters.addAll(other.forgetters);
     cursors.putAll(other.cursors);
   }
 
@@ -70,11 +82,21 @@ final class ConversationModel {
     }
   }
 
-  /** Makes the user a stranger. */
+  /** Makes a former member a stranger. Their fields and their cursor stay. */
   void forget(String user) {
-    List.of(members, formerMembers.keySet(), muted, cursors.keySet())
-        .forEach(users -> users.remove(user));
+    formerMembers.remove(user);
+    forgetters.add(user);
     messages.values().forEach(message -> message.forget(user));
+  }
+
+  void erase(String user) {
+    forget(user);
+    List.of(members, forgetters, muted, cursors.keySet()).forEach(users -> users.remove(user));
+    messages.values().forEach(message -> message.formerReaders.remove(user));
+  }
+
+  boolean isOnRoster(String user) {
+    return knows(user) || forgetters.contains(user);
   }
 
   /** A stranger's mute shows once they join. */
@@ -90,6 +112,7 @@ final class ConversationModel {
     assertThat(message.id)
         .as("a new id")
         .isGreaterThan(messages.isEmpty() ? 0 : messages.lastKey());
+    message.ttlMillis = shorter(message.ttlMillis, timerMillis);
     message.receivers.addAll(members);
     message.readers.addAll(members);
     if (!isLarge) {
@@ -98,20 +121,47 @@ final class ConversationModel {
     messages.put(message.id, message);
   }
 
+  /** Of two TTLs, where 0 is none. */
+  static long shorter(long one, long other) {
+    return one == 0 || other == 0 ? one + other : Math.min(one, other);
+  }
+
+  /** Returns the ids that have newly expired. */
+  List<Long> expire(long nowMillis, long storeTtlMillis) {
+    List<Long> expired = new ArrayList<>();
+    for (MessageModel message : messages.values()) {
+      long ttl = shorter(message.ttlMillis, shorter(ttlMillis, storeTtlMillis));
+      message.mayKeepCopies |= message.hasOutlived(storeTtlMillis, nowMillis);
+      if (!message.isExpired && message.hasOutlived(ttl, nowMillis)) {
+        message.isExpired = true;
+        expired.add(message.id);
+      }
+    }
+    return expired;
+  }
+
+  /** The copies of former members go too. */
+  void deleteMeta() {
+    title = "";
+    formerMembers.replaceAll((_, _) -> "");
+  }
+
   MessageModel message(long id) {
     assertThat(messages.keySet()).as("the messages of %s", name).contains(id);
     return Objects.requireNonNull(messages.get(id));
   }
 
-  /** Neither deleted nor trimmed; ascending. */
+  /** Not deleted, trimmed or expired; ascending. */
   List<MessageModel> retained() {
     return messages.tailMap(trimmedThrough, false).values().stream()
-        .filter(message -> !message.isDeleted)
+        .filter(message -> !message.isDeleted && !message.isExpired)
         .toList();
   }
 
   List<MessageModel> readableBy(String user) {
-    return retained().stream().filter(message -> message.readers.contains(user)).toList();
+    return retained().stream()
+        .filter(message -> message.readers.contains(user) && !message.hiders.contains(user))
+        .toList();
   }
 
   /** The message in the user's list. */
@@ -130,7 +180,7 @@ final class ConversationModel {
     if (!members.contains(user)) {
       return 0;
     }
-    return retained().stream()
+    return readableBy(user).stream()
         .filter(message -> message.receivers.contains(user) && !message.sender.equals(user))
         .filter(message -> message.id > cursors.getOrDefault(user, 0L) && !message.isRecalled())
         .count();

@@ -4,125 +4,219 @@ import static io.tideline.server.simulation.SimulatedNode.CONVERSATIONS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.internal.v1.DevicePosition;
+import io.tideline.proto.v1.ConversationView;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
+import java.io.IOException;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 
 /** A device that only applies the events of SyncInbox. It checks each as it comes. */
 final class Device {
 
+  enum Kind {
+    /** As release 0.5 has it. */
+    PLAIN,
+    STATE,
+    /** With state, and only the newest messages. */
+    RECENT,
+    /** Pulls with and without state, from the same position. */
+    SWITCHING
+  }
+
+  static final List<Kind> WITH_STATE = List.of(Kind.STATE, Kind.RECENT, Kind.SWITCHING);
+
   /** A sync that needs more pages counts as stuck. */
   private static final int PAGES_MAX = 2_000;
 
   final String user;
+  final Kind kind;
 
   private final String name;
 
-  /** By conversation and id. */
-  private final Map<String, NavigableMap<Long, Content>> messages = new TreeMap<>();
+  /** By conversation, as the next. */
+  private final Map<String, DeviceChat> chats = new TreeMap<>();
 
+  private final Map<String, Long> doubtedThrough = new TreeMap<>();
   private final Set<String> directTexts = new HashSet<>();
   private ByteString position = ByteString.EMPTY;
 
-  Device(String user, String kind) {
+  Device(String user, String age, Kind kind) {
     this.user = user;
-    this.name = user + "'s " + kind;
+    this.kind = kind;
+    this.name = user + "'s " + age + " " + kind;
   }
 
-  /** Returns whether there is more. */
-  boolean pullPage(Simulation run) {
-    SyncInboxRequest request =
-        SyncInboxRequest.newBuilder()
-            .setStore(CONVERSATIONS)
-            .setPosition(position)
-            .setLimit(run.oneIn(2) ? run.random.nextInt(1, 4) : 100)
-            .build();
-    SyncInboxResponse page = InboxServiceGrpc.newBlockingStub(run.node.as(user)).syncInbox(request);
-    run.transcript.add(
-        "pull", name, page.getEventsList().stream().map(event -> describe(run, event)).toList());
-    run.transcript.reached(
-        Rare.FALL_BACK,
-        !position.isEmpty() && fallBackPlace(position) != fallBackPlace(page.getPosition()));
-    assertThat(page.getEventsCount()).isLessThanOrEqualTo(request.getLimit());
-    page.getEventsList().forEach(event -> apply(run, event));
-    position = page.getPosition();
-    return page.getHasMore();
+  void pullPage(Simulation run) {
+    pull(run, drawRequest(run, false));
   }
 
   void pullAll(Simulation run) {
-    for (int pages = 1; pullPage(run); pages++) {
+    pullAll(run, drawRequest(run, false));
+  }
+
+  private void pullAll(Simulation run, SyncInboxRequest.Builder request) {
+    for (int pages = 1; pull(run, request); pages++) {
       assertThat(pages).as("the pages of %s", name).isLessThan(PAGES_MAX);
     }
   }
 
-  private void apply(Simulation run, DeviceEvent event) {
-    String what = name + " gets " + describe(run, event);
-    Content content = Content.of(event.getEntry());
-    if (event.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_DIRECT) {
-      assertThat(directTexts.add(content.text())).as("%s once", what).isTrue();
-      return;
-    }
-    ConversationModel conversation = run.conversation(event.getConversation());
-    NavigableMap<Long, Content> kept = messagesOf(conversation.name);
-    long id = event.getSequenceId();
-    switch (event.getKind()) {
-      case DEVICE_EVENT_KIND_MESSAGE -> {
-        assertThat(conversation.message(id).receivers).as(what).contains(user);
-        assertThat(kept.tailMap(id)).as("%s once and in order", what).isEmpty();
-        kept.put(id, content);
-      }
-      case DEVICE_EVENT_KIND_CHANGED -> kept.replace(id, content);
-      case DEVICE_EVENT_KIND_DELETED -> kept.remove(id);
-      case DEVICE_EVENT_KIND_REWOUND -> {
-        kept.tailMap(id, false).clear();
-        return;
-      }
-      default -> throw new AssertionError(what);
-    }
-    assertThat(conversation.message(id).readers).as(what).contains(user);
-    if (event.hasEntry()) {
-      assertThat(content).as(what).isIn(conversation.message(id).everShownTo(user));
-    }
+  private SyncInboxRequest.Builder drawRequest(Simulation run, boolean isForCheck) {
+    SyncInboxRequest.Builder request = SyncInboxRequest.newBuilder().setStore(CONVERSATIONS);
+    return switch (kind) {
+      case PLAIN -> request;
+      case STATE -> request.setWithState(true);
+      case RECENT -> request.setWithState(true).setRecent(run.random.nextInt(4));
+      case SWITCHING -> request.setWithState(isForCheck || run.oneIn(4));
+    };
   }
 
-  /** Pulls the rest, and compares all that it has. Delivery must be complete. */
-  void check(Simulation run) {
-    pullAll(run);
-    for (ConversationModel conversation : run.conversations.values()) {
-      for (MessageModel message : conversation.messages.values()) {
-        if (message.receivers.contains(user)) {
-          check(conversation, message);
+  /** Returns whether there is more. */
+  private boolean pull(Simulation run, SyncInboxRequest.Builder request) {
+    request
+        .setPosition(position)
+        .setLimit(run.oneIn(3) ? run.random.nextInt(1, 4) : 100)
+        .setPositionPatches(kind != Kind.PLAIN && run.oneIn(2));
+    SyncInboxResponse page =
+        InboxServiceGrpc.newBlockingStub(run.node.as(user)).syncInbox(request.build());
+    run.transcript.add(
+        request.getWithState() ? "pull with state" : "pull",
+        name,
+        "limit",
+        request.getLimit(),
+        page.getEventsList().stream().map(event -> describe(run, event)).toList());
+    assertThat(page.getWithState()).isEqualTo(request.getWithState());
+    assertThat(page.getEventsCount())
+        .as("the events for %s", name)
+        .isLessThanOrEqualTo(request.getLimit());
+    DeviceEventKind highest =
+        request.getWithState()
+            ? DeviceEventKind.DEVICE_EVENT_KIND_LIST_ENDED
+            : DeviceEventKind.DEVICE_EVENT_KIND_DIRECT;
+    for (DeviceEvent event : page.getEventsList()) {
+      assertThat(event.getKind()).as("an event for %s", name).isLessThanOrEqualTo(highest);
+      apply(run, event);
+    }
+    ByteString next =
+        request.getPositionPatches() && page.getPosition().isEmpty()
+            ? patched(page.getPositionPatch())
+            : page.getPosition();
+    run.transcript.reached(
+        Rare.FALL_BACK, !position.isEmpty() && fallBackPlace(position) != fallBackPlace(next));
+    position = next;
+    return page.getHasMore();
+  }
+
+  private ByteString patched(ByteString patch) {
+    CodedInputStream steps = patch.newCodedInput();
+    ByteString next = ByteString.EMPTY;
+    int offset = 0;
+    try {
+      while (!steps.isAtEnd()) {
+        int keep = steps.readUInt32();
+        int drop = steps.readUInt32();
+        next = next.concat(position.substring(offset, offset + keep)).concat(steps.readBytes());
+        offset += keep + drop;
+      }
+    } catch (IOException e) {
+      throw new AssertionError("no patch of a position", e);
+    }
+    return next.concat(position.substring(offset));
+  }
+
+  private void apply(Simulation run, DeviceEvent event) {
+    String what = name + " gets " + describe(run, event);
+    run.transcript.reached(
+        Rare.SKIPPED_MESSAGES, event.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_SKIPPED);
+    switch (event.getKind()) {
+      case DEVICE_EVENT_KIND_DIRECT ->
+          // With state, one may come again if the inbox is cut while the device catches up.
+          assertThat(directTexts.add(Content.of(event.getEntry()).text()) || kind != Kind.PLAIN)
+              .as("%s once", what)
+              .isTrue();
+      case DEVICE_EVENT_KIND_LIST_STARTED ->
+          chats.values().forEach(chat -> chat.isUnconfirmed = true);
+      case DEVICE_EVENT_KIND_LIST_ENDED ->
+          run.transcript.reached(
+              Rare.UNCONFIRMED_CONVERSATION, chats.values().removeIf(chat -> chat.isUnconfirmed));
+      case DEVICE_EVENT_KIND_GONE ->
+          run.transcript.reached(
+              Rare.GONE_CONVERSATION,
+              chats.remove(run.conversation(event.getConversation()).name) != null);
+      default -> {
+        DeviceChecks checks = checksOf(run, run.conversation(event.getConversation()));
+        checks.event(event, what);
+        checks.chat().apply(event, user);
+        if (event.hasState()
+            || !checks.chat().messages.isEmpty()
+            || checks.chat().skippedThrough > 0) {
+          chats.put(checks.conversation().name, checks.chat());
         }
       }
     }
   }
 
-  private void check(ConversationModel conversation, MessageModel message) {
-    var kept =
-        assertThat(messagesOf(conversation.name).get(message.id))
-            .as("%s %d on %s", conversation, message.id, name);
-    // A device is told neither of a trim, nor surely of a removal whose CHANGE entry is trimmed.
-    boolean isRemoved = message.removalId > conversation.trimmedThrough;
-    if (isRemoved && message.isDeleted) {
-      kept.isNull();
-    } else if (message.id > conversation.trimmedThrough) {
-      kept.isIn(message.finallyShownTo(user));
-    } else if (isRemoved) {
-      kept.isIn(null, Content.RECALLED);
+  /** Pulls the rest, and compares all that it has. Delivery must be complete. */
+  void check(Simulation run) {
+    checkMessages(run);
+    if (kind == Kind.PLAIN) {
+      return;
+    }
+    List<ConversationModel> own =
+        run.conversations.values().stream().filter(it -> it.knows(user)).toList();
+    assertThat(chats.keySet())
+        .as("the list on %s", name)
+        .containsExactlyElementsOf(own.stream().map(it -> it.name).toList());
+    own.forEach(conversation -> checksOf(run, conversation).state());
+  }
+
+  /** The same without the list. */
+  void checkMessages(Simulation run) {
+    if (kind == Kind.SWITCHING && run.oneIn(2)) {
+      pullAll(run);
+    }
+    boolean isNew = position.isEmpty();
+    SyncInboxRequest.Builder request = drawRequest(run, true);
+    pullAll(run, request);
+    for (ConversationModel conversation : run.conversations.values()) {
+      DeviceChecks checks = checksOf(run, conversation);
+      if (kind == Kind.PLAIN) {
+        checks.plainMessages();
+      } else {
+        checks.messages(doubtedThrough.getOrDefault(conversation.name, 0L));
+      }
+      if (isNew && kind == Kind.PLAIN) {
+        checks.messages(0); // It has had no time to keep what is removed.
+      }
+      if (isNew && request.hasRecent()) {
+        assertThat(checks.chat().messages.keySet())
+            .as("the first messages of %s on %s", conversation, name)
+            .hasSizeLessThanOrEqualTo(request.getRecent());
+      }
     }
   }
 
-  void forget(String conversation) {
-    messages.remove(conversation);
+  private DeviceChecks checksOf(Simulation run, ConversationModel conversation) {
+    return new DeviceChecks(
+        run, this, conversation, chats.getOrDefault(conversation.name, new DeviceChat()));
+  }
+
+  /** No event brings back a message whose trim or hiding a restore has undone. */
+  void doubtMessages(Simulation run) {
+    for (ConversationModel conversation : run.conversations.values()) {
+      if (!conversation.messages.isEmpty()) {
+        doubtedThrough.put(conversation.name, conversation.messages.lastKey());
+      }
+    }
   }
 
   /** A restored inbox sends them again. */
@@ -130,8 +224,9 @@ final class Device {
     directTexts.clear();
   }
 
-  private NavigableMap<Long, Content> messagesOf(String conversation) {
-    return messages.computeIfAbsent(conversation, _ -> new TreeMap<>());
+  @Override
+  public String toString() {
+    return name;
   }
 
   private static String describe(Simulation run, DeviceEvent event) {
@@ -139,7 +234,18 @@ final class Device {
         + (event.hasConversation()
             ? " " + run.conversation(event.getConversation()) + " " + event.getSequenceId()
             : "")
-        + (event.hasEntry() ? " " + Content.of(event.getEntry()) : "");
+        + (event.hasEntry() ? " " + Content.of(event.getEntry()) : "")
+        + (event.hasState() ? describe(event.getState()) : "");
+  }
+
+  private static String describe(ConversationView view) {
+    return " last %d unread %d removed %s"
+        .formatted(
+            view.getRow().getLastMessage().getSequenceId(),
+            view.getRow().getUnreadCount(),
+            view.getRemovedList().stream()
+                .map(range -> range.getAfter() + "-" + range.getThrough())
+                .toList());
   }
 
   /** The inbox's last id when the last fall-back began. */

@@ -164,6 +164,7 @@ final class DirectWrites {
     try {
       write.accept(pair(user, conversation.name));
       conversation.mute(user, effect != Effect.UNMUTES);
+      run.needsRest = true;
     } catch (StatusRuntimeException refusal) {
       boolean mayBeRefused = effect == Effect.MUTES_AND_FORGES || !conversation.knows(user);
       if (!mayBeRefused || !REFUSALS.contains(refusal.getStatus().getCode())) {

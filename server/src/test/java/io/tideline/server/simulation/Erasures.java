@@ -19,6 +19,12 @@ final class Erasures {
 
   static void eraseUser(Simulation run) {
     String user = run.any(Simulation.USERS.stream().filter(it -> !it.equals(SPARED_USER)).toList());
+    for (ConversationModel conversation : run.conversations.values()) {
+      // By chance alone, the user would seldom have a reaction to erase.
+      conversation
+          .preview(user)
+          .ifPresent(last -> MessageSteps.toggleLike(run, conversation, last, user));
+    }
     boolean withMessages = run.oneIn(2);
     run.transcript.add("erase", user, withMessages ? "with messages" : "without messages");
     EraseUserRequest request =
@@ -30,7 +36,7 @@ final class Erasures {
             .build();
     var _ = UserServiceGrpc.newBlockingStub(run.application.channel()).eraseUser(request);
     for (ConversationModel conversation : run.conversations.values()) {
-      conversation.forget(user);
+      conversation.erase(user);
       for (MessageModel message : conversation.retained()) {
         if (withMessages && message.sender.equals(user) && !message.isRecalled()) {
           message.recall(conversation.messages.lastKey() + 1); // Its CHANGE entry is no earlier.
@@ -40,7 +46,7 @@ final class Erasures {
         }
       }
     }
-    run.replaceDevices(user);
+    run.replacePlainDevice(user);
     finish(run);
   }
 
@@ -53,16 +59,16 @@ final class Erasures {
     var _ = ErasureServiceGrpc.newBlockingStub(run.application.channel()).erase(request);
     ConversationModel successor = new ConversationModel(name);
     // The erasure finds membership records through the members, so those of strangers stay.
-    erased.muted.stream().filter(user -> !erased.knows(user)).forEach(successor.muted::add);
+    erased.muted.stream().filter(user -> !erased.isOnRoster(user)).forEach(successor.muted::add);
     run.conversations.put(name, successor);
-    run.devices.forEach(device -> device.forget(name)); // No event tells them.
+
     finish(run);
   }
 
   private static void finish(Simulation run) {
     run.checkDelivered(Simulation.USERS);
     if (!run.backup.isEmpty()) {
-      run.node.advance(1);
+      run.advance(2);
       Restores.backUp(run); // The model does not say what an earlier backup brings back.
     }
   }

@@ -35,16 +35,17 @@ final class InboxCheck {
         run.transcript.reached(Rare.LARGE_GROUP, origin.getKind() == OriginKind.ORIGIN_KIND_FOLLOW);
         if (origin.getKind() == OriginKind.ORIGIN_KIND_COPY
             || origin.getKind() == OriginKind.ORIGIN_KIND_REFERENCE) {
-          checkRow(conversation, user, row);
+          checkRow(run, conversation, user, row);
           delivered.add(origin.getSequenceId());
-        } else if (origin.getKind() == OriginKind.ORIGIN_KIND_CHANGES) {
+        } else if (origin.getKind() == OriginKind.ORIGIN_KIND_CHANGES
+            && !conversation.forgetters.contains(user)) {
           assertThat(conversation.messages.keySet())
               .as("the messages of %s, beside a CHANGES row", conversation)
               .doesNotContain(origin.getSequenceId());
         }
       }
       List<Long> owed =
-          conversation.retained().stream()
+          conversation.readableBy(user).stream()
               .filter(message -> message.inboxes.contains(user))
               .map(message -> message.id)
               .toList();
@@ -53,14 +54,18 @@ final class InboxCheck {
     }
   }
 
-  private static void checkRow(ConversationModel conversation, String user, Entry row) {
+  private static void checkRow(
+      Simulation run, ConversationModel conversation, String user, Entry row) {
     MessageModel message = conversation.message(row.getOrigin().getSequenceId());
-    assertThat(message.receivers)
-        .as("the receivers of %s %d", conversation, message.id)
-        .contains(user);
+    assertThat(message.receivers.contains(user) || message.formerReaders.contains(user))
+        .as("%s %d was sent to the user", conversation, message.id)
+        .isTrue();
+    if (message.mayKeepCopies || (message.isExpired && run.needsRest)) {
+      return;
+    }
     boolean hasText =
         row.getOrigin().getKind() == OriginKind.ORIGIN_KIND_COPY
-            && conversation.retained().contains(message);
+            && conversation.readableBy(user).contains(message);
     assertThat(Content.of(row).text())
         .as("the copy of %s %d", conversation, message.id)
         .isEqualTo(hasText ? message.shownTo(user).text() : "");

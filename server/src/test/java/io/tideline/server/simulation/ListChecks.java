@@ -4,6 +4,7 @@ import static io.tideline.server.simulation.SimulatedNode.CONVERSATIONS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.proto.v1.Conversation;
+import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.ListUserConversationsRequest;
 import io.tideline.proto.v1.TotalUnreadRequest;
@@ -13,18 +14,69 @@ import io.tideline.proto.v1.Value;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /** A user's conversation list, and the badge, which is the sum of its rows. */
 final class ListChecks {
 
-  private record Row(
-      String name, String title, String preview, long unread, boolean isMuted, boolean hasLeft) {}
+  record Row(
+      String name,
+      String title,
+      String preview,
+      long unread,
+      long cursor,
+      boolean isMuted,
+      boolean hasLeft) {
+    Row withPreview(String other) {
+      return new Row(name, title, other, unread, cursor, isMuted, hasLeft);
+    }
+  }
+
+  /** A filter on memberships. */
+  private enum Selection {
+    ALL,
+    MUTED,
+    NOT_MUTED,
+    NOT_LEFT;
+
+    Optional<Filter> filter() {
+      return switch (this) {
+        case ALL -> Optional.empty();
+        case MUTED -> Optional.of(exists(MemberSteps.MUTED));
+        case NOT_MUTED ->
+            Optional.of(Filter.newBuilder().setNot(exists(MemberSteps.MUTED)).build());
+        case NOT_LEFT -> Optional.of(Filter.newBuilder().setNot(exists("through")).build());
+      };
+    }
+
+    boolean has(Row row) {
+      return switch (this) {
+        case ALL -> true;
+        case MUTED -> row.isMuted;
+        case NOT_MUTED -> !row.isMuted;
+        case NOT_LEFT -> !row.hasLeft;
+      };
+    }
+
+    static Selection draw(Simulation run) {
+      return run.oneIn(2) ? ALL : run.any(List.of(MUTED, NOT_MUTED, NOT_LEFT));
+    }
+
+    private static Filter exists(String field) {
+      return Filter.newBuilder().setExists(field).build();
+    }
+  }
 
   private ListChecks() {}
 
-  static void list(Simulation run, String user) {
+  static void list(Simulation run, String user, boolean asDelivered) {
     ListUserConversationsRequest.Builder request =
-        ListUserConversationsRequest.newBuilder().setStore(CONVERSATIONS).setLimit(run.pageSize());
+        ListUserConversationsRequest.newBuilder()
+            .setStore(CONVERSATIONS)
+            .setAsDelivered(asDelivered)
+            .setLimit(asDelivered ? run.random.nextInt(1, 3) : run.pageSize());
+    Selection selection = Selection.draw(run);
+    selection.filter().ifPresent(request::setMembershipFilter);
     List<Row> rows = new ArrayList<>();
     do {
       ListConversationsResponse page =
@@ -33,19 +85,18 @@ final class ListChecks {
           .forEach(row -> rows.add(shown(run.conversation(row.getTimeline()), row)));
       request.setPageToken(page.getNextPageToken());
     } while (!request.getPageToken().isEmpty());
-    assertThat(rows).containsExactlyElementsOf(expected(run, user));
+    assertThat(rows)
+        .as("%s in pages of %d", selection, request.getLimit())
+        .containsExactlyElementsOf(expected(run, user).stream().filter(selection::has).toList());
   }
 
-  static void badge(Simulation run, String user) {
-    TotalUnreadRequest.Builder request = TotalUnreadRequest.newBuilder().setStore(CONVERSATIONS);
-    boolean skipsMuted = run.oneIn(2);
-    if (skipsMuted) {
-      request.getMembershipFilterBuilder().getNotBuilder().setExists(MemberSteps.MUTED);
-    }
+  static void badge(Simulation run, String user, boolean asDelivered) {
+    TotalUnreadRequest.Builder request =
+        TotalUnreadRequest.newBuilder().setStore(CONVERSATIONS).setAsDelivered(asDelivered);
+    Selection selection = Selection.draw(run);
+    selection.filter().ifPresent(request::setMembershipFilter);
     List<Row> counted =
-        expected(run, user).stream()
-            .filter(row -> row.unread > 0 && !(skipsMuted && row.isMuted))
-            .toList();
+        expected(run, user).stream().filter(row -> row.unread > 0 && selection.has(row)).toList();
     assertThat(UserServiceGrpc.newBlockingStub(run.node.as(user)).totalUnread(request.build()))
         .as("the sum of %s", counted)
         .isEqualTo(
@@ -55,7 +106,7 @@ final class ListChecks {
                 .build());
   }
 
-  private static Row shown(ConversationModel conversation, Conversation row) {
+  static Row shown(ConversationModel conversation, Conversation row) {
     assertThat(row.hasError()).as("%s", row).isFalse();
     return new Row(
         conversation.name,
@@ -64,6 +115,7 @@ final class ListChecks {
             .getStringValue(),
         row.hasLastMessage() ? MessageChecks.describe(conversation, row.getLastMessage()) : "",
         row.getUnreadCount(),
+        row.getCursorSequenceId(),
         row.getMembership().containsFields(MemberSteps.MUTED),
         row.getMembership().containsFields("through"));
   }
@@ -80,7 +132,7 @@ final class ListChecks {
         .toList();
   }
 
-  private static Row expected(ConversationModel conversation, String user) {
+  static Row expected(ConversationModel conversation, String user) {
     return new Row(
         conversation.name,
         conversation.titleFor(user),
@@ -89,6 +141,7 @@ final class ListChecks {
             .map(message -> MessageChecks.describe(conversation, message, user))
             .orElse(""),
         conversation.unread(user),
+        conversation.cursors.getOrDefault(user, 0L),
         conversation.muted.contains(user),
         !conversation.members.contains(user));
   }

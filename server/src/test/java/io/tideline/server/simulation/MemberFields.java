@@ -46,6 +46,7 @@ final class MemberFields {
     if (conversation.knows(user)) {
       call.run();
       conversation.mute(user, mutes);
+      run.needsRest = true;
     } else {
       Refusals.assertRefused(ErrorReason.ERROR_REASON_NOT_A_MEMBER, call);
     }

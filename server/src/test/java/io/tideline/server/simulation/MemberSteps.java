@@ -6,6 +6,7 @@ import static io.tideline.server.simulation.SimulatedNode.CONVERSATIONS;
 import static io.tideline.server.simulation.SimulatedNode.userId;
 
 import io.tideline.proto.v1.ChangeMembersRequest;
+import io.tideline.proto.v1.DeleteMetaRequest;
 import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutMetaRequest;
@@ -35,7 +36,7 @@ final class MemberSteps {
         .ifPresent(user -> join(run, conversation, user, true));
   }
 
-  private static void join(
+  static void join(
       Simulation run, ConversationModel conversation, String user, boolean withHistory) {
     boolean isMember = conversation.members.contains(user);
     run.transcript.add(
@@ -89,6 +90,21 @@ final class MemberSteps {
       run.transcript.add("  announced as", conversation, id, text);
       conversation.add(new MessageModel(id, "", run.node.millis(), text));
     }
+  }
+
+  static void deleteMeta(Simulation run) {
+    ConversationModel conversation = run.anyConversation();
+    if (conversation.title.isEmpty()) {
+      return;
+    }
+    run.transcript.add("delete the meta", conversation);
+    DeleteMetaRequest request =
+        DeleteMetaRequest.newBuilder()
+            .setStore(CONVERSATIONS)
+            .setTimeline(timeline(conversation.name))
+            .build();
+    var _ = run.application.metas().deleteMeta(request);
+    conversation.deleteMeta();
   }
 
   static void rename(Simulation run) {

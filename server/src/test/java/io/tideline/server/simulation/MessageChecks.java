@@ -29,7 +29,7 @@ final class MessageChecks {
   private MessageChecks() {}
 
   static void history(Simulation run, String user) {
-    for (ConversationModel conversation : run.conversations.values()) {
+    for (ConversationModel conversation : run.mostConversations()) {
       compare(
           run,
           conversation,
@@ -57,14 +57,13 @@ final class MessageChecks {
   }
 
   static void scan(Simulation run, String user) {
-    for (ConversationModel conversation : run.conversations.values()) {
-      compare(
-          run,
-          conversation,
-          user,
-          ErrorReason.ERROR_REASON_PERMISSION_DENIED,
-          () -> scanAll(run.node.as(user), CONVERSATIONS, conversation.name, 2 * run.pageSize()));
-    }
+    ConversationModel conversation = run.anyConversation();
+    compare(
+        run,
+        conversation,
+        user,
+        ErrorReason.ERROR_REASON_PERMISSION_DENIED,
+        () -> scanAll(run.node.as(user), CONVERSATIONS, conversation.name, 2 * run.pageSize()));
   }
 
   static List<Entry> scanAll(Channel caller, String store, String name, int pageSize) {
@@ -105,6 +104,9 @@ final class MessageChecks {
             .contains(user);
       } else {
         shown.add(describe(conversation, entry));
+        assertThat(entry.getTtlMs())
+            .as("the TTL of %s", shown.getLast())
+            .isEqualTo(conversation.message(entry.getSequenceId()).ttlMillis);
       }
     }
     assertThat(shown)

@@ -23,6 +23,21 @@ final class MessageModel {
   /** The receivers whose inbox must have a row for it. */
   final Set<String> inboxes = new TreeSet<>();
 
+  /** Who has deleted it for themselves. */
+  final Set<String> hiders = new TreeSet<>();
+
+  /** Readers who have forgotten the conversation. Their inboxes may still have rows for it. */
+  final Set<String> formerReaders = new TreeSet<>();
+
+  /** Its own, or the timer's at the send; 0 for none. */
+  long ttlMillis;
+
+  /** By any TTL, and for good. */
+  boolean isExpired;
+
+  /** The store's TTL has ended it, which leaves its copies to the TTL of the inboxes. */
+  boolean mayKeepCopies;
+
   boolean isDeleted;
 
   /** The CHANGE entry of its last recall or deletion; 0 for none. */
@@ -46,6 +61,11 @@ final class MessageModel {
     this.timeMillis = other.timeMillis;
     this.isDeleted = other.isDeleted;
     this.removalId = other.removalId;
+    this.ttlMillis = other.ttlMillis;
+    this.isExpired = other.isExpired;
+    this.mayKeepCopies = other.mayKeepCopies;
+    hiders.addAll(other.hiders);
+    formerReaders.addAll(other.formerReaders);
     receivers.addAll(other.receivers);
     readers.addAll(other.readers);
     inboxes.addAll(other.inboxes);
@@ -88,7 +108,15 @@ final class MessageModel {
   }
 
   void forget(String user) {
-    List.of(receivers, readers, inboxes, leftAt.keySet()).forEach(users -> users.remove(user));
+    if (readers.remove(user)) {
+      formerReaders.add(user);
+    }
+    List.of(receivers, inboxes, hiders).forEach(users -> users.remove(user));
+  }
+
+  /** A TTL of 0 never ends. */
+  boolean hasOutlived(long ttl, long nowMillis) {
+    return ttl > 0 && timeMillis + ttl <= nowMillis;
   }
 
   /** What a reader is shown now. */

@@ -4,13 +4,10 @@ import static io.tideline.server.node.TestNode.timeline;
 import static io.tideline.server.service.Samples.text;
 import static io.tideline.server.simulation.SimulatedNode.CONVERSATIONS;
 import static io.tideline.server.simulation.SimulatedNode.userId;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.proto.v1.AppendRequest;
-import io.tideline.proto.v1.CommitCursorsRequest;
-import io.tideline.proto.v1.CursorResult;
-import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DeleteRequest;
+import io.tideline.proto.v1.DeleteTimelineRequest;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.MemberMessage;
@@ -48,32 +45,42 @@ final class MessageSteps {
     send(run, run.anyConversation());
   }
 
+  static void sendExpiring(Simulation run) {
+    send(run, run.anyConversation(), TimeSteps.anyTtl(run));
+  }
+
   /** Empty if the drawn sender is no member. */
   static Optional<MessageModel> send(Simulation run, ConversationModel conversation) {
+    return send(run, conversation, 0);
+  }
+
+  private static Optional<MessageModel> send(
+      Simulation run, ConversationModel conversation, long ttlMillis) {
     if (conversation.members.isEmpty()) {
       MemberSteps.join(run, conversation, run.anyUser());
     }
     String sender = run.likelyMember(conversation);
     String text = run.newText();
-    AppendRequest request =
-        AppendRequest.newBuilder()
-            .setStore(CONVERSATIONS)
-            .setTimeline(timeline(conversation.name))
-            .setMemberMessage(
-                MemberMessage.newBuilder()
-                    .setSender(userId(sender))
-                    .setMessage(TestNode.message(text)))
-            .build();
+    AppendRequest.Builder request =
+        AppendRequest.newBuilder().setStore(CONVERSATIONS).setTimeline(timeline(conversation.name));
+    MemberMessage.Builder sent =
+        ttlMillis == 0
+            ? request.getMemberMessageBuilder()
+            : request.getExpiringMessageBuilder().setTtlMs(ttlMillis).getMemberMessageBuilder();
+    sent.setSender(userId(sender)).setMessage(TestNode.message(text));
     if (!conversation.members.contains(sender)) {
       run.transcript.add("send", conversation, "by", sender, "who is no member");
       Refusals.assertRefused(
-          ErrorReason.ERROR_REASON_NOT_A_MEMBER, () -> run.application.timelines().append(request));
+          ErrorReason.ERROR_REASON_NOT_A_MEMBER,
+          () -> run.application.timelines().append(request.build()));
       return Optional.empty();
     }
-    long id = run.application.timelines().append(request).getSequenceId();
-    run.transcript.add("send", conversation, id, "by", sender, text);
+    long id = run.application.timelines().append(request.build()).getSequenceId();
+
     MessageModel message = new MessageModel(id, sender, run.node.millis(), text);
+    message.ttlMillis = ttlMillis;
     conversation.add(message);
+    run.transcript.add("send", conversation, id, "by", sender, text, "TTL", message.ttlMillis);
     return Optional.of(message);
   }
 
@@ -93,7 +100,11 @@ final class MessageSteps {
 
   /** Adds a like, or takes it back. */
   static void react(Simulation run, ConversationModel conversation, MessageModel message) {
-    String user = run.anyUser();
+    toggleLike(run, conversation, message, run.anyUser());
+  }
+
+  static void toggleLike(
+      Simulation run, ConversationModel conversation, MessageModel message, String user) {
     run.transcript.add("react", conversation, message.id, user);
     FieldOperation.Builder operation = FieldOperation.newBuilder();
     (message.content().likes().contains(user)
@@ -157,25 +168,20 @@ final class MessageSteps {
     var _ = run.application.timelines().trim(request);
   }
 
-  static void markRead(Simulation run, ConversationModel conversation, MessageModel message) {
-    if (message.readers.isEmpty()) {
+  static void deleteTimeline(Simulation run) {
+    ConversationModel conversation = run.anyConversation();
+    if (conversation.messages.isEmpty()) {
       return;
     }
-    String user = run.any(message.readers);
-    run.transcript.add("mark read", conversation, message.id, user);
-    CommitCursorsRequest.Builder request =
-        CommitCursorsRequest.newBuilder().setStore(CONVERSATIONS);
-    request
-        .addCursorsBuilder()
-        .setTimeline(timeline(conversation.name))
-        .setReader(user)
-        .setSequenceId(message.id);
-    CursorResult result =
-        CursorServiceGrpc.newBlockingStub(run.node.as(user))
-            .commitCursors(request.build())
-            .getResults(0);
-    assertThat(result.getCursor().getSequenceId())
-        .as("%s", result)
-        .isEqualTo(conversation.cursors.merge(user, message.id, Math::max));
+    run.transcript.add("delete the timeline", conversation);
+    DeleteTimelineRequest request =
+        DeleteTimelineRequest.newBuilder()
+            .setStore(CONVERSATIONS)
+            .setTimeline(timeline(conversation.name))
+            .build();
+    conversation.trimmedThrough =
+        run.application.timelines().deleteTimeline(request).getLastSequenceId();
+    conversation.deleteMeta();
+    conversation.cursors.clear();
   }
 }

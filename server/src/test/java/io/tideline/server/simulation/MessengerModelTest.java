@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class MessengerModelTest {
 
   /** Together they reach every {@link Rare} case, and find every {@link SeededBug} above Raft. */
-  private static final List<Long> GATE_SEEDS = List.of(2L, 3L, 4L);
+  private static final List<Long> GATE_SEEDS = List.of(1L, 2L, 3L);
 
   @AfterEach
   void removeTheBug() {
@@ -63,6 +63,7 @@ final class MessengerModelTest {
           case UNFINISHED_SEARCH_DROPPED, WITHDRAWAL_BEFORE_APPEND -> "INBOX of ";
           case LATER_EDIT_SHOWN -> Content.WITHHELD.text();
           case SWEPT_CHANGE_MISSED -> "SYNC of ";
+          case NOTICE_LOST -> "the row of ";
           case ERASURE_KEEPS_REACTIONS -> "HISTORY of ";
           case RESUMED_CHANGES_SKIP_ONE -> "the change stream's copy";
           case BARRIER_REUSED, NOTICE_OF_ANOTHER_TERM ->

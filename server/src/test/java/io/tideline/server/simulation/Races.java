@@ -9,6 +9,39 @@ final class Races {
 
   private Races() {}
 
+  /** Devices are compared after each single change, so that no later STATE covers up a lost one. */
+  static void changeWhileOnline(Simulation run) {
+    List<Step> changes =
+        List.of(
+            Step.SEND,
+            Step.EDIT,
+            Step.RECALL,
+            Step.DELETE,
+            Step.TRIM,
+            Step.DELETE_TIMELINE,
+            Step.MARK_READ,
+            Step.MARK_READ_BY_ALL,
+            Step.LOWER_CURSOR,
+            Step.REMOVE_CURSORS,
+            Step.HIDE,
+            Step.CLEAR,
+            Step.FORGET,
+            Step.SWITCH_TIMER,
+            Step.SWITCH_TTL,
+            Step.JOIN,
+            Step.GRANT_HISTORY,
+            Step.LEAVE,
+            Step.UPDATE_MEMBER,
+            Step.RENAME,
+            Step.DELETE_META);
+    for (int i = 0; i < 6; i++) {
+      run.take(run.any(changes));
+      run.conversations.values().forEach(run::awaitDelivery);
+      run.restIfNeeded();
+      Simulation.USERS.forEach(user -> run.deviceOf(user, Device.Kind.STATE).check(run));
+    }
+  }
+
   /** The former leader's copy is still on its way when the new leader withdraws it. */
   static void recallAcrossLeaders(Simulation run) {
     ConversationModel conversation = run.anyConversation();
@@ -56,9 +89,10 @@ final class Races {
       return;
     }
     String user = run.any(message.receivers);
-    run.awaitDelivery(conversation);
-    run.devicesOf(user).forEach(device -> device.pullAll(run));
+    // The first CHANGE entry is never swept, so the devices must have passed it.
     MessageSteps.react(run, conversation, message);
+    run.courier.drain();
+    run.devicesOf(user).forEach(device -> device.pullAll(run));
     long editId = MessageSteps.edit(run, conversation, message);
     MemberSteps.leave(run, conversation, user);
     for (int i = run.random.nextInt(12); i > 0; i--) {

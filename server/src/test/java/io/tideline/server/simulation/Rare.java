@@ -18,5 +18,10 @@ public enum Rare {
   FALL_BACK,
   /** A former member's device has missed an edit of their own time, whose CHANGE entry is swept. */
   SWEPT_EDIT,
-  ERASED_REACTION
+  ERASED_REACTION,
+  SKIPPED_MESSAGES,
+  /** A GONE has taken a conversation from a device. */
+  GONE_CONVERSATION,
+  /** The end of a list has. */
+  UNCONFIRMED_CONVERSATION
 }

@@ -79,6 +79,7 @@ final class Restores {
     run.courier.changeLeader();
 
     rewindModel(run, store);
+    run.expire();
     run.backup.clear();
     run.checkDelivered(Simulation.USERS);
   }
@@ -89,15 +90,17 @@ final class Restores {
       Set<String> muted = Set.copyOf(store.equals(MEMBERSHIPS) ? then.muted : now.muted);
       ConversationModel kept = store.equals(CONVERSATIONS) ? then : now;
       for (String user : Simulation.USERS) {
-        boolean hasLostJoin = now.knows(user) && !kept.knows(user); // Its record is deleted.
+        boolean hasLostJoin =
+            now.isOnRoster(user) && !kept.isOnRoster(user); // Its record is deleted.
         kept.mute(user, muted.contains(user) && !hasLostJoin);
       }
       run.conversations.put(kept.name, kept);
     }
     if (store.equals(CONVERSATIONS)) {
       Simulation.USERS.forEach(run::inboxHasLostRows);
-      // Devices are not told of undone edits, and a change stream's position ends.
-      Simulation.USERS.forEach(run::replaceDevices);
+      // Plain devices are not told of undone edits, and a change stream's position ends.
+      Simulation.USERS.forEach(run::replacePlainDevice);
+      run.devices.forEach(device -> device.doubtMessages(run));
       run.changes.restart();
     } else if (store.equals(INBOXES)) {
       run.devices.forEach(Device::forgetDirectEntries);

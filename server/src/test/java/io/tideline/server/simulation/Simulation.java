@@ -36,6 +36,11 @@ final class Simulation {
 
   static final List<String> USERS = List.of("ana", "bob", "cy", "dora", "eve");
 
+  private static final List<String> BUSY = List.of("club", "home", "team");
+
+  /** Steps seldom draw these. They make lists long enough to need the user's index. */
+  private static final List<String> QUIET = List.of("desk", "walk");
+
   /** Names of steps and checks to leave out, with commas, to narrow a failure down. */
   private static final List<String> WITHOUT =
       List.of(System.getProperty("tideline.simulation.without", "").split(",", -1));
@@ -59,6 +64,14 @@ final class Simulation {
   /** The model at the last backup; empty if none may be restored. */
   final List<ConversationModel> backup = new ArrayList<>();
 
+  /** Of the conversation store; 0 for none. */
+  long storeTtlMillis;
+
+  /**
+   * Whether the courier may have work that AwaitDelivery does not cover: member fields or expiry.
+   */
+  boolean needsRest;
+
   private int textCount;
 
   private Simulation(
@@ -74,9 +87,13 @@ final class Simulation {
     this.courier = node.courier();
     this.random = random;
     this.transcript = transcript;
-    List.of("club", "home", "team")
+    Stream.concat(BUSY.stream(), QUIET.stream())
         .forEach(name -> conversations.put(name, new ConversationModel(name)));
-    USERS.forEach(this::replaceDevices);
+    for (String user : USERS) {
+      for (Device.Kind kind : Device.Kind.values()) {
+        devices.add(new Device(user, "old", kind));
+      }
+    }
   }
 
   /** Runs in a new folder of {@code parent}. A failure prints the whole transcript. */
@@ -107,13 +124,24 @@ final class Simulation {
     Map<SmallLimit, Integer> limits = new EnumMap<>(SmallLimit.class);
     for (SmallLimit limit : SmallLimit.values()) {
       if (random.nextInt(4) > 0) {
-        limits.put(limit, random.nextBoolean() ? 1 : random.nextInt(2, 6));
+        int highest =
+            switch (limit) {
+              case HOT_MARKS, MOVED_CURSORS, FORMER_MEMBERS, EXPIRED_MESSAGES -> 3;
+              default -> 5;
+            };
+        limits.put(limit, random.nextBoolean() ? 1 : random.nextInt(2, highest + 1));
       }
     }
     return limits;
   }
 
   private void play() {
+    for (String name : QUIET) {
+      for (int i = 0; i < 3; i++) {
+        advance(2);
+        MemberSteps.join(this, conversation(timeline(name)), anyUser());
+      }
+    }
     List<Step> deck = new ArrayList<>();
     for (Step step : Step.values()) {
       deck.addAll(Collections.nCopies(step.count, step));
@@ -121,13 +149,35 @@ final class Simulation {
     Collections.shuffle(deck, random);
     deck.addAll(0, Collections.nCopies(6, Step.JOIN));
     deck.addAll(List.of(Step.CHECK_ALL, Step.CHECK_CHANGES));
-    deck.removeIf(step -> WITHOUT.contains(step.name()));
+
     for (Step step : deck) {
-      node.advance(random.nextInt(1, 50));
-      step.take(this);
+      take(step);
 
       for (int i = random.nextInt(3); i > 0; i--) {
         courier.step();
+      }
+    }
+  }
+
+  void take(Step step) {
+    if (!WITHOUT.contains(step.name())) {
+      advance(2L * random.nextInt(1, 50));
+      step.take(this);
+    }
+  }
+
+  void advance(long byMillis) {
+    node.advance(byMillis);
+    expire();
+  }
+
+  /** Applies the TTLs to the model. */
+  void expire() {
+    for (ConversationModel conversation : conversations.values()) {
+      List<Long> expired = conversation.expire(node.millis(), storeTtlMillis);
+      if (!expired.isEmpty()) {
+        transcript.add("  expired", conversation, expired);
+        needsRest = true;
       }
     }
   }
@@ -165,6 +215,15 @@ final class Simulation {
       check(user);
       check(user, Check.When.DELIVERED);
     }
+    restIfNeeded();
+    users.forEach(user -> check(user, Check.When.RESTED));
+    check(any(users), Check.When.RESTED_ONE_USER);
+  }
+
+  void restIfNeeded() {
+    if (needsRest) {
+      ClusterSteps.rest(this);
+    }
   }
 
   void awaitDelivery(ConversationModel conversation) {
@@ -177,9 +236,14 @@ final class Simulation {
                     .build());
   }
 
-  void replaceDevices(String user) {
-    devices.removeIf(device -> device.user.equals(user));
-    devices.addAll(List.of(new Device(user, "phone"), new Device(user, "laptop")));
+  /** For what only devices with state are told. */
+  void replacePlainDevice(String user) {
+    devices.remove(deviceOf(user, Device.Kind.PLAIN));
+    devices.add(new Device(user, "old", Device.Kind.PLAIN));
+  }
+
+  Device deviceOf(String user, Device.Kind kind) {
+    return devicesOf(user).stream().filter(device -> device.kind == kind).findFirst().orElseThrow();
   }
 
   List<Device> devicesOf(String user) {
@@ -200,7 +264,14 @@ final class Simulation {
   }
 
   ConversationModel anyConversation() {
-    return any(conversations.values());
+    return conversation(timeline(any(oneIn(8) ? QUIET : BUSY)));
+  }
+
+  /** The busy ones, and now and then a quiet one. */
+  List<ConversationModel> mostConversations() {
+    return conversations.values().stream()
+        .filter(it -> BUSY.contains(it.name) || oneIn(4))
+        .toList();
   }
 
   String anyUser() {

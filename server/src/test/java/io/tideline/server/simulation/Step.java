@@ -5,19 +5,35 @@ import java.util.function.Consumer;
 
 /** What a run does, and how often. The seed shuffles the steps, and draws their arguments. */
 enum Step {
-  SEND(70, MessageSteps::send),
+  SEND(60, MessageSteps::send),
+  SEND_EXPIRING(10, MessageSteps::sendExpiring),
   EDIT(16, MessageSteps.onAny(MessageSteps::edit)),
   REACT(20, MessageSteps.onAny(MessageSteps::react)),
   RECALL(8, MessageSteps.onAny(MessageSteps::recall)),
   DELETE(5, MessageSteps.onAny(MessageSteps::delete)),
-  TRIM(3, MessageSteps::trim),
-  MARK_READ(10, MessageSteps.onAny(MessageSteps::markRead)),
+  TRIM(2, MessageSteps::trim),
+  DELETE_TIMELINE(1, MessageSteps::deleteTimeline),
+
+  MARK_READ(8, MessageSteps.onAny(CursorSteps::markRead)),
+  MARK_READ_BY_ALL(3, MessageSteps.onAny(CursorSteps::markReadByAll)),
+  LOWER_CURSOR(4, CursorSteps::lower),
+  REMOVE_CURSORS(2, CursorSteps::remove),
+
+  HIDE(6, MessageSteps.onAny(HidingSteps::hide)),
+  CLEAR(2, MessageSteps.onAny(HidingSteps::clear)),
+  FORGET(3, HidingSteps::forget),
+
+  SWITCH_TIMER(3, TimeSteps::switchTimer),
+  SWITCH_TTL(2, TimeSteps::switchConversationTtl),
+  STORE_TTL(1, TimeSteps::expireByStoreTtl),
+  PASS_TIME(3, TimeSteps::passTime),
 
   JOIN(16, MemberSteps::join),
   GRANT_HISTORY(3, MemberSteps::grantHistory),
   LEAVE(10, MemberSteps::leave),
   UPDATE_MEMBER(6, MemberFields::toggleMute),
   RENAME(6, MemberSteps::rename),
+  DELETE_META(2, MemberSteps::deleteMeta),
 
   MUTE_BY_META(5, DirectWrites::mute),
   PUT_MEMBERSHIP(3, DirectWrites::putMembership),
@@ -40,14 +56,16 @@ enum Step {
   RECALL_ACROSS_LEADERS(8, Races::recallAcrossLeaders),
   SEND_DURING_MEMBER_CHANGES(3, Races::sendDuringMemberChanges),
   EDIT_AROUND_AN_ABSENCE(3, Races::editAroundAnAbsence),
+  CHANGE_WHILE_ONLINE(2, Races::changeWhileOnline),
 
   PULL(30, run -> run.any(run.devices).pullPage(run)),
   READ_CHANGES(10, run -> run.changes.readPage(run)),
   CHECK_CHANGES(3, run -> run.changes.check(run)),
-  CHECK_ROSTER(6, MemberFields::checkRoster),
-  CHECK_USER(10, run -> run.check(run.anyUser())),
-  CHECK_DELIVERED(8, run -> run.checkDelivered(List.of(run.anyUser()))),
-  CHECK_ALL(1, run -> run.checkDelivered(Simulation.USERS));
+  CHECK_ROSTER(4, MemberFields::checkRoster),
+  CHECK_USER(3, run -> run.check(run.anyUser())),
+  CHECK_DELIVERED(5, run -> run.checkDelivered(List.of(run.anyUser()))),
+  /** Only at the end. */
+  CHECK_ALL(0, run -> run.checkDelivered(Simulation.USERS));
 
   final int count;
 

@@ -68,6 +68,9 @@ final class InboxLeg extends Leg {
   /** Null if the page is the last, or no turn has needed its members. */
   private @Nullable UserRange nextPage;
 
+  /** The cursors that have moved through this version went out with entries. */
+  private long movedVersion;
+
   // Of the present turn.
   private long turnThrough;
   private List<DeliveryWrite> withdrawal = List.of();
@@ -174,6 +177,10 @@ final class InboxLeg extends Leg {
     }
     if (!isForerunner) {
       outbox.addAll(Turn.appends(conversation.writes, due, stretch, members));
+      if (turnThrough >= due.lastId()) {
+        // A read often follows a message at once. A turn of its own would cost another log entry.
+        outbox.addAll(conversation.notices(movedMembers(step, due), step));
+      }
     }
   }
 
@@ -261,20 +268,29 @@ final class InboxLeg extends Leg {
                       && !MemberNotices.readsDirectly(it.getState(), due.state()))
           .forEach(members::add);
     }
+    if (nextPage == null) {
+      members.addAll(movedMembers(step, due));
+    }
+    outbox.addAll(conversation.notices(members, step));
+  }
+
+  private List<NamedMember> movedMembers(Step step, Due due) throws IOException {
+    List<NamedMember> members = new ArrayList<>();
     for (MovedCursor moved : due.work().getMovedList()) {
-      if (nextPage == null && isOwed(moved)) {
-        ConversationRecords.member(view, conversation.key, moved.getUser().toByteArray())
+      if (isOwed(moved)) {
+        ConversationRecords.member(
+                step.view(conversation.source), conversation.key, moved.getUser().toByteArray())
             .ifPresent(
                 state ->
                     members.add(
                         NamedMember.newBuilder().setUser(moved.getUser()).setState(state).build()));
       }
     }
-    outbox.addAll(conversation.notices(members, step));
+    return members;
   }
 
   private boolean isOwed(MovedCursor moved) {
-    return moved.getVersion() > done.noticeVersion()
+    return moved.getVersion() > Math.max(movedVersion, done.noticeVersion())
         && users.contains(moved.getUser().toByteArray());
   }
 
@@ -329,6 +345,9 @@ final class InboxLeg extends Leg {
       outbox.addAll(withdrawal);
       withdrawal = List.of();
     } else if (pass == Pass.ENTRIES) {
+      if (position < due.lastId() && turnThrough >= due.lastId()) {
+        movedVersion = due.goal().noticeVersion();
+      }
       position = turnThrough;
       if (nextPage == null) {
         done = done.withDelivered(position);

@@ -167,6 +167,21 @@ final class DeliveryCostTest {
     }
   }
 
+  @Test
+  void aReadTravelsWithItsMessage() throws IOException {
+    try (Chat chat = new Chat()) {
+      chat.join("team", "ana");
+      chat.settle();
+      chat.apply(new Command.CommitCursors(cursor("team", chat.send("team", "hi")), 0));
+      chat.step();
+
+      assertThat(chat.inbox("ana")).containsExactly("COPY 1");
+      try (ReadView view = chat.cluster.read(FakeCluster.INBOXES)) {
+        assertThat(new UserIndex(Chat.key("ana")).unread(view, 1).getConversationsList()).isEmpty();
+      }
+    }
+  }
+
   private static List<Command.CursorMove> cursor(String conversation, long id) {
     return List.of(new Command.CursorMove(Chat.key(conversation), "ana".getBytes(UTF_8), id));
   }

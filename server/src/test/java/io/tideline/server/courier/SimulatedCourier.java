@@ -62,6 +62,7 @@ public final class SimulatedCourier extends Courier {
     this.random = random;
     this.transcript = transcript;
     network.outcomes = this::note;
+    network.hidesBookkeeping = true;
     network.slowsSenders = false; // The model has no backlog.
   }
 

@@ -40,7 +40,14 @@ final class SteeredNetwork implements Cluster {
   /** Hears of each applied command for inboxes or memberships. */
   Consumer<DeliveryOutcome> outcomes = _ -> {};
 
+  /**
+   * Hides changes of the catalog that leave options and partitions as they are. They come in real
+   * time, and each makes the courier tick.
+   */
+  boolean hidesBookkeeping;
+
   private final Cluster behind;
+  private List<StoreDescriptor> stores = List.of();
 
   SteeredNetwork(Cluster behind) {
     this.behind = behind;
@@ -48,7 +55,21 @@ final class SteeredNetwork implements Cluster {
 
   @Override
   public List<StoreDescriptor> stores() {
-    return behind.stores();
+    List<StoreDescriptor> present = behind.stores();
+    if (!hidesBookkeeping || !layoutOf(present).equals(layoutOf(stores))) {
+      stores = present;
+    }
+    return stores;
+  }
+
+  private static List<Object> layoutOf(List<StoreDescriptor> stores) {
+    List<Object> layout = new ArrayList<>();
+    for (StoreDescriptor store : stores) {
+      layout.add(store.options());
+      layout.add(store.facts().getClusterVersion());
+      store.partitions().forEach(partition -> layout.add(partition.partitionId()));
+    }
+    return layout;
   }
 
   @Override

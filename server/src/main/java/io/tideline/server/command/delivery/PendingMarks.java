@@ -62,12 +62,27 @@ public final class PendingMarks {
         out.putRecord(RecordTables.TAGGED, sorted.toByteArray(), new byte[0], WriteBatch.NEVER);
       }
     }
+    int moreUnread = unreadRecords(now) - unreadRecords(was);
+    if (moreUnread != 0) {
+      HotMarks.Builder hot = hotMarks(index);
+      write(
+          index.hotKey(),
+          hot.setUnreadCount(hot.getUnreadCount() + moreUnread).build().toByteArray());
+    }
     if (now.getChangeNumber() != was.getChangeNumber()) {
       log(index, was, now);
     }
     if (now.getHot() && !was.getHot()) {
       addHot(inbox, index, key);
     }
+  }
+
+  private static int unreadRecords(IndexEntry entry) {
+    return !entry.getHot() && UserIndex.mayHaveUnread(entry) ? 1 : 0;
+  }
+
+  private HotMarks.Builder hotMarks(UserIndex index) throws IOException {
+    return HotMarks.newBuilder().mergeFrom(read(index.hotKey()));
   }
 
   private void log(UserIndex index, IndexEntry was, IndexEntry now) throws IOException {
@@ -90,8 +105,7 @@ public final class PendingMarks {
   }
 
   private void addHot(byte[] inbox, UserIndex index, byte[] markKey) throws IOException {
-    List<ByteString> hot =
-        new ArrayList<>(HotMarks.parseFrom(read(index.hotKey())).getHashesList());
+    List<ByteString> hot = new ArrayList<>(hotMarks(index).getHashesList());
     hot.add(TaggedKeys.markHash(markKey));
     if (hot.size() > SmallLimit.HOT_MARKS.or(HOT_MAX)) {
       byte[] key = index.markKey(hot.removeFirst());
@@ -102,7 +116,7 @@ public final class PendingMarks {
           oldest,
           oldest.toBuilder().setIndex(oldest.getIndex().toBuilder().clearHot()).build());
     }
-    write(index.hotKey(), HotMarks.newBuilder().addAllHashes(hot).build().toByteArray());
+    write(index.hotKey(), hotMarks(index).clearHashes().addAllHashes(hot).build().toByteArray());
   }
 
   private byte[] read(byte[] key) throws IOException {

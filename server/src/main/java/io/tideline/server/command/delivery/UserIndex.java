@@ -74,9 +74,13 @@ public final class UserIndex {
     ByteString byTime =
         ByteString.copyFrom(
             key(BY_TIME, Longs.toByteArray(entry.getTimeMs() ^ Long.MAX_VALUE), name));
-    return entry.getUnreadThrough() > entry.getReadThrough()
+    return mayHaveUnread(entry)
         ? List.of(byTime, ByteString.copyFrom(key(UNREAD, name)))
         : List.of(byTime);
+  }
+
+  static boolean mayHaveUnread(IndexEntry entry) {
+    return !entry.getForgotten() && entry.getUnreadThrough() > entry.getReadThrough();
   }
 
   private byte[] key(int kind, byte[]... parts) {
@@ -95,14 +99,16 @@ public final class UserIndex {
   private UserIndexPage.Builder sorted(ReadView view, byte kind, int limit) throws IOException {
     ByteString prefix = ByteString.copyFrom(key(kind));
     List<ByteString> keys = new ArrayList<>();
+    HotMarks hot = HotMarks.parseFrom(value(view, hotKey()));
+    int wanted = kind == UNREAD ? Math.min(limit + 1, hot.getUnreadCount()) : limit + 1;
     try (RecordCursor records = view.records(RecordTables.TAGGED, key(kind), key(kind + 1))) {
       for (long bytes = 0;
-          keys.size() <= limit && bytes <= ANSWER_BYTES_MAX && records.next();
+          keys.size() < wanted && bytes <= ANSWER_BYTES_MAX && records.next();
           bytes += keys.getLast().size()) {
         keys.add(ByteString.copyFrom(records.key()));
       }
     }
-    for (ByteString hash : HotMarks.parseFrom(value(view, hotKey())).getHashesList()) {
+    for (ByteString hash : hot.getHashesList()) {
       for (ByteString key :
           sortedKeys(InboxMark.parseFrom(value(view, markKey(hash))).getIndex())) {
         if (key.startsWith(prefix)) {

@@ -116,8 +116,7 @@ public final class InboxCalls {
     Device device = admit(request, context);
     var _ = SyncReads.requireSame(device.stores().inboxes(), inboxStoreId);
     try (ClusterSources sources = new ClusterSources(readers, device, context)) {
-      Pull pull = begin(request, device, sources);
-      pull.readOnly(groups);
+      Pull pull = Pull.resume(device, sources, request.getPosition(), groups);
       byte[] reply =
           encode(
               next(

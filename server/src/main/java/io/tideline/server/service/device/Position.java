@@ -95,6 +95,15 @@ final class Position {
    * @param bytes empty for a new device
    */
   static Position decode(ByteString bytes, StoreDescriptor conversations, byte[] user) {
+    Position position = resume(bytes, conversations, user);
+    if (!isSound(position.given, conversations.schema())) {
+      throw damaged(bytes);
+    }
+    return position;
+  }
+
+  /** Of bytes that this node has made, without the checks that cost by their size. */
+  static Position resume(ByteString bytes, StoreDescriptor conversations, byte[] user) {
     long deliveryId = conversations.options().getDeliveryId();
     long owner = TaggedKeys.hash(deliveryId, user).asLong();
     if (bytes.isEmpty()) {
@@ -104,9 +113,7 @@ final class Position {
     if (given.getOwner() != owner) {
       throw invalid(bytes, "belongs to another user or another store");
     }
-    if (!isSound(given, conversations.schema())) {
-      throw damaged(bytes);
-    }
+
     return new Position(deliveryId, given);
   }
 

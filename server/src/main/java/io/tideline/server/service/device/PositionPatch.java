@@ -26,6 +26,7 @@ final class PositionPatch {
     int hashesStart;
     int hashCount;
     int idsStart;
+    int idsEnd;
 
     Side(ByteString position) {
       this.bytes = position.toByteArray();
@@ -47,6 +48,7 @@ final class PositionPatch {
             hashCount = fields.valueSize() / Long.BYTES;
           } else {
             idsStart = fields.valueStart();
+            idsEnd = idsStart + fields.valueSize();
           }
         }
       }
@@ -112,13 +114,30 @@ final class PositionPatch {
   private ByteString make() {
     if (from.locate() && to.locate()) {
       advanceTo(from.hashesStart, to.hashesStart);
-      align(Side::hashEnd);
-      advanceTo(from.idsStart, to.idsStart);
-      align(Side::idEnd);
+      boolean areSame =
+          from.hashCount == to.hashCount
+              && Arrays.equals(from.bytes, from.at, from.idsStart, to.bytes, to.at, to.idsStart);
+      if (areSame) {
+        overwrite(from.idsEnd);
+      } else {
+        align(Side::hashEnd);
+        advanceTo(from.idsStart, to.idsStart);
+        align(Side::idEnd);
+      }
       advanceTo(from.bytes.length - Integer.BYTES, to.bytes.length - Integer.BYTES);
     }
     advanceTo(from.bytes.length, to.bytes.length);
     return ByteString.copyFrom(patch.toByteArray());
+  }
+
+  /** The usual case, in which hashes and lengths stay: replaces single bytes. */
+  private void overwrite(int fromEnd) {
+    while (from.at < fromEnd) {
+      int left = fromEnd - from.at;
+      int equal = Arrays.mismatch(from.bytes, from.at, fromEnd, to.bytes, to.at, to.at + left);
+      int step = equal < 0 ? left : equal + 1;
+      advanceTo(from.at + step, to.at + step);
+    }
   }
 
   /** Passes one item for each conversation of either position. */

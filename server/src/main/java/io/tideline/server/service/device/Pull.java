@@ -40,25 +40,46 @@ final class Pull {
   /** The large groups that it has read to their end, and whether the user has left each. */
   private final Map<ByteString, Boolean> finishedGroups = new HashMap<>();
 
-  private Predicate<ByteString> mayHaveNews = _ -> true;
+  private final Predicate<ByteString> mayHaveNews;
 
   /**
    * @param given the device's position; empty for a new one
    */
   Pull(Device device, Sources sources, ByteString given) {
+    this(
+        device,
+        sources,
+        given,
+        Position.decode(given, device.stores().conversations(), device.user()),
+        _ -> true);
+  }
+
+  /** For a tail, which holds the position and watches its large groups. */
+  static Pull resume(
+      Device device, Sources sources, ByteString held, Predicate<ByteString> mayHaveNews) {
+    return new Pull(
+        device,
+        sources,
+        held,
+        Position.resume(held, device.stores().conversations(), device.user()),
+        mayHaveNews);
+  }
+
+  private Pull(
+      Device device,
+      Sources sources,
+      ByteString given,
+      Position position,
+      Predicate<ByteString> mayHaveNews) {
     this.device = device;
     this.sources = sources;
     this.given = given;
-    this.position = Position.decode(given, device.stores().conversations(), device.user());
+    this.position = position;
+    this.mayHaveNews = mayHaveNews;
   }
 
   Position position() {
     return position;
-  }
-
-  /** For a tail, which watches its large groups. */
-  void readOnly(Predicate<ByteString> groups) {
-    mayHaveNews = groups;
   }
 
   Map<ByteString, Boolean> finishedGroups() {

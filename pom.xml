@@ -708,6 +708,12 @@
                     <path>${project.basedir}/src/released/0.2.0.jar</path>
                   </file>
                 </oldVersion>
+                <parameter>
+                  <excludes>
+                    <!-- 0.2.0 lacks it. From JDK 21 on, the plugin takes what this list inherits for a break. -->
+                    <exclude>io.tideline.client.access.Policy</exclude>
+                  </excludes>
+                </parameter>
               </configuration>
             </execution>
             <execution>

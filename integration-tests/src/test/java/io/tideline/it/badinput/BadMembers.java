@@ -106,7 +106,7 @@ final class BadMembers {
             ERROR_REASON_INVALID_NAME,
             "operations",
             "through",
-            "none of after, through, earlier, member_version, delivery_id"),
+            "none of after, through, earlier, member_version, delivery_id, member_hidden"),
         refused(
             "member's update without delivery",
             removal("muted"),

@@ -83,6 +83,8 @@ final class ClusterFixture implements AutoCloseable {
 
   private volatile Duration mergeAbandonedAfter = MERGE_ABANDONED_AFTER;
 
+  private volatile Duration replaceAfter = REPLACE_AFTER;
+
   private record Node(ReplicaHost host, EngineResources resources, Server server) {}
 
   ClusterFixture(Path directory, int size, FileSystem files) throws Exception {
@@ -214,6 +216,11 @@ final class ClusterFixture implements AutoCloseable {
     }
   }
 
+  /** From now on a stopped node never counts as lost, however long it is away. */
+  void waitForStoppedNodes() {
+    replaceAfter = NEVER;
+  }
+
   /** Sets whether the catalog's leader carries out, or gives up, a merge that stays undecided. */
   void takeOverMerges(boolean isOn) {
     mergeAbandonedAfter = isOn ? MERGE_ABANDONED_AFTER : NEVER;
@@ -330,7 +337,7 @@ final class ClusterFixture implements AutoCloseable {
                     0,
                     splitLoad,
                     0,
-                    REPLACE_AFTER,
+                    replaceAfter,
                     Duration.ZERO,
                     mergeAbandonedAfter),
             dataIds.computeIfAbsent(i, node -> UUID.randomUUID().toString()),

@@ -68,6 +68,7 @@ class SplitTest {
   @Test
   void aNodeThatWasAwayOrHasLostItsDiskSplitsWhenItIsBackAndEndsEqual() throws Exception {
     try (ClusterFixture cluster = new ClusterFixture(directory, 3, new RealFileSystem())) {
+      cluster.waitForStoppedNodes();
       WrittenRows rows = new WrittenRows(cluster);
       long whole = rows.create();
       for (String point : List.of("m", "f")) {
@@ -130,6 +131,7 @@ class SplitTest {
   @Test
   void aNodeThatMissedTwoSplitsInARowMakesAMajorityAtOnce() throws Exception {
     try (ClusterFixture cluster = new ClusterFixture(directory, 3, new RealFileSystem())) {
+      cluster.waitForStoppedNodes();
       WrittenRows rows = new WrittenRows(cluster);
       long first = rows.create();
       rows.write(0, "a", "z");

@@ -7,6 +7,8 @@ import io.tideline.server.command.format.BinaryReader;
 import io.tideline.server.command.format.BinaryWriter;
 import io.tideline.server.command.format.FormatException;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.VacantIds;
+import io.tideline.server.messenger.Sight;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -23,9 +25,12 @@ import org.jspecify.annotations.Nullable;
  * of the root record, so a read at the end of a timeline takes one look-up. Earlier pages never
  * change, and are found by binary search.
  *
+ * <p>A stretch never grows over a message that is deleted later. {@link VacantIds} covers those
+ * that disappear by their TTL.
+ *
  * <p>Invariants: (1) no id in a stretch has a message; (2) every CHANGE entry between the start of
  * the oldest page and {@link #searchedThrough} is in a stretch; (3) pages are removed or expire
- * oldest first. Readers rely on (1) alone.
+ * oldest first. Readers of messages rely on (1) alone.
  *
  * <p>Threading: confined to one thread. Lifetime: that of the view.
  */
@@ -36,6 +41,7 @@ public final class ChangeIndex {
 
   // On disk.
   private static final int VERSION = 1;
+  private static final int VERSION_WITH_VACANT_IDS = 2;
   private static final byte PAGE_KEY = 1;
   private static final byte TARGET_KEY = 2;
 
@@ -52,6 +58,8 @@ public final class ChangeIndex {
 
   SupersededChanges.Progress sweep = SupersededChanges.Progress.NONE;
 
+  VacantIds vacant = VacantIds.NONE;
+
   private long firstNumber;
   private long lastNumber;
   private long pagesExpireAtMillis;
@@ -63,7 +71,10 @@ public final class ChangeIndex {
     this.timeline = timeline;
     this.storedRoot = root;
     if (root != null) {
-      BinaryReader in = reader(root);
+      BinaryReader in = new BinaryReader(root);
+      if (readVersion(in, VERSION_WITH_VACANT_IDS) == VERSION_WITH_VACANT_IDS) {
+        vacant = VacantIds.readFrom(in);
+      }
       searchedThrough = in.readLong();
       sweep = new SupersededChanges.Progress(in.readLong(), in.readLong(), in.readLong());
       firstNumber = in.readLong();
@@ -126,6 +137,24 @@ public final class ChangeIndex {
       }
     }
     return null;
+  }
+
+  /**
+   * The first range of ids above one that may have CHANGE entries of cluster version 0.5 or later;
+   * an empty one at the highest id if there is none.
+   */
+  public Sight.Range changesAfter(long id) throws IOException {
+    if (isStored() && searchedThrough != COMPLETE) {
+      return new Sight.Range(id, Long.MAX_VALUE);
+    }
+    long unknownThrough = pageOf(id + 1).after();
+    if (unknownThrough > id) {
+      return new Sight.Range(id, unknownThrough); // Their pages have expired.
+    }
+    Stretch next = atOrAfter(id + 1);
+    return next == null
+        ? new Sight.Range(Long.MAX_VALUE, Long.MAX_VALUE)
+        : new Sight.Range(Math.max(id, next.after()), next.through());
   }
 
   /** The id of the last CHANGE entry up to this id; 0 for none. */
@@ -216,7 +245,7 @@ public final class ChangeIndex {
       return false;
     }
     BinaryWriter out =
-        writer()
+        rootWriter(vacant.above(context.head(timeline).trimmedThrough()))
             .putLong(searchedThrough)
             .putLong(sweep.sweptThrough())
             .putLong(sweep.mark())
@@ -255,13 +284,27 @@ public final class ChangeIndex {
     return new BinaryWriter().putByte(VERSION);
   }
 
+  private static BinaryWriter rootWriter(VacantIds vacant) {
+    if (vacant.ranges().isEmpty()) {
+      return writer();
+    }
+    BinaryWriter out = new BinaryWriter().putByte(VERSION_WITH_VACANT_IDS);
+    vacant.writeTo(out);
+    return out;
+  }
+
   static BinaryReader reader(byte[] record) throws FormatException {
     BinaryReader in = new BinaryReader(record);
-    int version = in.readByte();
-    if (version != VERSION) {
-      throw new FormatException(
-          "change index version " + version + " is unknown, this program reads " + VERSION);
-    }
+    var _ = readVersion(in, VERSION);
     return in;
+  }
+
+  private static int readVersion(BinaryReader in, int highest) throws FormatException {
+    int version = in.readByte();
+    if (version < VERSION || version > highest) {
+      throw new FormatException(
+          "change index version " + version + " is unknown, this program reads up to " + highest);
+    }
+    return version;
   }
 }

@@ -4,11 +4,16 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.server.command.format.VacantIds;
+import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +36,9 @@ final class ChangeIndexer {
 
   /** A loaded entry may be so far ahead of the partition's time. */
   private static final long AHEAD_MILLIS_MAX = Duration.ofDays(1).toMillis();
+
+  /** Fewer rows without a message are stepped over. Part of the format. */
+  private static final int VACANT_ROWS_MIN = 64;
 
   private final ApplyContext context;
   private final ChangeIndexing indexing;
@@ -68,6 +76,49 @@ final class ChangeIndexer {
     }
     if (!indexes.isEmpty()) {
       addAppends(end);
+    }
+    if (context.expiredCount > 0) {
+      addVacantIds(end);
+    }
+  }
+
+  private void addVacantIds(int end) throws IOException {
+    WriteBatch out = context.out;
+    Map<ByteKey, NavigableSet<Long>> deleted = new LinkedHashMap<>();
+    for (int i = 0; i < end; i++) {
+      // The view lacks the rows that this entry appends.
+      if (out.type(i) == WriteBatch.Type.DELETE
+          && indexes.containsKey(new ByteKey(out.key(i)))
+          && out.sequenceId(i) <= context.timeline(out.key(i)).before.lastSequenceId()) {
+        deleted
+            .computeIfAbsent(new ByteKey(out.key(i)), _ -> new TreeSet<>())
+            .add(out.sequenceId(i));
+      }
+    }
+    for (Map.Entry<ByteKey, NavigableSet<Long>> one : deleted.entrySet()) {
+      addVacantIds(Objects.requireNonNull(indexes.get(one.getKey())), one.getValue());
+    }
+  }
+
+  /** From the last deleted id down to the first message that stays. */
+  private void addVacantIds(ChangeIndex index, NavigableSet<Long> deleted) throws IOException {
+    long through = deleted.last();
+    try (MessageRows rows =
+        MessageRows.scan(context.view, index.timeline, 1, through + 1, Direction.BACKWARD)) {
+      long passed = 0;
+      long after = 0;
+      while (after == 0 && rows.next()) {
+        if (deleted.contains(rows.sequenceId())) {
+          passed++;
+        } else {
+          after = rows.sequenceId();
+        }
+      }
+      VacantIds.Range range = new VacantIds.Range(after, through);
+      if (passed + rows.passedChanges() >= SmallLimit.VACANT_ROWS.or(VACANT_ROWS_MIN)
+          || index.vacant.touches(range)) {
+        index.vacant = index.vacant.with(range);
+      }
     }
   }
 

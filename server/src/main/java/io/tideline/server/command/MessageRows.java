@@ -8,13 +8,14 @@ import io.tideline.proto.v1.EntryKind;
 import io.tideline.server.command.ChangePage.Stretch;
 import io.tideline.server.command.format.FormatException;
 import io.tideline.server.command.format.Revision;
+import io.tideline.server.command.format.VacantIds;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a timeline without its CHANGE entries. It scans only between the long stretches of
- * the {@link ChangeIndex}, so it meets neither their rows nor their tombstones. Other CHANGE
- * entries are stepped over.
+ * The rows of a timeline without its CHANGE entries. It scans only between the long stretches and
+ * vacant ids of the {@link ChangeIndex}, so it meets neither their rows nor their tombstones. Other
+ * CHANGE entries are stepped over.
  *
  * <p>Threading and lifetime as {@link RowCursor}.
  */
@@ -94,12 +95,18 @@ public final class MessageRows implements RowCursor {
     }
   }
 
-  /** Scans up to the next long stretch, or to the end of a page. */
+  /** Scans up to the next vacant ids or long stretch, or to the end of a page. */
   private void openLowest() throws IOException {
     long from = low;
+    VacantIds.Range vacant = index.vacant.atOrAfter(from);
+    if (vacant.after() < from) {
+      pass(1);
+      low = vacant.through() + 1;
+      return;
+    }
     ChangePage page = index.pageOf(from);
     for (Stretch stretch : page.stretches()) {
-      if (stretch.isLong() && stretch.through() >= from) {
+      if (stretch.isLong() && stretch.through() >= from && stretch.after() < vacant.after()) {
         pass(stretch.entries());
         low = stretch.through() + 1;
         open(from, Math.min(high, stretch.after() + 1));
@@ -107,14 +114,21 @@ public final class MessageRows implements RowCursor {
       }
     }
     low = page.through() == index.through() ? high : Math.min(high, page.through() + 1);
+    low = vacant.after() < low ? vacant.after() + 1 : low;
     open(from, low);
   }
 
   private void openHighest() throws IOException {
     long to = high;
+    VacantIds.Range vacant = index.vacant.atOrBefore(to - 1);
+    if (vacant.after() < vacant.through() && vacant.through() >= to - 1) {
+      pass(1);
+      high = vacant.after() + 1;
+      return;
+    }
     ChangePage page = index.pageOf(to - 1);
     for (Stretch stretch : page.stretches().reversed()) {
-      if (stretch.isLong() && stretch.after() < to - 1) {
+      if (stretch.isLong() && stretch.after() < to - 1 && stretch.through() > vacant.through()) {
         pass(stretch.entries());
         high = stretch.after() + 1;
         open(Math.max(low, stretch.through() + 1), to);
@@ -123,6 +137,7 @@ public final class MessageRows implements RowCursor {
     }
     boolean isOldest = page.after() == ChangePage.FIRST || page.after() >= to - 1;
     high = isOldest ? low : Math.max(low, page.after() + 1);
+    high = vacant.through() > high ? vacant.through() + 1 : high;
     open(high, to);
   }
 

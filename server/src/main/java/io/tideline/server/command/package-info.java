@@ -144,7 +144,9 @@
  * OLDEST_TIME key timeline
  *            value format u8 | time i64                                                           (little-endian)
  * CHANGES    key timeline; from cluster version 0.5 on
- *            value format u8 | searchedThrough i64 | sweptThrough i64 | mark i64 | sinceMark i64
+ *            value format u8 [ | count varint | (after i64 | through i64) * count, the vacant ids,
+ *                  in format 2, from cluster version 0.6 on ]
+ *                  | searchedThrough i64 | sweptThrough i64 | mark i64 | sinceMark i64
  *                  | firstPage i64 | lastPage i64 | pagesExpireAt i64 | page                      (little-endian)
  *            key timeline | 01 | number of a page i64 (big-endian)
  *            value format u8 | page

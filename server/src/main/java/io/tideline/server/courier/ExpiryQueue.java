@@ -33,11 +33,17 @@ final class ExpiryQueue {
   /** By the monotonic clock. */
   private long pauseEndMillis = Long.MIN_VALUE;
 
+  /** The time through which the last proposal was to remove, and whether it has removed any. */
+  private long proposedMillis = Long.MIN_VALUE;
+
+  private boolean hasAdvanced;
+
   /** Takes a conversation's {@link ExpiryRecords#next} time. */
   void put(ByteString conversation, long millis, Step step) {
     Item before = items.remove(conversation);
     if (before != null) {
       byTime.remove(before);
+      hasAdvanced |= before.millis <= proposedMillis && millis > before.millis;
     }
     if (millis > step.timeMillis + HORIZON_MILLIS) {
       leftOutMillis = Math.min(leftOutMillis, millis);
@@ -58,9 +64,13 @@ final class ExpiryQueue {
    * repeated.
    */
   void tick(Source source, Step step) {
-    if (step.nowMillis < pauseEndMillis) {
+    // One log entry removes only so much. The rest does not wait for the pause.
+    boolean isBehind = hasAdvanced && !byTime.isEmpty() && byTime.first().millis <= proposedMillis;
+    if (step.nowMillis < pauseEndMillis && !isBehind) {
       return;
     }
+    proposedMillis = step.timeMillis;
+    hasAdvanced = false;
     for (Item item : byTime) {
       if (item.millis > step.timeMillis) {
         break;

@@ -34,7 +34,10 @@ public enum SmallLimit {
   /** Messages that one log entry deletes by their TTL. */
   EXPIRED_MESSAGES,
   /** Conversations in one step of a device's fall-back. */
-  FALL_BACK_CONVERSATIONS;
+  FALL_BACK_CONVERSATIONS,
+
+  /** Rows without a message from which on readers jump over them. */
+  VACANT_ROWS;
 
   private static final boolean IS_ENABLED = SmallLimit.class.desiredAssertionStatus();
 

@@ -25,6 +25,7 @@ import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.EditResult;
 import io.tideline.server.command.result.LoadResult;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.read.StoredEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -308,12 +309,40 @@ final class ChangeIndexTest {
         }
       }
       checkScans(random, said, rows);
+      List<Sight.Range> changes = changesByIndex();
+      assertThat(ids(rows.stream().filter(row -> MessageRows.isChange(row.kind())).toList()))
+          .allMatch(id -> changes.stream().anyMatch(it -> it.after() < id && id <= it.through()));
     }
     long mark = trimmed;
     lastChanges
         .values()
         .removeIf(row -> row.sequenceId() <= mark || (ttl > 0 && row.timeMillis() < now - ttl));
     assertThat(ids(rows())).containsAll(ids(List.copyOf(lastChanges.values())));
+  }
+
+  private List<Sight.Range> changesByIndex() throws IOException {
+    List<Sight.Range> ranges = new ArrayList<>();
+    long last = head().lastSequenceId();
+    try (ReadView view = fixture.engine.view()) {
+      ChangeIndex index = ChangeIndex.read(view, ROOM);
+      for (Sight.Range range = index.changesAfter(0);
+          range.after() < last;
+          range = index.changesAfter(Math.min(last, range.through()))) {
+        ranges.add(range);
+      }
+    }
+    return ranges;
+  }
+
+  @Test
+  void aReaderOfChangesIsLedPastMessages() throws IOException {
+    configure(ClusterVersion.V0_5);
+    react(say(100), 2);
+    react(say(100), 1);
+    say(100);
+
+    assertThat(changesByIndex())
+        .containsExactly(new Sight.Range(100, 102), new Sight.Range(202, 203));
   }
 
   private static List<Command> draw(Random random, List<Long> said) {

@@ -4,16 +4,22 @@ import static io.tideline.server.courier.FakeCluster.CONVERSATIONS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
+import io.tideline.lsm.testing.Golden;
 import io.tideline.proto.internal.v1.InboxSearch;
 import io.tideline.proto.internal.v1.MembersChange;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.MessageRows;
+import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.command.delivery.UserIndex;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -122,6 +128,64 @@ final class DeliveryCostTest {
       chat.runFor(2_000);
       assertThat(stored(chat)).isZero();
       chat.settle();
+    }
+  }
+
+  @Test
+  void readersOfMessagesJumpOverThoseThatHaveDisappeared() throws IOException {
+    try (Chat chat = new Chat()) {
+      chat.join("old", "ana");
+      List<Long> kept = new ArrayList<>();
+      for (int timer = 0; timer < 2; timer++) {
+        chat.write("old", it -> it.setSetTimerMs(0));
+        kept.add(chat.send("old", "for ever"));
+        chat.write("old", it -> it.setSetTimerMs(2_000));
+        for (int i = 0; i < 200; i++) {
+          chat.send("old", "secret");
+          chat.runFor(500);
+        }
+      }
+      chat.runFor(5_000);
+      kept.add(chat.send("old", "not yet gone"));
+
+      try (ReadView view = chat.cluster.read(CONVERSATIONS)) {
+        assertThat(idsAtLittleCost(view, Direction.FORWARD)).isEqualTo(kept);
+        assertThat(idsAtLittleCost(view, Direction.BACKWARD)).isEqualTo(kept.reversed());
+        byte[] root = view.record(RecordTables.CHANGES, Chat.key("old")).orElseThrow();
+        Golden.assertSame("change-index-v2", root);
+      }
+    }
+  }
+
+  private static List<Long> idsAtLittleCost(ReadView view, Direction direction) throws IOException {
+    List<Long> ids = new ArrayList<>();
+    AtomicInteger passed = new AtomicInteger();
+    try (MessageRows rows =
+        MessageRows.scan(view, Chat.key("old"), 1, Long.MAX_VALUE, direction)
+            .pacedBy(passed::incrementAndGet)) {
+      while (rows.next()) {
+        ids.add(rows.sequenceId());
+      }
+    }
+    assertThat(passed).hasValueLessThan(20);
+    return ids;
+  }
+
+  @Test
+  void expiryThatIsBehindDoesNotPause() throws IOException {
+    SmallLimit.lower(Map.of(SmallLimit.EXPIRED_MESSAGES, 2));
+    try (Chat chat = new Chat()) {
+      chat.join("team", "ana");
+      chat.write("team", it -> it.setSetTimerMs(60_000));
+      for (int i = 0; i < 30; i++) {
+        chat.send("team", "secret");
+        chat.cluster.scheduler.advance(1);
+      }
+      chat.runFor(65_000);
+
+      try (ReadView view = chat.cluster.read(CONVERSATIONS)) {
+        assertThat(ExpiryRecords.next(view, Chat.key("team"))).isEqualTo(ExpiryRecords.NEVER);
+      }
     }
   }
 

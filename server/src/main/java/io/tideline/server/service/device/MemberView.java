@@ -21,6 +21,7 @@ import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.command.ChangeIndex;
 import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.delivery.ConversationRecords;
@@ -233,9 +234,12 @@ final class MemberView {
       page.setCoveredThrough(skipped);
     }
     long from = Math.max(skipped, read.hasState() || start == 0 ? firstAfter() : changesAfter());
+    // A device that has nothing yet gets each message as it is now, and needs no change.
+    boolean needsChanges = !read.hasState() || start > 0;
     return scan(
         from,
         end,
+        needsChanges,
         (id, row) -> {
           long expected =
               Math.max(Math.max(from, page.getCoveredThrough()) + 1, facts.firstRetained());
@@ -299,27 +303,38 @@ final class MemberView {
   private boolean readBeyond(MemberRead read, boolean withUpdates)
       throws IOException, InterruptedException {
     long after = Math.max(top, Math.max(read.getRemovalsAfter(), page.getRemovalsThrough()));
-    return scan(
-        after,
-        facts.lastSequenceId(),
+    Visitor visitor =
         (id, row) -> {
           if (!addRow(row, withUpdates)) {
             return false;
           }
           page.setRemovalsThrough(id);
           return true;
-        });
+        };
+    ChangeIndex index = ChangeIndex.read(facts.view(), facts.timeline());
+    do {
+      Sight.Range changes = index.changesAfter(after);
+      after = Math.min(changes.through(), facts.lastSequenceId());
+      if (!scan(changes.after(), after, true, visitor)) {
+        return false;
+      }
+    } while (after < facts.lastSequenceId());
+    return true;
   }
 
   /** Whether it has come to the end. */
-  private boolean scan(long after, long through, Visitor visitor)
+  private boolean scan(long after, long through, boolean withChanges, Visitor visitor)
       throws IOException, InterruptedException {
     if (after < through) {
       if (budget.isSpent()) {
         return false;
       }
       try (RowCursor rows =
-          facts.view().scan(facts.timeline(), after + 1, through + 1, Direction.FORWARD)) {
+          withChanges
+              ? facts.view().scan(facts.timeline(), after + 1, through + 1, Direction.FORWARD)
+              : MessageRows.scan(
+                      facts.view(), facts.timeline(), after + 1, through + 1, Direction.FORWARD)
+                  .pacedBy(budget.pace::passRow)) {
         while (rows.next()) {
           if (budget.isSpent() || !visitor.pass(rows.sequenceId(), rows)) {
             return false;

@@ -248,8 +248,12 @@ public final class TimelineWatchers implements ChangeListener {
   private static void forEachState(Command command, Consumer<byte[]> action) {
     switch (command) {
       case Command.Deliver c -> DeliveryWrites.forEachNoticed(c.write(), action);
+      // A former member's device knows when its messages expire.
       case Command.WriteConversation c
-          when !c.write().hasSettle() && !c.write().hasChange() && usersOf(c.write()).isEmpty() ->
+          when !c.write().hasSettle()
+              && !c.write().hasExpire()
+              && !c.write().hasChange()
+              && usersOf(c.write()).isEmpty() ->
           action.accept(c.timeline());
       case Command.ReplaceEntry c when Removals.isRemoval(c) -> action.accept(c.timeline());
       case Command.UpdateFields c when c.sequenceId().isEmpty() || Removals.isRemoval(c) ->

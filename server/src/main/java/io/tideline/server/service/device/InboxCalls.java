@@ -1,6 +1,5 @@
 package io.tideline.server.service.device;
 
-import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SyncInboxRequest;
@@ -26,7 +25,8 @@ import io.tideline.server.service.validate.UserValidator;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.OptionalInt;
-import java.util.function.Predicate;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /** InboxService, for accounts and end users. Holds no state. */
 public final class InboxCalls {
@@ -96,11 +96,12 @@ public final class InboxCalls {
       kept.setPosition(begin(request, device, sources).position().encode());
     }
     long inboxStoreId = device.stores().inboxes().storeId();
+    AtomicReference<Position.@Nullable Parsed> parsed = new AtomicReference<>();
     return new InboxFeed(
             kept.build(),
             device.stores(),
             device.user(),
-            (next, groups, step) -> readOn(next, groups, inboxStoreId, step),
+            (next, groups, step) -> readOn(next, groups, parsed, inboxStoreId, step),
             request.getPositionPatches()
                 ? PositionPatch.stream(request.getPosition())
                 : (reply, sink) -> sink.accept(reply))
@@ -109,14 +110,15 @@ public final class InboxCalls {
 
   private InboxFeed.Pulled readOn(
       SyncInboxRequest request,
-      Predicate<ByteString> groups,
+      InboxFeed.GroupChoice groups,
+      AtomicReference<Position.@Nullable Parsed> parsed,
       long inboxStoreId,
       CallContext context)
       throws Exception {
     Device device = admit(request, context);
     var _ = SyncReads.requireSame(device.stores().inboxes(), inboxStoreId);
     try (ClusterSources sources = new ClusterSources(readers, device, context)) {
-      Pull pull = Pull.resume(device, sources, request.getPosition(), groups);
+      Pull pull = Pull.resume(device, sources, request.getPosition(), parsed.get(), groups);
       byte[] reply =
           encode(
               next(
@@ -127,6 +129,7 @@ public final class InboxCalls {
                   new Room(request.getLimit(), TAIL_READ_BYTES_MAX)),
               context);
       context.reserve(RESPONSE.measure(reply, reply.length));
+      parsed.set(pull.position().followed().isEmpty() ? null : pull.position().parsed());
       return new InboxFeed.Pulled(
           SyncInboxResponse.parseFrom(reply),
           device.stores().conversations(),

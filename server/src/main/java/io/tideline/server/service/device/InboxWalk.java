@@ -203,7 +203,7 @@ final class InboxWalk {
   private boolean take(Row row, Conversation conversation) throws Exception {
     long id = row.origin().getSequenceId();
     if (row.origin().getKind() == ORIGIN_KIND_FOLLOW) {
-      position.followed().add(conversation.key);
+      position.follow(conversation.key);
       return true;
     }
     if (id <= position.idOf(conversation.key)) {

@@ -73,10 +73,16 @@ final class Position {
   /** The numbers of a conversation. */
   private record Places(Place messages, Place removals, Place state) {}
 
+  /** Spares a tail's next read the work for each of its large groups. Immutable. */
+  record Parsed(ByteString bytes, DevicePosition fields, SequencedSet<ByteString> followed) {
+    Parsed(ByteString bytes, DevicePosition fields) {
+      this(bytes, fields, new LinkedHashSet<>(fields.getFollowedList()));
+    }
+  }
+
   private final long deliveryId;
   private final DevicePosition given;
   private final DevicePosition.Builder next;
-  private final SequencedSet<ByteString> followed;
   private final Map<ByteString, Places> places = new HashMap<>();
 
   /** The ids that replace the given ones. Most pulls move few of many. */
@@ -84,33 +90,46 @@ final class Position {
 
   private @Nullable DeviceState state;
 
-  private Position(long deliveryId, DevicePosition given) {
+  /** As given, or as last encoded. */
+  private Parsed parsed;
+
+  /** Replaces the set of {@link #parsed} until the next encoding. */
+  private @Nullable SequencedSet<ByteString> changedFollowed;
+
+  private Position(long deliveryId, Parsed parsed) {
     this.deliveryId = deliveryId;
-    this.given = given;
+    this.parsed = parsed;
+    this.given = parsed.fields;
     this.next = given.toBuilder();
-    this.followed = new LinkedHashSet<>(given.getFollowedList());
   }
 
   /**
    * @param bytes empty for a new device
    */
   static Position decode(ByteString bytes, StoreDescriptor conversations, byte[] user) {
-    Position position = resume(bytes, conversations, user);
+    Position position = resume(bytes, null, conversations, user);
     if (!isSound(position.given, conversations.schema())) {
       throw damaged(bytes);
     }
     return position;
   }
 
-  /** Of bytes that this node has made, without the checks that cost by their size. */
-  static Position resume(ByteString bytes, StoreDescriptor conversations, byte[] user) {
+  /**
+   * Of bytes that this node has made, without the checks that cost by their size.
+   *
+   * @param known is used if it is of these bytes
+   */
+  static Position resume(
+      ByteString bytes, @Nullable Parsed known, StoreDescriptor conversations, byte[] user) {
     long deliveryId = conversations.options().getDeliveryId();
     long owner = TaggedKeys.hash(deliveryId, user).asLong();
     if (bytes.isEmpty()) {
-      return new Position(deliveryId, DevicePosition.newBuilder().setOwner(owner).build());
+      return new Position(
+          deliveryId, new Parsed(bytes, DevicePosition.newBuilder().setOwner(owner).build()));
     }
-    DevicePosition given = parse(bytes);
-    if (given.getOwner() != owner) {
+    Parsed given =
+        known != null && known.bytes.equals(bytes) ? known : new Parsed(bytes, parse(bytes));
+    if (given.fields.getOwner() != owner) {
       throw invalid(bytes, "belongs to another user or another store");
     }
 
@@ -244,10 +263,10 @@ final class Position {
   void gotState(ByteString conversation, MemberPage page) {
     Place place = placesOf(conversation).state();
     if (page.getFollowed()) {
-      followed.add(conversation);
+      follow(conversation);
     }
     long number =
-        followed.contains(conversation) || idOf(conversation) == 0 ? stateNumber(page) : 0;
+        followed().contains(conversation) || idOf(conversation) == 0 ? stateNumber(page) : 0;
     if (number != place.id) {
       move(place, number);
     }
@@ -260,7 +279,7 @@ final class Position {
   void forget(ByteString conversation) {
     Places all = placesOf(conversation);
     List.of(all.messages(), all.removals(), all.state()).forEach(place -> move(place, 0));
-    followed.remove(conversation);
+    unfollow(conversation);
   }
 
   /** Leaves the inbox's rows through an id for later, so that newer ones need not wait. */
@@ -330,9 +349,33 @@ final class Position {
     return new Place(hash, Place.ABSENT, 0);
   }
 
-  /** The large groups in the order of their turns. Changes of the set change the position. */
+  /** The large groups in the order of their turns. Only for reading. */
   SequencedSet<ByteString> followed() {
-    return followed;
+    return changedFollowed == null ? parsed.followed : changedFollowed;
+  }
+
+  void follow(ByteString group) {
+    if (!followed().contains(group)) {
+      followLast(group);
+    }
+  }
+
+  /** Gives a group the last turn. */
+  void followLast(ByteString group) {
+    followedToChange().addLast(group);
+  }
+
+  void unfollow(ByteString group) {
+    if (followed().contains(group)) {
+      followedToChange().remove(group);
+    }
+  }
+
+  private SequencedSet<ByteString> followedToChange() {
+    if (changedFollowed == null) {
+      changedFollowed = new LinkedHashSet<>(parsed.followed);
+    }
+    return changedFollowed;
   }
 
   long inboxAfter() {
@@ -417,7 +460,9 @@ final class Position {
   }
 
   ByteString encode() {
-    next.clearFollowed().addAllFollowed(followed);
+    if (changedFollowed != null) {
+      next.clearFollowed().addAllFollowed(changedFollowed);
+    }
     if (state != null) {
       next.setState(state.encode());
     }
@@ -433,7 +478,15 @@ final class Position {
         next.getConversationsCount(),
         CONVERSATIONS_MAX,
         "follow so many conversations with the store's change stream");
-    return seal(next.build());
+    DevicePosition fields = next.build();
+    parsed = new Parsed(seal(fields), fields, followed());
+    changedFollowed = null;
+    return parsed.bytes;
+  }
+
+  /** As last encoded. */
+  Parsed parsed() {
+    return parsed;
   }
 
   /** Whether no id comes or goes, nor has at an earlier encoding. */

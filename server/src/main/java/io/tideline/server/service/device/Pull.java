@@ -9,11 +9,12 @@ import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.tail.InboxFeed;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One reply to a device: from the inbox and the large groups or, in a fall-back, from all the
@@ -40,7 +41,7 @@ final class Pull {
   /** The large groups that it has read to their end, and whether the user has left each. */
   private final Map<ByteString, Boolean> finishedGroups = new HashMap<>();
 
-  private final Predicate<ByteString> mayHaveNews;
+  private final InboxFeed.GroupChoice withNews;
 
   /**
    * @param given the device's position; empty for a new one
@@ -51,18 +52,22 @@ final class Pull {
         sources,
         given,
         Position.decode(given, device.stores().conversations(), device.user()),
-        _ -> true);
+        List::copyOf);
   }
 
   /** For a tail, which holds the position and watches its large groups. */
   static Pull resume(
-      Device device, Sources sources, ByteString held, Predicate<ByteString> mayHaveNews) {
+      Device device,
+      Sources sources,
+      ByteString held,
+      Position.@Nullable Parsed known,
+      InboxFeed.GroupChoice withNews) {
     return new Pull(
         device,
         sources,
         held,
-        Position.resume(held, device.stores().conversations(), device.user()),
-        mayHaveNews);
+        Position.resume(held, known, device.stores().conversations(), device.user()),
+        withNews);
   }
 
   private Pull(
@@ -70,12 +75,12 @@ final class Pull {
       Sources sources,
       ByteString given,
       Position position,
-      Predicate<ByteString> mayHaveNews) {
+      InboxFeed.GroupChoice withNews) {
     this.device = device;
     this.sources = sources;
     this.given = given;
     this.position = position;
-    this.mayHaveNews = mayHaveNews;
+    this.withNews = withNews;
   }
 
   Position position() {
@@ -100,7 +105,7 @@ final class Pull {
         position.move(conversations.get(i), head.getLastSequenceId());
         position.passRemovals(conversations.get(i), head.getRemovalsThrough());
         if (head.getFollowed()) {
-          position.followed().add(conversations.get(i));
+          position.follow(conversations.get(i));
         }
       }
     }
@@ -153,7 +158,7 @@ final class Pull {
     for (int i = 0; i < pages.size(); i++) {
       ByteString conversation = conversations.get(i);
       if (pages.get(i).getFollowed()) {
-        position.followed().add(conversation);
+        position.follow(conversation);
       } else if (!new Excerpt(conversation, pages.get(i), position, page)
           .takeThrough(Long.MAX_VALUE)) {
         position.fallBackFrom(conversation);
@@ -219,7 +224,7 @@ final class Pull {
     if (share.isFull()) {
       return false;
     }
-    List<ByteString> groups = position.followed().stream().filter(mayHaveNews).toList();
+    List<ByteString> groups = withNews.of(position.followed());
     List<ByteString> served = new ArrayList<>();
     DeviceState state = position.state();
     List<MemberPage> pages = read(groups, Long.MAX_VALUE, share);
@@ -229,7 +234,7 @@ final class Pull {
       long before = position.idOf(group);
       boolean isComplete = new Excerpt(group, pages.get(i), position, page).takeAll(share);
       if (isComplete && !pages.get(i).getKnown()) {
-        position.followed().remove(group);
+        position.unfollow(group);
       } else if (position.idOf(group) != before) {
         served.add(group);
       }
@@ -244,7 +249,7 @@ final class Pull {
       hasAll &= isComplete;
     }
     if (!hasAll) {
-      served.forEach(position.followed()::addLast); // They have had their turn.
+      served.forEach(position::followLast); // They have had their turn.
     }
     return hasAll;
   }

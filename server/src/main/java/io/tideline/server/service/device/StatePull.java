@@ -148,9 +148,7 @@ final class StatePull {
 
   private void queueFirstScreen() throws Exception {
     if (state.recent.isPresent()) {
-      own(sources.index(ReadUserIndexRequest.newBuilder().setNewest(true).setLimit(batch)))
-          .reversed()
-          .forEach(state.queue::addFirst);
+      new FirstScreen(device, sources).newest(batch).reversed().forEach(state.queue::addFirst);
     }
   }
 

@@ -83,7 +83,8 @@ public final class UserHistory {
         || Sight.isForgotten(roster.getMembers(0).getState())) {
       throw Failure.of(
               ERROR_REASON_NOT_A_MEMBER,
-              "the user has never been a member of the conversation; join them first")
+              "the user has never been a member of the conversation, or has forgotten it; join them"
+                  + " first")
           .withStore(request.getStore())
           .withTimeline(request.getTimeline())
           .withField(USER.toString())

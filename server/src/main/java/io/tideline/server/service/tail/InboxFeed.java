@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +31,12 @@ import org.jspecify.annotations.Nullable;
 public final class InboxFeed implements Feed {
   /** Pulls as InboxService.SyncInbox does. */
   public interface Source {
-    Pulled pull(SyncInboxRequest request, Predicate<ByteString> groups, CallContext context)
-        throws Exception;
+    Pulled pull(SyncInboxRequest request, GroupChoice groups, CallContext context) throws Exception;
+  }
+
+  /** Chooses the large groups that a pull reads, in the given order. */
+  public interface GroupChoice {
+    List<ByteString> of(Set<ByteString> followed);
   }
 
   /**
@@ -44,7 +47,7 @@ public final class InboxFeed implements Feed {
   }
 
   /**
-   * @param groups the conversations whose news does not reach the inbox
+   * @param groups the conversations whose news does not reach the inbox; the set never changes
    * @param finished those that were read to their end, and whether the user has left each
    */
   public record Pulled(
@@ -52,6 +55,9 @@ public final class InboxFeed implements Feed {
       StoreDescriptor conversations,
       Set<ByteString> groups,
       Map<ByteString, Boolean> finished) {}
+
+  /** With large groups, the source also keeps the position parsed. */
+  private static final long PARSED_GROWTH = 4;
 
   private final Source source;
   private final Sender sender;
@@ -119,7 +125,8 @@ public final class InboxFeed implements Feed {
     SyncInboxRequest asked = request;
     return context -> {
       Pulled pulled = source.pull(asked, groups().beginRead(), context);
-      int bytes = pulled.reply().getPosition().size();
+      long bytes =
+          pulled.reply().getPosition().size() * (pulled.groups().isEmpty() ? 1 : PARSED_GROWTH);
       if (bytes > heldBytes) {
         Objects.requireNonNull(extras).hold(bytes);
         heldBytes += bytes;

@@ -11,7 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ends the tails of dropped stores. Nothing is written to those, so no read would notice the drop.
+ * Ends the tails of dropped stores, and wakes those of a store whose TTL has changed. No timeline
+ * has news then, so no read would notice either.
  *
  * <p>Threading: safe for many threads; nothing blocks.
  */
@@ -25,6 +26,9 @@ public final class TailedStores {
   private final Catalog catalog;
   private final Tails.Threads threads;
   private final Map<Tailed, Set<TailStream>> tails = new ConcurrentHashMap<>();
+
+  /** Of each store that has tails, as of the last look or its first tail. */
+  private final Map<Tailed, Integer> ttlChanges = new ConcurrentHashMap<>();
 
   public TailedStores(Catalog catalog, Tails.Threads threads) {
     this.catalog = catalog;
@@ -47,6 +51,7 @@ public final class TailedStores {
         (_, known) -> {
           Set<TailStream> streams = known == null ? ConcurrentHashMap.newKeySet() : known;
           streams.add(stream);
+          ttlChanges.putIfAbsent(tailed, store.facts().getTtlChanges());
           return streams;
         });
     return () ->
@@ -54,7 +59,11 @@ public final class TailedStores {
             tailed,
             (_, streams) -> {
               streams.remove(stream);
-              return streams.isEmpty() ? null : streams;
+              if (!streams.isEmpty()) {
+                return streams;
+              }
+              ttlChanges.remove(tailed);
+              return null;
             });
   }
 
@@ -69,7 +78,15 @@ public final class TailedStores {
           if (isDropped(store.storeId())) {
             Failure gone = Stores.notFound(store.name());
             threads.workers().execute(() -> streams.forEach(stream -> stream.close(gone)));
+          } else if (hasNewTtl(store)) {
+            threads.workers().execute(() -> streams.forEach(TailStream::readAll));
           }
         });
+  }
+
+  private boolean hasNewTtl(Tailed store) {
+    int changes = catalog.find(store.storeId()).map(it -> it.facts().getTtlChanges()).orElse(0);
+    Integer known = ttlChanges.replace(store, changes);
+    return known != null && known != changes;
   }
 }

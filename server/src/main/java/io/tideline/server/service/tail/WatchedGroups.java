@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +34,9 @@ final class WatchedGroups {
   /** Until a read that has finished them is sent. */
   private final Set<ByteString> unread = new HashSet<>();
 
+  /** The very set that the watches are of. While reads return it, no step costs by its size. */
+  private Set<ByteString> watched = Set.of();
+
   WatchedGroups(Feed.Extras extras, byte[] user, byte @Nullable [] reader) {
     this.extras = extras;
     this.user = user;
@@ -46,12 +48,22 @@ final class WatchedGroups {
   }
 
   /** Before a read: tells which groups it has to look at. */
-  Predicate<ByteString> beginRead() {
+  InboxFeed.GroupChoice beginRead() {
     for (ByteString group : news) {
       news.remove(group);
       unread.add(group);
     }
-    return group -> unread.contains(group) || !watches.containsKey(group);
+    return followed ->
+        isWatched(followed) && unread.size() <= 1
+            ? unread.stream().filter(followed::contains).toList()
+            : followed.stream()
+                .filter(group -> unread.contains(group) || !watches.containsKey(group))
+                .toList();
+  }
+
+  @SuppressWarnings("ReferenceEquality") // To compare the contents would cost what this spares.
+  private boolean isWatched(Set<ByteString> groups) {
+    return groups == watched;
   }
 
   /**
@@ -60,7 +72,12 @@ final class WatchedGroups {
    */
   boolean follow(InboxFeed.Pulled pulled) {
     boolean hasNew = false;
-    for (ByteString group : pulled.groups()) {
+    Set<ByteString> looked =
+        isWatched(pulled.groups())
+            ? Sets.intersection(pulled.finished().keySet(), watched)
+            : pulled.groups();
+    watched = Set.of(); // A watch may be refused.
+    for (ByteString group : looked) {
       Watch known = watches.get(group);
       boolean hasLeft = pulled.finished().getOrDefault(group, known != null && known.hasLeft);
       if (known == null || known.hasLeft != hasLeft) {
@@ -79,6 +96,7 @@ final class WatchedGroups {
     if (watches.size() > pulled.groups().size()) {
       List.copyOf(Sets.difference(watches.keySet(), pulled.groups())).forEach(this::end);
     }
+    watched = pulled.groups();
     return hasNew;
   }
 

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Channel;
 import io.tideline.proto.v1.AwaitDeliveryRequest;
 import io.tideline.proto.v1.ChangeMembersRequest;
+import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
+import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.DeliveryServiceGrpc;
@@ -147,6 +149,16 @@ public final class Chat {
                     .setTimeline(TestNode.timeline(conversation))
                     .setSequenceId(id)
                     .build());
+  }
+
+  void markRead(String conversation, String user, long id) {
+    CommitCursorsRequest.Builder request = CommitCursorsRequest.newBuilder().setStore(store);
+    request
+        .addCursorsBuilder()
+        .setTimeline(TestNode.timeline(conversation))
+        .setReader(user)
+        .setSequenceId(id);
+    var _ = CursorServiceGrpc.newBlockingStub(node.channel()).commitCursors(request.build());
   }
 
   public void awaitDelivery(String... conversations) {

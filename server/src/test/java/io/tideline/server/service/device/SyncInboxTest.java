@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.tideline.proto.internal.v1.DevicePosition;
+import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.CheckDeliveryRequest;
 import io.tideline.proto.v1.DeliveryFinding;
 import io.tideline.proto.v1.DeviceEvent;
@@ -136,6 +137,65 @@ final class SyncInboxTest {
           Chat.pull(cluster.node(node).channel(), device.setPosition(first.getPosition()));
       assertThat(rest.subList(0, 3)).contains(live + " 3 MESSAGE live");
       assertThat(rest).endsWith("0 LIST_ENDED");
+    }
+  }
+
+  @Test
+  void largeGroupsTakeTheirPlaceInTheFirstScreenByTheirLastMessage() {
+    for (int i = 10; i < 35; i++) {
+      chat.join("silent" + i, "val", "v-a", "v-b", "v-c");
+      chat.send("silent" + i, "old");
+      chat.awaitDelivery("silent" + i);
+    }
+    chat.join("pair", "val");
+    chat.send("pair", "newer");
+    chat.awaitDelivery("pair");
+    chat.send("silent33", "newest");
+
+    SyncInboxResponse first =
+        InboxServiceGrpc.newBlockingStub(cluster.node(1).channel())
+            .syncInbox(chat.device("val").setWithState(true).setRecent(1).setLimit(10).build());
+
+    assertThat(Chat.describe(first))
+        .filteredOn(event -> event.endsWith("STATE"))
+        .startsWith("silent33 0 STATE", "pair 0 STATE", "silent34 0 STATE");
+  }
+
+  @Test
+  void aNewDeviceWithStateIsToldOfNoRemovalThatItNeverSaw() {
+    chat.join("gone", "wes");
+    chat.send("gone", "kept", "deleted");
+    chat.delete("gone", 2);
+    chat.awaitDelivery("gone");
+
+    assertThat(pull(chat.device("wes").setWithState(true)))
+        .filteredOn(event -> event.startsWith("gone") && !event.endsWith("STATE"))
+        .containsExactly("gone 1 MESSAGE kept");
+  }
+
+  @Test
+  void anIdleTailHearsOfTheStoresNewTtl() {
+    Chat brief = new Chat(cluster.node(0), "brief", FAN_OUT_MEMBERS_MAX);
+    brief.join("team", "xia");
+    brief.awaitDelivery("team");
+    try (Context.CancellableContext call = Context.current().withCancellation()) {
+      Context outer = call.attach();
+      // Shorter than the minute after which a tail reads without news.
+      Iterator<SyncInboxResponse> tail =
+          InboxServiceGrpc.newBlockingStub(cluster.node(1).channel())
+              .withDeadlineAfter(55, TimeUnit.SECONDS)
+              .tailInbox(brief.device("xia").setWithState(true).build());
+      call.detach(outer);
+      until(tail, DeviceEvent::hasState);
+      for (String store : List.of(brief.inboxes(), "brief")) {
+        AlterStoreRequest.Builder ttl =
+            AlterStoreRequest.newBuilder().setName(store).addUpdateFields("ttl_ms");
+        ttl.getOptionsBuilder().setTtlMs(86_400_000);
+        var _ = cluster.node(0).stores().alterStore(ttl.build());
+      }
+
+      assertThat(until(tail, it -> it.getState().getTtlMs() == 86_400_000))
+          .contains("team 0 STATE");
     }
   }
 

@@ -36,6 +36,11 @@ record CostRounds(
     }
   }
 
+  /** Of each case, with those that warm up. */
+  int turns() {
+    return count + count / 2;
+  }
+
   /** The small case comes first. Every other round goes backward. */
   void compare(List<Case> cases) throws IOException, InterruptedException {
     stage.settle();

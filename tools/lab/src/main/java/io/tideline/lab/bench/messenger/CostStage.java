@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
  * The messenger on which all costs are measured.
@@ -101,10 +102,8 @@ record CostStage(TidelineServer server, Callers loaders, double scale, Consumer<
 
   /** The texts that the user's inbox holds of a conversation, among its newest rows. */
   List<String> copies(String user, String conversation) {
-    return client()
-        .scanPage(ScanSpec.builder(TimelineKey.of(OneCallBackend.INBOXES, user)).backward().build())
-        .entries()
-        .stream()
+    ScanSpec inbox = ScanSpec.builder(TimelineKey.of(OneCallBackend.INBOXES, user)).build();
+    return StreamSupport.stream(client().scan(inbox).spliterator(), false)
         .map(Entry::message)
         .filter(row -> row.getString(Partitioning.CONVERSATION).equals(Optional.of(conversation)))
         .flatMap(row -> row.getString(Conversations.TEXT).stream())

@@ -80,25 +80,39 @@ record DeliveryCosts(CostStage stage, CostRounds rounds) {
     String busy = CostStage.name("busy", 0);
     stage.messenger().join(OTHER_CHAT, PAIR);
     stage.messenger().join(busy, members);
-    stage.appendAll(Stream.generate(() -> stage.item(busy, "ok")).limit(stage.scaled(2_000)));
+    int rows = stage.scaled(2_000);
+    Case buried = editOld("before " + rows + " rows", Duration.ZERO, members);
+    stage.appendAll(Stream.generate(() -> stage.item(busy, "ok")).limit(rows));
+    stage.messenger().awaitDelivery(busy);
+    String fresh = CostStage.name("fresh", 0);
+    stage.messenger().join(fresh, members);
     rounds.compare(
         List.of(
-            editAt("new", Duration.ZERO, members),
-            editAt("older than the inboxes' TTL", Conversations.INBOX_TTL.multipliedBy(2), members),
-            editAt("copied a week late", Duration.ofDays(7), members)));
+            new Case(
+                "new",
+                () -> editTurn(fresh, deliverAged(fresh, Duration.ZERO, 1), members.getLast())),
+            buried,
+            editOld(
+                "older than the inboxes' TTL", Conversations.INBOX_TTL.multipliedBy(2), members),
+            editOld("copied a week late", Duration.ofDays(7), members)));
   }
 
-  private Case editAt(String label, Duration age, List<String> members) {
+  /** Sends the messages of all turns first: none can be older than an edit before it. */
+  private Case editOld(String label, Duration age, List<String> members) {
     String group = CostStage.name("aged" + age.toDays(), 0);
     stage.messenger().join(group, members);
-    return new Case(label, () -> editTurn(group, age, members.getLast()));
+    Iterator<List<Long>> turns =
+        deliverAged(group, age, rounds.turns()).stream()
+            .gather(Gatherers.windowFixed(2 * EDITS))
+            .iterator();
+    return new Case(label, () -> editTurn(group, turns.next(), members.getLast()));
   }
 
-  private Map<String, Double> editTurn(String group, Duration age, String witness)
+  private Map<String, Double> editTurn(String group, List<Long> ids, String witness)
       throws IOException, InterruptedException {
     Messenger messenger = stage.messenger();
-    List<Long> ids = deliverAged(group, age);
     DevicePosition before = stage.endOfInbox(witness);
+    int copies = stage.copies(witness, group).size();
     Message edit = Message.of(Conversations.TEXT, EDITED);
     Iterator<Long> targets = ids.iterator();
     CostRounds.Use use =
@@ -116,15 +130,16 @@ record DeliveryCosts(CostStage stage, CostRounds rounds) {
       figures.merge("other_chat_ms", rounds.millisSince(start) / EDITS, Double::sum);
       messenger.awaitDelivery(group);
     }
-    expect("the outdated copies", List.of(), stage.copies(witness, group));
+    expect("the copies left", copies - ids.size(), stage.copies(witness, group).size());
     expect("the edited ids", Set.copyOf(ids), Set.copyOf(idsWithText(witness, before, EDITED)));
     return figures;
   }
 
-  private List<Long> deliverAged(String group, Duration age) {
+  private List<Long> deliverAged(String group, Duration age, int turns) {
     AppendItem item = stage.item(group, "ok");
     AppendItem aged = age.isZero() ? item : item.withAppendTime(Instant.now().minus(age));
-    List<AppendOutcome> outcomes = stage.client().appendAll(Collections.nCopies(2 * EDITS, aged));
+    List<AppendOutcome> outcomes =
+        stage.client().appendAll(Collections.nCopies(2 * EDITS * turns, aged));
     stage.messenger().awaitDelivery(group);
     return outcomes.stream().map(outcome -> outcome.orThrow().sequenceId()).toList();
   }

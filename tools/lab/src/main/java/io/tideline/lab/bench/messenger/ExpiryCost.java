@@ -1,6 +1,5 @@
 package io.tideline.lab.bench.messenger;
 
-
 import io.tideline.client.Identifier;
 import io.tideline.client.Messenger;
 import io.tideline.lab.bench.peers.Turn;

@@ -118,6 +118,20 @@ test("a tail begins with recent messages, and resumes from its patched position"
   assert.deepEqual([texts(device, "live"), device.unread().messages], [["c", "d"], 4]);
 });
 
+test("a device that saves only its newest messages keeps its list, and goes on", async () => {
+  for (const name of ["old", "new"]) {
+    await chat.join(name, ["hal", "ivy"]);
+    for (const text of ["a", "b", "c"]) await chat.send(name, "ivy", { text }, { wait: true });
+  }
+  const whole = await catchUp(chat, "hal");
+  const device = new DeviceState("hal", whole.save({ messagesMax: 2 }));
+  assert.deepEqual(device.conversations().map(brief), whole.conversations().map(brief));
+  await chat.send("old", "ivy", { text: "d" }, { wait: true });
+  await catchUp(chat, "hal", device);
+  assert.deepEqual([texts(device, "old"), texts(device, "new"), device.unread().messages], [["d"], ["b", "c"], 7]);
+  assert.throws(() => device.save({ messagesMax: -1 }), { reason: "OUT_OF_RANGE", field: "messagesMax" });
+});
+
 test("messages expire on a device that hears nothing", async () => {
   await chat.join("brief", ["flo", "gus"]);
   await chat.setTtl("brief", 3 * HOUR_MS);

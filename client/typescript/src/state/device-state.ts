@@ -3,7 +3,7 @@ import type { Fields } from "../data/values.js";
 import { invalid, TidelineError } from "../errors.js";
 import type { StatePage } from "../messenger/devices.js";
 import type { UnreadTotal } from "../messenger/users.js";
-import { applyEvent, type DeviceConversation, entriesOf, expiryMs, type Held, unexpired } from "./held.js";
+import { applyEvent, type DeviceConversation, entriesOf, expiryMs, type Held, unexpired, withNewest } from "./held.js";
 import { tag, untag } from "./tagged.js";
 
 /** Of what `save` returns. Another shape of `Saved` or `Held` needs a new one, and a reader for this one. */
@@ -92,9 +92,15 @@ export class DeviceState<M extends object = Fields> {
     return nextMs === Infinity ? undefined : new Date(nextMs);
   }
 
-  /** All of it with the position, so that one write keeps them together. */
-  save(): string {
-    const saved: Saved<M> = { version: VERSION, user: this.#user, position: this.#position, held: this.#unexpired() };
+  /**
+   * The list, the messages and the position, so that one write keeps them together.
+   *
+   * @param options.messagesMax saves only so many of the newest messages, for a storage with a quota
+   */
+  save({ messagesMax = Infinity }: { messagesMax?: number } = {}): string {
+    if (!(messagesMax >= 0)) throw invalid("OUT_OF_RANGE", "messagesMax", String(messagesMax), "0 or more");
+    const held = withNewest(this.#unexpired(), messagesMax);
+    const saved: Saved<M> = { version: VERSION, user: this.#user, position: this.#position, held };
     return JSON.stringify(tag(saved));
   }
 

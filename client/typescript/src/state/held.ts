@@ -96,6 +96,20 @@ export function unexpired<M>(held: Held<M>, user: string, nowMs: number): Held<M
   return { ...held, messages, row: { ...row, lastMessage, ...counts } };
 }
 
+/** With at most so many messages in all. Each conversation keeps its last ones, as after a "skipped" event. */
+export function withNewest<M>(all: [string, Held<M>][], messagesMax: number): [string, Held<M>][] {
+  const times = all.flatMap(([name, { messages }]) => messages.map(({ time }) => ({ name, ms: time.getTime() })));
+  if (times.length <= messagesMax) return all;
+  const counts = new Map<string, number>();
+  for (const { name } of times.sort((a, b) => b.ms - a.ms).slice(0, messagesMax)) {
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+  }
+  return all.map(([name, held]) => [
+    name,
+    { ...held, messages: held.messages.slice(held.messages.length - (counts.get(name) ?? 0)) },
+  ]);
+}
+
 /** The messages, and the row's last one if that was skipped. */
 export function entriesOf<M>({ row, messages }: Held<M>): Entry<M>[] {
   const last = row?.lastMessage;

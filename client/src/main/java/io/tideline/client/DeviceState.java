@@ -22,6 +22,9 @@ import java.util.stream.Stream;
  * show(device.conversations(), device.unread());
  * }</pre>
  *
+ * <p>It is not saved, so a new one must begin at its own {@link #position}. From a stored position
+ * it would get only the conversations that change later.
+ *
  * <p>Its answers leave out what has expired by its clock, also while no events come. Thread-safe.
  */
 public final class DeviceState {
@@ -102,6 +105,14 @@ public final class DeviceState {
    */
   public synchronized List<Entry> messages(String conversation) {
     return find(conversation).map(one -> one.messages(clock.instant())).orElse(List.of());
+  }
+
+  /** When the next message or preview expires, so that a screen can be drawn again then. */
+  public synchronized Optional<Instant> nextExpiry() {
+    Instant now = clock.instant();
+    return held.values().stream()
+        .flatMap(one -> one.expiriesAfter(now))
+        .min(Comparator.naturalOrder());
   }
 
   /** The number for a badge. */

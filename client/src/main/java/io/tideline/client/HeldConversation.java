@@ -114,6 +114,16 @@ final class HeldConversation {
     return Optional.of(new ConversationView(state, present, shown.flatMap(Held::ttl)));
   }
 
+  Stream<Instant> expiriesAfter(Instant now) {
+    Optional<Duration> ofAll = state == null ? Optional.empty() : state.ttl();
+    return Stream.concat(messages.values().stream(), Stream.ofNullable(last))
+        .filter(one -> !hasExpired(one, now))
+        .flatMap(
+            one ->
+                Stream.concat(one.ttl().stream(), ofAll.stream())
+                    .map(one.entry().appendTime()::plus));
+  }
+
   private Optional<Held> lastAt(Instant now) {
     if (last == null || !hasExpired(last, now)) {
       return Optional.ofNullable(last);

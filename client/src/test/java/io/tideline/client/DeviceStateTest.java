@@ -102,9 +102,12 @@ class DeviceStateTest {
     apply(limited, message("a", 3, "bob"), message("a", 4, "bob"), secret);
 
     assertThat(screenAt(14)).containsExactly("a last 5 unread 5 [3, 4, 5]");
+    assertThat(device.nextExpiry()).contains(Instant.ofEpochSecond(15));
     assertThat(screenAt(15)).containsExactly("a last 4 unread 4 [3, 4]");
+    assertThat(device.nextExpiry()).contains(Instant.ofEpochSecond(63));
     assertThat(screenAt(63)).containsExactly("a last 4 unread 1 [4]");
     assertThat(screenAt(64)).containsExactly("a last 0 unread 0 []");
+    assertThat(device.nextExpiry()).isEmpty();
     apply(state("a", 4, 4), event(DEVICE_EVENT_KIND_DELETED, "a", 5));
     assertThat(screen())
         .as("the TTL was lifted in time")

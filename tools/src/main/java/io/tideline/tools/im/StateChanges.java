@@ -92,18 +92,18 @@ final class StateChanges {
     return updates;
   }
 
-  /** Without the ids after a user has left, which they never had. */
+  /** Nothing at a return, when the ids of the user's absence join the ranges. */
   private static List<String> newlyRemoved(ConversationView before, ConversationView now) {
-    long lastId = now.row().coverage().lastSequenceId();
+    if (!before.isMember() && now.isMember()) {
+      return List.of();
+    }
     List<String> texts = new ArrayList<>();
     for (ConversationRange ids : now.removed()) {
       long first = ids.after() + 1;
-      long last = ids.through() == Long.MAX_VALUE ? lastId : ids.through();
-      if (first <= last
-          && before.removed().stream()
-              .noneMatch(old -> old.after() < first && last <= old.through())) {
-        texts.add(
-            "#" + first + (first == last ? " is" : " to #" + last + " are") + " deleted for you");
+      long last = ids.through();
+      if (before.removed().stream()
+          .noneMatch(old -> old.after() < first && last <= old.through())) {
+        texts.add("#" + first + (first == last ? " is" : " to #" + last + " are") + " removed");
       }
     }
     return texts;

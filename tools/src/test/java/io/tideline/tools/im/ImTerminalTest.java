@@ -155,8 +155,8 @@ class ImTerminalTest {
     follows(laptop, laptop, "/badge", "0 unread outside");
     follows(laptop, laptop, "/list", "group:club \"Chess club\" (muted)  2 unread  lou: two");
     follows(laptop, phone, "/history", "group:club: read through #3, 0 unread");
-    follows(laptop, phone, "/delete 3", "group:club: #3 is deleted for you");
-    follows(laptop, phone, "/clear", "group:club: #1 to #3 are deleted for you");
+    follows(laptop, phone, "/delete 3", "group:club: #3 is removed");
+    follows(laptop, phone, "/clear", "group:club: #1 to #3 are removed");
     follows(laptop, lou, "/timer 7d", "group:club: new messages disappear after 7 d");
     follows(laptop, lou, "/kick kim", "group:club: you are no longer a member");
     follows(phone, phone, "/timer off", "! kim is not in group:club");
@@ -164,7 +164,22 @@ class ImTerminalTest {
 
     assertThat(laptop.quit()).containsOnlyOnce("the title is").doesNotContain("!");
     assertThat(phone.quit()).doesNotContain("read through", "the title is");
-    assertThat(lou.quit()).doesNotContain("muted", "deleted");
+    assertThat(lou.quit()).doesNotContain("muted", " is removed", " are removed");
+  }
+
+  @Test
+  void aReturningMemberIsToldOfNoRemoval() throws Exception {
+    Screen returning = new Screen("--user", "ria");
+    returning.awaitShown("You are ria.");
+    Screen host = new Screen("--user", "sam", "--group", "choir");
+    follows(returning, host, "/add ria", "group:choir: you are a member");
+    follows(returning, host, "/kick ria", "group:choir: you are no longer a member");
+    host.type("while ria is away");
+    host.type("/add ria");
+    follows(returning, host, "/rename Altos", "group:choir: the title is \"Altos\"");
+
+    assertThat(returning.quit()).doesNotContain(" is removed", " are removed", "is away");
+    host.quit();
   }
 
   private static void follows(Screen watching, Screen acting, String typed, String shown)

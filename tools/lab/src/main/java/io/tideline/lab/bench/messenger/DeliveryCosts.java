@@ -130,7 +130,9 @@ record DeliveryCosts(CostStage stage, CostRounds rounds) {
       figures.merge("other_chat_ms", rounds.millisSince(start) / EDITS, Double::sum);
       messenger.awaitDelivery(group);
     }
-    expect("the copies left", copies - ids.size(), stage.copies(witness, group).size());
+    // A message beyond the inboxes' TTL was never copied.
+    expect(
+        "the copies left", Math.max(0, copies - ids.size()), stage.copies(witness, group).size());
     expect("the edited ids", Set.copyOf(ids), Set.copyOf(idsWithText(witness, before, EDITED)));
     return figures;
   }

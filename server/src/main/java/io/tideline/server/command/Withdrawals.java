@@ -9,7 +9,6 @@ import io.tideline.proto.internal.v1.CopyWithdrawal;
 import io.tideline.proto.internal.v1.InboxMark;
 import io.tideline.proto.internal.v1.InboxSearch;
 import io.tideline.proto.internal.v1.RowRepair;
-import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import io.tideline.server.command.delivery.InboxRows;
@@ -164,7 +163,7 @@ final class Withdrawals {
     rowsRead++;
     bytesRead += row.valueSize();
     return format
-        .originOf(Entry.parseFrom(row.value()))
+        .originOf(row.value())
         .filter(origin -> origin.getConversation().equals(wanted.conversation));
   }
 

@@ -16,7 +16,12 @@ import java.util.function.Supplier;
 /** Makes the content of STATE events for one user. Lifetime: one call. */
 record ConversationViews(StoreOptions store, Supplier<UserRows> rows) {
   /** Without the application's fields of the membership. */
-  ConversationView of(TimelineFacts facts, ConversationState state, MemberState member, Pace pace)
+  ConversationView of(
+      TimelineFacts facts,
+      ConversationState state,
+      MemberState member,
+      long storeTtlMillis,
+      Pace pace)
       throws IOException, InterruptedException {
     Sight sight = Sight.of(member);
     ConversationView.Builder view =
@@ -26,7 +31,7 @@ record ConversationViews(StoreOptions store, Supplier<UserRows> rows) {
                     rows.get().read(facts.view(), facts.timeline(), pace),
                     MemberIds.fields(member, store.getDeliveryId())))
             .setMember(sight.isMember())
-            .setTtlMs(shorter(store.getTtlMs(), state.getTtlMs()))
+            .setTtlMs(shorter(storeTtlMillis, state.getTtlMs()))
             .setTimerMs(sight.isMember() ? state.getTimerMs() : 0)
             .setSenderField(store.getDelivery().getSenderField());
     Sight retained = sight.without(List.of(new Sight.Range(0, facts.firstRetained() - 1)));

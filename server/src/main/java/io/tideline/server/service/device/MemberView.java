@@ -174,7 +174,9 @@ final class MemberView {
     }
     if (read.getState().getWithView() && !page.getHasMore()) {
       ConversationView view =
-          budget.room.isFull() ? null : views.of(facts, state, member, budget.pace);
+          budget.room.isFull()
+              ? null
+              : views.of(facts, state, member, read.getState().getStoreTtlMs(), budget.pace);
       if (view != null && budget.room.take(view.getSerializedSize())) {
         page.setView(view);
       } else {

@@ -204,12 +204,14 @@ final class StatePull {
     }
     List<ByteString> names = state.queue.stream().limit(batch).toList();
     List<Meta> records = sources.records(names);
+    boolean catchesUp =
+        state.hasBacklog()
+            || position.isFallingBack()
+            || state.stored.getListing() == StatePosition.Listing.STARTED;
     StateRead asked =
-        state.read(
-            true,
-            state.hasBacklog()
-                || position.isFallingBack()
-                || state.stored.getListing() == StatePosition.Listing.STARTED);
+        state.read(true, catchesUp).toBuilder()
+            .setStoreTtlMs(device.stores().conversations().options().getTtlMs())
+            .build();
     List<MemberPage> pages =
         sources.conversations(
             names.stream()

@@ -129,6 +129,11 @@ final class TailStream implements TimelineWatchers.Watcher {
     goOn();
   }
 
+  /** For what concerns many tails at once. Their ticks are spread over a heartbeat's time. */
+  synchronized void readAllAtNextTick() {
+    uncheckedMillis = feed.checkMillis();
+  }
+
   private synchronized void markAllPending() {
     feed.doubtAll();
     lanes.forEach(lane -> lane.pending.or(lane.part.places()));

@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ends the tails of dropped stores, and wakes those of a store whose TTL has changed. No timeline
+ * Ends the tails of dropped stores, and has those of a store with a new TTL read soon. No timeline
  * has news then, so no read would notice either.
  *
  * <p>Threading: safe for many threads; nothing blocks.
@@ -79,7 +79,7 @@ public final class TailedStores {
             Failure gone = Stores.notFound(store.name());
             threads.workers().execute(() -> streams.forEach(stream -> stream.close(gone)));
           } else if (hasNewTtl(store)) {
-            threads.workers().execute(() -> streams.forEach(TailStream::readAll));
+            threads.workers().execute(() -> streams.forEach(TailStream::readAllAtNextTick));
           }
         });
   }

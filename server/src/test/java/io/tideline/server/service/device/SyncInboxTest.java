@@ -174,6 +174,7 @@ final class SyncInboxTest {
   }
 
   @Test
+  @Tag("long")
   void anIdleTailHearsOfTheStoresNewTtl() {
     Chat brief = new Chat(cluster.node(0), "brief", FAN_OUT_MEMBERS_MAX);
     brief.join("team", "xia");

@@ -69,6 +69,9 @@ final class Excerpt {
       if (state != null && (!position.knows(conversation) || changesRow(next.getEvent()))) {
         state.outdate(conversation);
       }
+      if (state != null && next.getEvent().getKind() == DeviceEventKind.DEVICE_EVENT_KIND_REWOUND) {
+        position.forgetRemovals(conversation);
+      }
       if (isAfterLeaving) {
         position.passRemovals(conversation, next.getSequenceId());
       } else {

@@ -208,8 +208,13 @@ final class MemberView {
 
   /** The highest id up to this one at which the user's devices can stand. */
   private long floor(long sequenceId) throws IOException {
+    return existing(Math.min(sequenceId, top));
+  }
+
+  /** The highest id up to this one that is neither lost nor still to come. */
+  private long existing(long sequenceId) throws IOException {
     long last = facts.lastSequenceId();
-    long id = Math.max(0, Math.min(sequenceId, Math.min(top, last)));
+    long id = Math.max(0, Math.min(sequenceId, last));
     for (SkippedIds.Gap gap :
         SkippedIds.from(id, last, facts.view(), facts.timeline()).gaps().reversed()) {
       if (gap.after() < id && id <= gap.through()) {
@@ -221,7 +226,7 @@ final class MemberView {
 
   private boolean readRange(MemberRead read) throws IOException, InterruptedException {
     long start = floor(read.getAfter());
-    if (start < read.getAfter()) {
+    if (start < read.getAfter() || (read.hasState() && hasLostRemovals(read))) {
       // The lost entries may have changed any earlier message.
       start = read.hasState() ? 0 : start;
       page.addEvents(rewound(conversation, start));
@@ -252,6 +257,12 @@ final class MemberView {
           page.setCoveredThrough(id);
           return true;
         });
+  }
+
+  /** Whether a restore has lost changes that the device got after its user had left. */
+  private boolean hasLostRemovals(MemberRead read) throws IOException {
+    long id = read.getRemovalsAfter();
+    return read.getAfter() > 0 && id > 0 && id != facts.lastSequenceId() && existing(id) < id;
   }
 
   /** The user receives no id through this one. */

@@ -310,6 +310,10 @@ final class Position {
     }
   }
 
+  void forgetRemovals(ByteString conversation) {
+    move(placesOf(conversation).removals(), 0);
+  }
+
   void move(ByteString conversation, long id) {
     move(placesOf(conversation).messages(), id);
   }

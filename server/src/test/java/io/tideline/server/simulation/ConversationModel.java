@@ -93,6 +93,7 @@ final class ConversationModel {
     forget(user);
     List.of(members, forgetters, muted, cursors.keySet()).forEach(users -> users.remove(user));
     messages.values().forEach(message -> message.formerReaders.remove(user));
+    messages.values().forEach(message -> message.forgetters.remove(user));
   }
 
   boolean isOnRoster(String user) {

@@ -20,7 +20,8 @@ record DeviceChecks(
     String user = device.user;
     MessageModel message = conversation.message(event.getSequenceId());
     boolean isNew = event.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_MESSAGE;
-    if (!message.formerReaders.contains(user)) {
+    boolean isBareIdOfTheForgotten = !event.hasEntry() && message.forgetters.contains(user);
+    if (!message.formerReaders.contains(user) && !isBareIdOfTheForgotten) {
       assertThat(isNew ? message.receivers : message.readers).as(what).contains(user);
     }
     if (isNew) {

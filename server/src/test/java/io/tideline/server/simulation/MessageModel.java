@@ -29,6 +29,9 @@ final class MessageModel {
   /** Readers who have forgotten the conversation. Their inboxes may still have rows for it. */
   final Set<String> formerReaders = new TreeSet<>();
 
+  /** Who has forgotten the conversation since. Nothing records whether they could read it. */
+  final Set<String> forgetters = new TreeSet<>();
+
   /** Its own, or the timer's at the send; 0 for none. */
   long ttlMillis;
 
@@ -66,6 +69,7 @@ final class MessageModel {
     this.mayKeepCopies = other.mayKeepCopies;
     hiders.addAll(other.hiders);
     formerReaders.addAll(other.formerReaders);
+    forgetters.addAll(other.forgetters);
     receivers.addAll(other.receivers);
     readers.addAll(other.readers);
     inboxes.addAll(other.inboxes);
@@ -108,6 +112,7 @@ final class MessageModel {
   }
 
   void forget(String user) {
+    forgetters.add(user);
     if (readers.remove(user)) {
       formerReaders.add(user);
     }

@@ -13,7 +13,9 @@ import com.google.common.collect.Iterators;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.tideline.proto.internal.v1.BackupManifest;
+import io.tideline.proto.internal.v1.FitToLeadRequest;
 import io.tideline.proto.internal.v1.PartitionBackup;
+import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.proto.internal.v1.TableUploadServiceGrpc;
 import io.tideline.proto.internal.v1.UploadTablesRequest;
 import io.tideline.proto.internal.v1.UploadTarget;
@@ -23,6 +25,7 @@ import io.tideline.proto.v1.DropStoreRequest;
 import io.tideline.proto.v1.MergePartitionsRequest;
 import io.tideline.proto.v1.MoveReplicaRequest;
 import io.tideline.proto.v1.PartitionDescriptor;
+import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.ReplicaDescriptor;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
@@ -415,11 +418,22 @@ final class ClusterBackupTest {
         .toList();
   }
 
-  /** A backup passes over a replica that is behind. A read on each node waits until none is. */
+  /**
+   * A backup passes over a replica that is behind, or that cannot tell yet. A read on each node
+   * waits for the entries.
+   */
   private static void awaitFollowers(String store, List<String> timelines) {
     for (TestNode node : cluster.nodes()) {
       for (String timeline : timelines) {
         patiently(() -> node.scanned(store, timeline));
+      }
+      var replicas = ReplicaServiceGrpc.newBlockingStub(node.channel());
+      for (PartitionStatus replica : node.partitions(store)) {
+        FitToLeadRequest request =
+            FitToLeadRequest.newBuilder()
+                .setPartitionId(replica.getPartition().getPartitionId())
+                .build();
+        await().atMost(LONG).until(() -> replicas.fitToLead(request).getIncomplete().isEmpty());
       }
     }
   }

@@ -68,6 +68,7 @@ public final class Recipes implements Callable<List<String>> {
         shown,
         List.of(
             "Dora joined", "welcome",
+            "group welcome 2", "group welcome 2",
             "group welcome 1", "single hello 1", "group welcome 1", "single hello 1",
             "at noon", "at noon",
             "bob has read 2", "bob has read 2"));

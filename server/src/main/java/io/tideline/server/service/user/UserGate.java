@@ -82,9 +82,9 @@ public final class UserGate {
     this.clock = clock;
   }
 
-  /** Counts a read beside those that the call is for; {@code count} includes it. */
+  /** Counts an end user's read beside those that the call is for; {@code count} includes it. */
   static void chargeRead(int count, CallContext context) {
-    if (count % READS_PER_CALL == 0) {
+    if (context.isOfAUser() && count % READS_PER_CALL == 0) {
       MemoryOnly.beforeWaiting(); // Else a call that is begun twice would be charged twice.
       context.userPermit().chargeCall();
     }

@@ -19,6 +19,7 @@ import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.PutMetaRequest;
+import io.tideline.proto.v1.ReadHistoryRequest;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
@@ -31,12 +32,14 @@ import io.tideline.server.service.Refusals;
 import io.tideline.server.service.Samples;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -276,6 +279,30 @@ final class SyncInboxTest {
             .build();
     assertThat(cluster.node(0).timelines().checkDelivery(why).getVerdict())
         .isEqualTo(DeliveryFinding.DELIVERY_FINDING_HIDDEN);
+  }
+
+  @Test
+  void anAccountReadsAHistoryOfManyRanges() {
+    chat.join("holes", "yan");
+    chat.send("holes", Collections.nCopies(80, "text").toArray(String[]::new));
+    var users = UserServiceGrpc.newBlockingStub(cluster.node(0).channel());
+    var _ =
+        users.hideMessages(
+            HideMessagesRequest.newBuilder()
+                .setStore("chat")
+                .setUser(chat.device("yan").getUser())
+                .setTimeline(TestNode.timeline("holes"))
+                .addAllSequenceIds(LongStream.rangeClosed(1, 40).mapToObj(i -> 2 * i).toList())
+                .build());
+
+    ReadHistoryRequest.Builder history =
+        ReadHistoryRequest.newBuilder()
+            .setStore("chat")
+            .setUser(chat.device("yan").getUser())
+            .setTimeline(TestNode.timeline("holes"));
+    assertThat(users.readHistory(history.build()).getEntriesList())
+        .hasSize(40)
+        .allMatch(entry -> entry.getSequenceId() % 2 == 1);
   }
 
   /** The first reply with such an event. */

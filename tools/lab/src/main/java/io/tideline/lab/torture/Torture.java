@@ -308,6 +308,11 @@ final class Torture {
     }
     diary.accept("searching for everything on every node");
     SearchVerdict searches = SearchChecker.check(history, content, searchAll(calls));
+    // An append of unknown outcome can wait in a connection for seconds after a cut is healed.
+    if (hasGrown(content, readAll(calls, cluster.endpoint(0), new ArrayList<>()))) {
+      diary.accept("a late append has arrived meanwhile");
+      return judge(calls, nemesis, done, wrongAnswers, errandPartitions, diary);
+    }
     findings.addAll(searches.examples());
     return new Result(
         history.acknowledged(),
@@ -329,6 +334,20 @@ final class Torture {
   }
 
   /** What each node finds. It asks its own indexes, once they are built. */
+  /** Whether there are more rows, and all the former ones too. */
+  private static boolean hasGrown(List<Content> before, List<Content> after) {
+    for (int timeline = 0; timeline < before.size(); timeline++) {
+      Content old = before.get(timeline);
+      Content now = after.get(timeline);
+      if (now.firstRetained() != old.firstRetained()
+          || now.end() < old.end()
+          || !now.values().subList(0, old.values().size()).equals(old.values())) {
+        return false;
+      }
+    }
+    return !before.equals(after);
+  }
+
   private Map<String, List<Hit>> searchAll(ChatCalls calls) {
     try (TidelineClient client = patientClient()) {
       var _ = client.stores().awaitIndexes(TortureWorld.STORE, FINAL_DEADLINE);

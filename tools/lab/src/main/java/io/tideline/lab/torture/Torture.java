@@ -309,7 +309,9 @@ final class Torture {
     diary.accept("searching for everything on every node");
     SearchVerdict searches = SearchChecker.check(history, content, searchAll(calls));
     // An append of unknown outcome can wait in a connection for seconds after a cut is healed.
-    if (hasGrown(content, readAll(calls, cluster.endpoint(0), new ArrayList<>()))) {
+    // A first read that lacked an acknowledged one stays a finding.
+    if (verdict.examples().isEmpty()
+        && hasGrown(content, readAll(calls, cluster.endpoint(0), new ArrayList<>()))) {
       diary.accept("a late append has arrived meanwhile");
       return judge(calls, nemesis, done, wrongAnswers, errandPartitions, diary);
     }
@@ -333,7 +335,6 @@ final class Torture {
         findings);
   }
 
-  /** What each node finds. It asks its own indexes, once they are built. */
   /** Whether there are more rows, and all the former ones too. */
   private static boolean hasGrown(List<Content> before, List<Content> after) {
     for (int timeline = 0; timeline < before.size(); timeline++) {
@@ -348,6 +349,7 @@ final class Torture {
     return !before.equals(after);
   }
 
+  /** What each node finds. It asks its own indexes, once they are built. */
   private Map<String, List<Hit>> searchAll(ChatCalls calls) {
     try (TidelineClient client = patientClient()) {
       var _ = client.stores().awaitIndexes(TortureWorld.STORE, FINAL_DEADLINE);

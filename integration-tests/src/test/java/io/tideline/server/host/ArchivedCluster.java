@@ -153,7 +153,7 @@ final class ArchivedCluster implements AutoCloseable {
                     host()
                         .router()
                         .route(store(store), bytes(timeline))
-                        .map(partition -> partition.append(command).join()),
+                        .map(partition -> partition.write(command).join()),
                 answer -> answer.orElse(null) instanceof WriteOutcome.Applied);
     var done =
         (AppendResult.Appended)

@@ -114,7 +114,7 @@ final class ChatNodes implements AutoCloseable {
         await()
             .atMost(LONG)
             .until(
-                () -> partition(node).appendBatch(appends).get(30, TimeUnit.SECONDS),
+                () -> partition(node).writeAll(appends).get(30, TimeUnit.SECONDS),
                 WriteOutcome.Applied.class::isInstance);
     return ((WriteOutcome.Applied<List<AppendResult>>) outcome).result();
   }

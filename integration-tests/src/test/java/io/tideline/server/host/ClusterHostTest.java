@@ -404,7 +404,7 @@ class ClusterHostTest {
             () -> {
               WriteOutcome<AppendResult> outcome =
                   partition
-                      .append(HostFixture.append(timeline, "", value))
+                      .write(HostFixture.append(timeline, "", value))
                       .get(30, TimeUnit.SECONDS);
               assertThat(outcome).isNotInstanceOf(WriteOutcome.Unknown.class);
               if (outcome instanceof WriteOutcome.Applied<AppendResult> applied) {

@@ -214,7 +214,7 @@ final class HostCrashTest {
               path -> path.startsWith(DIRECTORY.resolve("log")),
               1,
               1));
-      assertThat(partition.append(HostFixture.append("a", "", "bad")).get(30, TimeUnit.SECONDS))
+      assertThat(partition.write(HostFixture.append("a", "", "bad")).get(30, TimeUnit.SECONDS))
           .isInstanceOf(WriteOutcome.Unknown.class);
       await().until(() -> !node.fatal.isEmpty());
       assertThat(node.fatal).hasSize(1);
@@ -222,8 +222,7 @@ final class HostCrashTest {
           .untilAsserted(
               () ->
                   assertThat(
-                          HostFixture.refusal(
-                                  partition.append(HostFixture.append("a", "", "later")))
+                          HostFixture.refusal(partition.write(HostFixture.append("a", "", "later")))
                               .reason())
                       .isEqualTo(Refusal.Reason.REPLICA_FAILED));
     }
@@ -243,7 +242,7 @@ final class HostCrashTest {
       long accepted = 1;
       while (!full.get()) {
         WriteOutcome<AppendResult> outcome =
-            partition.append(HostFixture.append("a", "", filler)).get(30, TimeUnit.SECONDS);
+            partition.write(HostFixture.append("a", "", filler)).get(30, TimeUnit.SECONDS);
         switch (outcome) {
           case WriteOutcome.Applied<AppendResult> applied -> accepted++;
           case WriteOutcome.Refused<AppendResult>(var refusal) -> {
@@ -260,7 +259,7 @@ final class HostCrashTest {
           .atMost(Duration.ofSeconds(10))
           .until(
               () ->
-                  partition.append(HostFixture.append("a", "", "after")).get()
+                  partition.write(HostFixture.append("a", "", "after")).get()
                       instanceof WriteOutcome.Applied);
       assertThat(node.fatal).isEmpty();
     }

@@ -200,7 +200,7 @@ final class HostFixture implements AutoCloseable {
 
   CompletableFuture<WriteOutcome<AppendResult>> submit(
       String store, String timeline, String key, String value) {
-    return route(store, timeline).append(append(timeline, key, value));
+    return route(store, timeline).write(append(timeline, key, value));
   }
 
   AppendResult.Appended append(String store, String timeline, String key, String value)

@@ -67,7 +67,7 @@ final class KeyLookUpTest {
         IntStream.range(0, BATCH_APPENDS)
             .mapToObj(i -> HostFixture.append("t" + i % TIMELINES, i + " of " + batch, "text"))
             .toList();
-    assertThat(HostFixture.applied(node.route("chat", "t0").appendBatch(appends)))
+    assertThat(HostFixture.applied(node.route("chat", "t0").writeAll(appends)))
         .hasSize(BATCH_APPENDS)
         .allMatch(
             result -> result instanceof AppendResult.Appended a && a.duplicate() == isRepeated);

@@ -92,7 +92,7 @@ class LostMajorityTest {
       ClusterFixture cluster, int node, StoreDescriptor store) {
     Partition partition =
         cluster.host(node).router().route(store, HostFixture.bytes("t")).orElseThrow();
-    return partition.append(HostFixture.append("t", "", VALUE));
+    return partition.write(HostFixture.append("t", "", VALUE));
   }
 
   private static StoreDescriptor create(ClusterFixture cluster, String name, int replicas)

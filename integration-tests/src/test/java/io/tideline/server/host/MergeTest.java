@@ -284,7 +284,7 @@ class MergeTest {
         .router()
         .route(rows.store(node), HostFixture.bytes(timeline))
         .orElseThrow()
-        .append(HostFixture.append(timeline, "", "refused"))
+        .write(HostFixture.append(timeline, "", "refused"))
         .get(10, TimeUnit.SECONDS);
   }
 

@@ -87,7 +87,7 @@ final class MergedContentTest {
     PutMetaResult.Done meta = putMeta("a", Command.PutMeta.ABSENT);
     List<Long> oldVersions = new ArrayList<>();
     PutMetaResult.Done deleted = putMeta("y", Command.PutMeta.ABSENT);
-    var _ = applied(node.route("ids", "y").deleteMeta(new Command.DeleteMeta(bytes("y"))));
+    var _ = applied(node.route("ids", "y").write(new Command.DeleteMeta(bytes("y"))));
     for (int change = 0; change < 6; change++) {
       if (change % 2 == 0) {
         merge("ids");
@@ -115,7 +115,7 @@ final class MergedContentTest {
       PutMetaResult.Done again = putMeta("y", Command.PutMeta.ABSENT);
       assertThat(again.revision()).as("of one that was deleted").isGreaterThan(deleted.revision());
       deleted = again;
-      var _ = applied(node.route("ids", "y").deleteMeta(new Command.DeleteMeta(bytes("y"))));
+      var _ = applied(node.route("ids", "y").write(new Command.DeleteMeta(bytes("y"))));
     }
   }
 
@@ -128,7 +128,7 @@ final class MergedContentTest {
   private PutMetaResult tryPutMeta(String timeline, long expected) throws Exception {
     return applied(
         node.route("ids", timeline)
-            .putMeta(new Command.PutMeta(bytes(timeline), expected, bytes("meta"))));
+            .write(new Command.PutMeta(bytes(timeline), expected, bytes("meta"))));
   }
 
   @Test
@@ -167,7 +167,7 @@ final class MergedContentTest {
     AppendResult expired =
         applied(
             node.route("kept", "a")
-                .append(
+                .write(
                     new Command.Append(
                         bytes("a"),
                         bytes("lost"),
@@ -229,7 +229,7 @@ final class MergedContentTest {
     CursorsResult result =
         applied(
             node.route("kept", timeline)
-                .commitCursors(
+                .write(
                     new Command.CommitCursors(
                         List.of(new CursorMove(bytes(timeline), bytes("phone"), sequenceId)))));
     assertThat(result.results().getFirst()).isInstanceOf(CursorsResult.Stored.class);

@@ -213,7 +213,7 @@ class PointInTimeTest {
                     .host()
                     .router()
                     .route(nodes.store(CHAT), bytes(timeline))
-                    .ifPresent(partition -> partition.putMeta(meta).join());
+                    .ifPresent(partition -> partition.write(meta).join());
               }
             },
             Thread.ofVirtual()::start);

@@ -83,7 +83,7 @@ final class ReplicaDamageTest {
     try (HostFixture node = new HostFixture(disk, settings, 2_000_000)) {
       disk.arm(unreadable("", 3));
       assertThat(node.append("chat", "z1", "", "2").sequenceId()).isEqualTo(2);
-      var trim = node.route("chat", "a1").trim(new Command.Trim(HostFixture.bytes("a1"), 1));
+      var trim = node.route("chat", "a1").write(new Command.Trim(HostFixture.bytes("a1"), 1));
       assertThat(HostFixture.applied(trim)).isEqualTo(new TrimResult.Done(2));
       assertThat(disk.faultsFired()).isEqualTo(6);
       assertThat(node.fatal).isEmpty();

@@ -244,7 +244,7 @@ final class ReplicaHostTest {
     Partition partition = node.route("chat", "a");
     List<AppendResult> results =
         applied(
-            partition.appendBatch(
+            partition.writeAll(
                 List.of(
                     HostFixture.append("a", "k1", "one"),
                     HostFixture.append("a", "k2", "two"),
@@ -350,24 +350,22 @@ final class ReplicaHostTest {
     var first =
         (PutMetaResult.Done)
             applied(
-                partition.putMeta(
+                partition.write(
                     new Command.PutMeta(bytes("a"), Command.PutMeta.ABSENT, bytes("m1"))));
     assertThat(first.revision()).isEqualTo(1);
     assertThat(
             applied(
-                partition.putMeta(
+                partition.write(
                     new Command.PutMeta(bytes("a"), Command.PutMeta.ABSENT, bytes("m2")))))
         .isEqualTo(new PutMetaResult.Conflict(first.version(), 1));
     restart();
     Partition reopened = node.route("chat", "a");
     var second =
         (PutMetaResult.Done)
-            applied(
-                reopened.putMeta(new Command.PutMeta(bytes("a"), first.version(), bytes("m2"))));
+            applied(reopened.write(new Command.PutMeta(bytes("a"), first.version(), bytes("m2"))));
     assertThat(second.revision()).isEqualTo(2);
-    assertThat(applied(reopened.deleteMeta(new Command.DeleteMeta(bytes("a")))).existed()).isTrue();
-    assertThat(applied(reopened.deleteMeta(new Command.DeleteMeta(bytes("a")))).existed())
-        .isFalse();
+    assertThat(applied(reopened.write(new Command.DeleteMeta(bytes("a")))).existed()).isTrue();
+    assertThat(applied(reopened.write(new Command.DeleteMeta(bytes("a")))).existed()).isFalse();
   }
 
   /** Each member would fail at it, and again at each start: all nodes, for good. */
@@ -399,7 +397,7 @@ final class ReplicaHostTest {
     Partition partition = node.route("chat", "a");
     Replica replica = node.replica("chat", "a");
     node.host.close();
-    assertThat(HostFixture.refusal(partition.append(HostFixture.append("a", "", "late"))).reason())
+    assertThat(HostFixture.refusal(partition.write(HostFixture.append("a", "", "late"))).reason())
         .isEqualTo(Refusal.Reason.SHUTTING_DOWN);
     assertThat(partition.read().get()).isInstanceOf(ReadOutcome.Refused.class);
     assertThat(replica.status().role()).isEqualTo(Role.STOPPED);

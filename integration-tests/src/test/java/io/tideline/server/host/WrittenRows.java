@@ -131,7 +131,7 @@ final class WrittenRows {
               () ->
                   partitions
                       .apply(timeline)
-                      .append(HostFixture.append(timeline, timeline + next, "value " + next))
+                      .write(HostFixture.append(timeline, timeline + next, "value " + next))
                       .get(30, TimeUnit.SECONDS),
               outcome ->
                   outcome instanceof WriteOutcome.Applied<AppendResult> applied

@@ -6,17 +6,7 @@ import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
-import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
-import io.tideline.server.command.result.CursorsResult;
-import io.tideline.server.command.result.DeleteMetaResult;
-import io.tideline.server.command.result.DeleteTimelineResult;
-import io.tideline.server.command.result.EditResult;
-import io.tideline.server.command.result.FanOutResult;
-import io.tideline.server.command.result.LoadResult;
-import io.tideline.server.command.result.PutMetaResult;
-import io.tideline.server.command.result.PutResult;
-import io.tideline.server.command.result.TrimResult;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.PartitionReplica;
@@ -25,6 +15,7 @@ import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.slowlog.Phase;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -170,132 +161,29 @@ public final class RoutedPartition implements Partition {
   }
 
   @Override
-  public CompletableFuture<WriteOutcome<AppendResult>> append(Command.Append append) {
-    return write(append, AppendResult.class);
+  public <R extends CommandResult> CompletableFuture<WriteOutcome<R>> write(
+      Command.Write<R> command) {
+    return write(List.of(command), false, results -> RoutedPartition.<R>typed(results).getFirst());
   }
 
   @Override
-  public CompletableFuture<WriteOutcome<List<AppendResult>>> appendBatch(
-      List<Command.Append> appends) {
-    if (appends.isEmpty() || appends.size() > CommandBatch.COMMANDS_MAX) {
+  public <R extends CommandResult> CompletableFuture<WriteOutcome<List<R>>> writeAll(
+      List<? extends Command.Write<R>> commands) {
+    if (commands.isEmpty() || commands.size() > CommandBatch.COMMANDS_MAX) {
       throw new IllegalArgumentException(
-          appends.size() + " appends, allowed are 1.." + CommandBatch.COMMANDS_MAX);
+          commands.size() + " commands, allowed are 1.." + CommandBatch.COMMANDS_MAX);
     }
-    return write(
-        List.copyOf(appends),
-        false,
-        results -> results.stream().map(AppendResult.class::cast).toList());
+    return write(List.<Command>copyOf(commands), false, RoutedPartition::<R>typed);
   }
 
-  @Override
-  public CompletableFuture<WriteOutcome<FanOutResult>> fanOut(Command.FanOut fanOut) {
-    return write(fanOut, FanOutResult.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<PutResult>> put(Command.Put put) {
-    return write(put, PutResult.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<TrimResult>> trim(Command.Trim trim) {
-    return write(trim, TrimResult.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<EditResult>> replaceEntry(Command.ReplaceEntry replace) {
-    return write(replace, EditResult.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<EditResult>> deleteEntry(Command.DeleteEntry delete) {
-    return write(delete, EditResult.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<DeleteTimelineResult>> deleteTimeline(
-      Command.DeleteTimeline delete) {
-    return write(delete, DeleteTimelineResult.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<PutMetaResult>> putMeta(Command.PutMeta put) {
-    return write(put, PutMetaResult.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<CommandResult.FieldsUpdated>> updateFields(
-      Command.UpdateFields update) {
-    return write(update, CommandResult.FieldsUpdated.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<DeleteMetaResult>> deleteMeta(Command.DeleteMeta delete) {
-    return write(delete, DeleteMetaResult.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<List<CommandResult.ConversationWritten>>>
-      writeConversations(List<Command.WriteConversation> writes) {
-    return write(
-        List.copyOf(writes),
-        false,
-        results -> results.stream().map(CommandResult.ConversationWritten.class::cast).toList());
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<CursorsResult>> commitCursors(
-      Command.CommitCursors commit) {
-    return write(commit, CursorsResult.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<CursorsResult>> setCursors(Command.SetCursors set) {
-    return write(set, CursorsResult.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<CommandResult.CursorsRemoved>> removeCursors(
-      Command.RemoveCursors remove) {
-    return write(remove, CommandResult.CursorsRemoved.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<List<PutMetaResult>>> putMetas(List<Command.PutMeta> puts) {
-    return write(
-        List.copyOf(puts),
-        false,
-        results -> results.stream().map(PutMetaResult.class::cast).toList());
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<LoadResult>> load(Command.Load load) {
-    return write(load, LoadResult.class);
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<List<CommandResult.Delivered>>> deliver(
-      List<Command.Deliver> writes) {
-    return write(
-        List.copyOf(writes),
-        false,
-        results -> results.stream().map(CommandResult.Delivered.class::cast).toList());
-  }
-
-  @Override
-  public CompletableFuture<WriteOutcome<CommandResult.ConsumerWritten>> writeConsumer(
-      Command.WriteConsumer write) {
-    return write(write, CommandResult.ConsumerWritten.class);
+  @SuppressWarnings("unchecked") // The state machine answers each command with the type it names.
+  private static <R extends CommandResult> List<R> typed(List<CommandResult> results) {
+    return (List<R>) Collections.unmodifiableList(results);
   }
 
   /** A command of the cluster itself: passes admission. */
   public CompletableFuture<WriteOutcome<CommandResult>> execute(Command command) {
     return write(List.of(command), true, List::getFirst);
-  }
-
-  private <R extends CommandResult> CompletableFuture<WriteOutcome<R>> write(
-      Command command, Class<R> type) {
-    return write(List.of(command), false, results -> type.cast(results.getFirst()));
   }
 
   /** As an only copy is for a moment that has come from another node. */

@@ -31,6 +31,18 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Command {
 
   /**
+   * A command that services write, and the type of its result. The others are the cluster's own.
+   */
+  sealed interface Write<R extends CommandResult> extends Command {}
+
+  /** A write to one timeline. */
+  sealed interface OfTimeline<R extends CommandResult> extends Write<R> {
+
+    /** The encoded identifier. */
+    byte[] timeline();
+  }
+
+  /**
    * Adds an entry at the end of a timeline. Answers an {@link AppendResult}.
    *
    * @param timeline encoded identifier
@@ -55,7 +67,7 @@ public sealed interface Command {
       byte[] value,
       long appendTimeMillis,
       byte[] sender)
-      implements Command {
+      implements OfTimeline<AppendResult> {
 
     /** The entry bears the time of its log entry. */
     public static final long PRESENT = 0;
@@ -158,7 +170,7 @@ public sealed interface Command {
       byte[] value,
       List<byte[]> timelines,
       long appendTimeMillis)
-      implements Command {
+      implements Write<FanOutResult> {
 
     /** As many as one call can name: what it asks of one partition fits one command. */
     public static final int TIMELINES_MAX = 10_001;
@@ -193,7 +205,7 @@ public sealed interface Command {
    * @param overwrite whether an entry of this id may be replaced
    */
   record Put(byte[] timeline, long sequenceId, boolean overwrite, int kind, byte[] value)
-      implements Command {
+      implements OfTimeline<PutResult> {
 
     public Put {
       Objects.requireNonNull(timeline, "timeline");
@@ -202,7 +214,7 @@ public sealed interface Command {
   }
 
   /** Removes all entries with ids up to and including a given one. Answers a {@link TrimResult}. */
-  record Trim(byte[] timeline, long throughSequenceId) implements Command {
+  record Trim(byte[] timeline, long throughSequenceId) implements OfTimeline<TrimResult> {
 
     public Trim {
       Objects.requireNonNull(timeline, "timeline");
@@ -251,7 +263,7 @@ public sealed interface Command {
       boolean announceOnce,
       byte[] requestId,
       OptionalLong requestFingerprint)
-      implements Command {
+      implements OfTimeline<EditResult> {
 
     /**
      * From cluster version 0.4 on, it replaces any content of this kind that is not recalled or has
@@ -306,7 +318,7 @@ public sealed interface Command {
    */
   record DeleteEntry(
       byte[] timeline, long sequenceId, @Nullable Announcement announcement, byte[] requestId)
-      implements Command {
+      implements OfTimeline<EditResult> {
 
     public DeleteEntry {
       Objects.requireNonNull(timeline, "timeline");
@@ -320,7 +332,8 @@ public sealed interface Command {
    *
    * @param ofMembership as in {@link PutMeta}
    */
-  record DeleteTimeline(byte[] timeline, boolean ofMembership) implements Command {
+  record DeleteTimeline(byte[] timeline, boolean ofMembership)
+      implements OfTimeline<DeleteTimelineResult> {
 
     public DeleteTimeline(byte[] timeline) {
       this(timeline, false);
@@ -348,7 +361,7 @@ public sealed interface Command {
    */
   record PutMeta(
       byte[] timeline, long expectedVersion, byte[] value, byte[] requestId, boolean ofMembership)
-      implements Command {
+      implements OfTimeline<PutMetaResult> {
 
     /** Put whatever is there. */
     public static final long ANY_VERSION = -1;
@@ -384,7 +397,7 @@ public sealed interface Command {
    * @param update an encoded {@code FieldUpdate}, without an announcement in a MANUAL store
    */
   record UpdateFields(byte[] timeline, OptionalLong sequenceId, int roomBytes, byte[] update)
-      implements Command {
+      implements OfTimeline<CommandResult.FieldsUpdated> {
 
     public UpdateFields {
       Objects.requireNonNull(timeline, "timeline");
@@ -397,7 +410,8 @@ public sealed interface Command {
    * Changes what a partition keeps beside a conversation. Answers {@link
    * CommandResult.ConversationWritten}.
    */
-  record WriteConversation(ConversationWrite write) implements Command {
+  record WriteConversation(ConversationWrite write)
+      implements OfTimeline<CommandResult.ConversationWritten> {
 
     public WriteConversation {
       if (write.getConversation().isEmpty()
@@ -424,7 +438,7 @@ public sealed interface Command {
    *
    * @param ofMembership as in {@link PutMeta}
    */
-  record DeleteMeta(byte[] timeline, boolean ofMembership) implements Command {
+  record DeleteMeta(byte[] timeline, boolean ofMembership) implements OfTimeline<DeleteMetaResult> {
 
     public DeleteMeta(byte[] timeline) {
       this(timeline, false);
@@ -455,7 +469,8 @@ public sealed interface Command {
    * @param retryAgeMillis how long ago the caller first tried this; 0 in a first attempt. A cursor
    *     that was {@linkplain SetCursors set} since then stays where it is
    */
-  record CommitCursors(List<CursorMove> moves, long retryAgeMillis) implements Command {
+  record CommitCursors(List<CursorMove> moves, long retryAgeMillis)
+      implements Write<CursorsResult> {
 
     /** As many as one call can name. */
     public static final int MOVES_MAX = 1_000;
@@ -484,7 +499,7 @@ public sealed interface Command {
    * @param requestId names the caller's request; empty for none. A move that it has made within the
    *     dedup window is not made again
    */
-  record SetCursors(List<CursorMove> moves, byte[] requestId) implements Command {
+  record SetCursors(List<CursorMove> moves, byte[] requestId) implements Write<CursorsResult> {
 
     public SetCursors {
       moves = CommitCursors.checked(moves);
@@ -500,7 +515,7 @@ public sealed interface Command {
    * @param timelines encoded identifiers, no two equal
    */
   record RemoveCursors(byte[] reader, boolean withDevices, List<byte[]> timelines)
-      implements Command {
+      implements Write<CommandResult.CursorsRemoved> {
     public RemoveCursors {
       Objects.requireNonNull(reader, "reader");
       timelines = List.copyOf(timelines);
@@ -508,7 +523,7 @@ public sealed interface Command {
   }
 
   /** Writes to inboxes or membership records. Answers {@link CommandResult.Delivered}. */
-  record Deliver(DeliveryWrite write) implements Command {
+  record Deliver(DeliveryWrite write) implements Write<CommandResult.Delivered> {
 
     public Deliver {
       if (write.getKindCase() == DeliveryWrite.KindCase.KIND_NOT_SET) {
@@ -521,7 +536,7 @@ public sealed interface Command {
    * Changes the consumers in a store's first partition. Answers {@link
    * CommandResult.ConsumerWritten}.
    */
-  record WriteConsumer(ConsumerWrite write) implements Command {
+  record WriteConsumer(ConsumerWrite write) implements Write<CommandResult.ConsumerWritten> {
 
     /** Whether it erases from the engine, and so must be alone in its log entry. */
     public boolean erases() {
@@ -530,7 +545,7 @@ public sealed interface Command {
   }
 
   /** Writes timelines as another store had them. Answers a {@link LoadResult}. */
-  record Load(List<LoadedPiece> pieces) implements Command {
+  record Load(List<LoadedPiece> pieces) implements Write<LoadResult> {
 
     public Load {
       pieces = List.copyOf(pieces);

@@ -31,16 +31,7 @@ public record CommandPart(byte[] timeline, Command command) {
 
   private static void divide(Command command, BiConsumer<byte[], Command> parts) {
     switch (command) {
-      case Command.Append c -> parts.accept(c.timeline(), c);
-      case Command.Put c -> parts.accept(c.timeline(), c);
-      case Command.Trim c -> parts.accept(c.timeline(), c);
-      case Command.ReplaceEntry c -> parts.accept(c.timeline(), c);
-      case Command.DeleteEntry c -> parts.accept(c.timeline(), c);
-      case Command.DeleteTimeline c -> parts.accept(c.timeline(), c);
-      case Command.PutMeta c -> parts.accept(c.timeline(), c);
-      case Command.UpdateFields c -> parts.accept(c.timeline(), c);
-      case Command.DeleteMeta c -> parts.accept(c.timeline(), c);
-      case Command.WriteConversation c -> parts.accept(c.timeline(), c);
+      case Command.OfTimeline<?> c -> parts.accept(c.timeline(), c);
       case Command.FanOut c -> c.timelines().forEach(one -> parts.accept(one, only(one, c)));
       case Command.CommitCursors(var moves, long age) ->
           moves.forEach(

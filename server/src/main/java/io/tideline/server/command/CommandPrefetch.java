@@ -104,21 +104,12 @@ public final class CommandPrefetch {
   public boolean mayReadColdRows(List<Command> commands) {
     if (hasColdRows.getAsBoolean()) {
       for (Command command : commands) {
-        if (readsRows(command)) {
+        if (CommandTraits.of(command).contains(CommandTraits.Trait.READS_ROWS)) {
           return true;
         }
       }
     }
     return false;
-  }
-
-  private static boolean readsRows(Command command) {
-    return switch (command) {
-      case Command.Put _, Command.Trim _, Command.ReplaceEntry _, Command.DeleteEntry _ -> true;
-      case Command.UpdateFields update -> update.sequenceId().isPresent();
-      case Command.Deliver deliver -> deliver.write().hasWithdraw();
-      default -> false;
-    };
   }
 
   /** Fetches for a write that is not in the log yet. Returns why a file could not be read. */

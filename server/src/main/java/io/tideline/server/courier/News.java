@@ -2,8 +2,8 @@ package io.tideline.server.courier;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.CommandTraits;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -29,23 +29,8 @@ final class News {
   synchronized boolean add(List<Command> commands) {
     boolean wasEmpty = conversations.isEmpty();
     for (Command command : commands) {
-      switch (command) {
-        case Command.Append it -> add(it.timeline());
-        case Command.FanOut it -> it.timelines().forEach(this::add);
-        case Command.ReplaceEntry it -> add(it.timeline());
-        case Command.UpdateFields it -> add(it.timeline());
-        case Command.DeleteEntry it -> add(it.timeline());
-        case Command.PutMeta it -> add(it.timeline());
-        case Command.DeleteMeta it -> add(it.timeline());
-        case Command.CommitCursors it -> it.moves().forEach(move -> add(move.timeline()));
-        case Command.SetCursors it -> it.moves().forEach(move -> add(move.timeline()));
-        case Command.RemoveCursors it -> it.timelines().forEach(this::add);
-        case Command.Trim it -> add(it.timeline());
-        case Command.DeleteTimeline it -> add(it.timeline());
-        case Command.Load it -> it.pieces().forEach(piece -> add(piece.timeline()));
-        case Command.WriteConversation(ConversationWrite it) when !it.hasSettle() ->
-            add(it.getConversation().toByteArray());
-        default -> {} // It changes no conversation.
+      if (!(command instanceof Command.Deliver)) {
+        CommandTraits.forEachWrite(command, (timeline, _) -> add(timeline));
       }
     }
     return wasEmpty && !conversations.isEmpty();

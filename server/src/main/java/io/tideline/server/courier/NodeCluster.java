@@ -96,7 +96,7 @@ final class NodeCluster implements Cluster {
     // In a round the apply thread answers, so no other thread is woken just to post the answer.
     var proposed =
         new CompletableFuture<CompletableFuture<WriteOutcome<List<CommandResult.Delivered>>>>();
-    WriteRound.gather(() -> proposed.complete(partition.get().deliver(commands)));
+    WriteRound.gather(() -> proposed.complete(partition.get().writeAll(commands)));
     return proposed.join().thenApply(NodeCluster::unwrap);
   }
 
@@ -119,7 +119,7 @@ final class NodeCluster implements Cluster {
     }
     return partition
         .get()
-        .writeConversations(writes.stream().map(Command.WriteConversation::new).toList())
+        .writeAll(writes.stream().map(Command.WriteConversation::new).toList())
         .thenApply(WriteOutcome.Applied.class::isInstance);
   }
 

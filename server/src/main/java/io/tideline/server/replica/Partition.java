@@ -2,17 +2,7 @@ package io.tideline.server.replica;
 
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
-import io.tideline.server.command.result.CursorsResult;
-import io.tideline.server.command.result.DeleteMetaResult;
-import io.tideline.server.command.result.DeleteTimelineResult;
-import io.tideline.server.command.result.EditResult;
-import io.tideline.server.command.result.FanOutResult;
-import io.tideline.server.command.result.LoadResult;
-import io.tideline.server.command.result.PutMetaResult;
-import io.tideline.server.command.result.PutResult;
-import io.tideline.server.command.result.TrimResult;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -56,59 +46,16 @@ public interface Partition {
     return Optional.empty();
   }
 
-  /** Appends one entry. */
-  CompletableFuture<WriteOutcome<AppendResult>> append(Command.Append append);
+  <R extends CommandResult> CompletableFuture<WriteOutcome<R>> write(Command.Write<R> command);
 
   /**
-   * Appends entries that become visible and durable together; one result per item in their order.
-   * An item refused by the state does not undo the others.
+   * Writes commands that become visible and durable together; one result for each, in their order.
+   * One that the state refuses does not undo the others.
+   *
+   * @param commands at least one, and no more than a log entry takes
    */
-  CompletableFuture<WriteOutcome<List<AppendResult>>> appendBatch(List<Command.Append> appends);
-
-  /** Appends one entry to many timelines, visible and durable together. */
-  CompletableFuture<WriteOutcome<FanOutResult>> fanOut(Command.FanOut fanOut);
-
-  CompletableFuture<WriteOutcome<PutResult>> put(Command.Put put);
-
-  CompletableFuture<WriteOutcome<TrimResult>> trim(Command.Trim trim);
-
-  /** Writes in one log entry; one result for each, in their order. */
-  CompletableFuture<WriteOutcome<List<CommandResult.ConversationWritten>>> writeConversations(
-      List<Command.WriteConversation> writes);
-
-  CompletableFuture<WriteOutcome<EditResult>> replaceEntry(Command.ReplaceEntry replace);
-
-  CompletableFuture<WriteOutcome<EditResult>> deleteEntry(Command.DeleteEntry delete);
-
-  CompletableFuture<WriteOutcome<DeleteTimelineResult>> deleteTimeline(
-      Command.DeleteTimeline delete);
-
-  CompletableFuture<WriteOutcome<PutMetaResult>> putMeta(Command.PutMeta put);
-
-  CompletableFuture<WriteOutcome<CommandResult.FieldsUpdated>> updateFields(
-      Command.UpdateFields update);
-
-  CompletableFuture<WriteOutcome<DeleteMetaResult>> deleteMeta(Command.DeleteMeta delete);
-
-  CompletableFuture<WriteOutcome<CursorsResult>> commitCursors(Command.CommitCursors commit);
-
-  CompletableFuture<WriteOutcome<CursorsResult>> setCursors(Command.SetCursors set);
-
-  CompletableFuture<WriteOutcome<CommandResult.CursorsRemoved>> removeCursors(
-      Command.RemoveCursors remove);
-
-  /** Puts that become visible and durable together; one result for each, in their order. */
-  CompletableFuture<WriteOutcome<List<PutMetaResult>>> putMetas(List<Command.PutMeta> puts);
-
-  /** As {@link #putMetas}, of writes to inboxes or membership records. */
-  CompletableFuture<WriteOutcome<List<CommandResult.Delivered>>> deliver(
-      List<Command.Deliver> writes);
-
-  /** Only for a store's first partition. */
-  CompletableFuture<WriteOutcome<CommandResult.ConsumerWritten>> writeConsumer(
-      Command.WriteConsumer write);
-
-  CompletableFuture<WriteOutcome<LoadResult>> load(Command.Load load);
+  <R extends CommandResult> CompletableFuture<WriteOutcome<List<R>>> writeAll(
+      List<? extends Command.Write<R>> commands);
 
   /**
    * Whether a session that has seen these partitions may have been at one that takes the place of

@@ -5,8 +5,7 @@ import io.tideline.manager.LoadHistory;
 import io.tideline.manager.LoadSample;
 import io.tideline.manager.LoadSplit;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.LoadedPiece;
-import io.tideline.server.command.delivery.DeliveryWrites;
+import io.tideline.server.command.CommandTraits;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -77,49 +76,10 @@ public final class PartitionLoad {
   /** Counts commands that this node has written as the leader. */
   void wrote(List<Command> commands) {
     for (Command command : commands) {
-      switch (command) {
-        case Command.Append c -> wrote(c.timeline(), c.value().length);
-        case Command.FanOut c -> {
-          for (byte[] timeline : c.timelines()) {
-            wrote(timeline, c.value().length);
-          }
-        }
-        case Command.Put c -> wrote(c.timeline(), c.value().length);
-        case Command.ReplaceEntry c -> wrote(c.timeline(), c.value().length);
-        case Command.DeleteEntry c -> wrote(c.timeline(), 0);
-        case Command.WriteConversation c -> {
-          if (!c.write().hasSettle()) {
-            wrote(c.timeline(), c.write().getSerializedSize());
-          }
-        }
-        case Command.Trim c -> wrote(c.timeline(), 0);
-        case Command.DeleteTimeline c -> wrote(c.timeline(), 0);
-        case Command.PutMeta c -> wrote(c.timeline(), c.value().length);
-        case Command.UpdateFields c -> wrote(c.timeline(), c.update().length);
-        case Command.DeleteMeta c -> wrote(c.timeline(), 0);
-        case Command.CommitCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));
-        case Command.SetCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));
-        case Command.RemoveCursors c -> c.timelines().forEach(timeline -> wrote(timeline, 0));
-        case Command.WriteConsumer c -> {}
-        case Command.Deliver c -> DeliveryWrites.forEachAccess(c.write(), this::wrote);
-        case Command.Load c -> {
-          for (LoadedPiece piece : c.pieces()) {
-            wrote(piece.timeline(), 0);
-            piece.rows().forEach(row -> wrote(piece.timeline(), row.value().length));
-          }
-        }
+      CommandTraits.forEachWrite(command, this::wrote);
+      if (command instanceof Command.Erase) {
         // Samples hold identifiers, and people are shown them.
-        case Command.Erase c ->
-            Stream.of(writes, reads, followerReads).forEach(LoadSampler::forget);
-        // The cluster's own, few.
-        case Command.AdvanceTime c -> {}
-        case Command.RaiseIdFloor c -> {}
-        case Command.Flush c -> {}
-        case Command.Split c -> {}
-        case Command.Seal c -> {}
-        case Command.Unseal c -> {}
-        case Command.SetOptions c -> {}
-        case Command.ChangeCatalog c -> {}
+        Stream.of(writes, reads, followerReads).forEach(LoadSampler::forget);
       }
     }
   }

@@ -2,13 +2,15 @@ package io.tideline.server.replica;
 
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandFormat;
-import io.tideline.server.command.Removals;
+import io.tideline.server.command.CommandTraits;
+import io.tideline.server.command.CommandTraits.Trait;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.prefetch.WriteFetches;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.slowlog.Phase;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -59,20 +61,11 @@ final class PendingWrite<R> {
   }
 
   private static int weight(Command command) {
-    return switch (command) {
-      case Command.DeleteTimeline c -> DELETION_WEIGHT;
-      case Command.WriteConversation c when c.write().hasClose() || c.write().hasIndexMembers() ->
-          DELETION_WEIGHT;
-      case Command.Load c -> DELETION_WEIGHT; // It may remove as many cursors.
-      // They fill an entry, for each needs one of its own.
-      case Command.Split c -> Proposer.ENTRY_COMMANDS_MAX;
-      case Command.Erase c -> Proposer.ENTRY_COMMANDS_MAX;
-      case Command.WriteConsumer c when c.erases() -> Proposer.ENTRY_COMMANDS_MAX;
-      case Command.RemoveCursors c -> Proposer.ENTRY_COMMANDS_MAX;
-      case Command.Seal c -> Proposer.ENTRY_COMMANDS_MAX;
-      case Command.Unseal c -> Proposer.ENTRY_COMMANDS_MAX;
-      default -> 1;
-    };
+    Set<Trait> traits = CommandTraits.of(command);
+    if (traits.contains(Trait.ALONE)) {
+      return Proposer.ENTRY_COMMANDS_MAX;
+    }
+    return traits.contains(Trait.HEAVY) ? DELETION_WEIGHT : 1;
   }
 
   void holdUntil(@Nullable CompletableFuture<Optional<String>> fetched) {
@@ -100,7 +93,7 @@ final class PendingWrite<R> {
   /** Whether it does nothing but remove data. */
   boolean isRemoval() {
     for (Command command : commands) {
-      if (!Removals.isRemoval(command)) {
+      if (!CommandTraits.of(command).contains(Trait.REMOVES)) {
         return false;
       }
     }

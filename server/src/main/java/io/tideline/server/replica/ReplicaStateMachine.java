@@ -10,7 +10,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandFormat;
 import io.tideline.server.command.CommandPrefetch;
-import io.tideline.server.command.Removals;
+import io.tideline.server.command.CommandTraits;
 import io.tideline.server.command.StateMachine;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
@@ -213,7 +213,7 @@ final class ReplicaStateMachine implements ReplicatedState {
     }
     waiters.applied(position.index(), context.answers());
     context.changes().applied(partitionId, batch.commands());
-    if (Removals.mayFreeSpace(batch.commands())) {
+    if (CommandTraits.mayFreeSpace(batch.commands())) {
       lastRemovalIndex = position.index();
     }
     if (proposal != null) {

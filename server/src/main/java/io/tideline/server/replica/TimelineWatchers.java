@@ -2,11 +2,10 @@ package io.tideline.server.replica;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.protobuf.ByteString;
-import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.CommandTraits;
+import io.tideline.server.command.CommandTraits.Trait;
 import io.tideline.server.command.LoadedPiece;
-import io.tideline.server.command.Removals;
 import io.tideline.server.command.delivery.DeliveryWrites;
 import io.tideline.server.command.delivery.TaggedKeys;
 import io.tideline.server.command.format.CursorRecord;
@@ -19,7 +18,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -237,64 +235,15 @@ public final class TimelineWatchers implements ChangeListener {
     }
   }
 
-  private static List<ByteString> usersOf(ConversationWrite write) {
-    return switch (write.getKindCase()) {
-      case HIDE -> List.of(write.getHide().getUser());
-      case FORGET_FOR -> List.of(write.getForgetFor());
-      default -> write.getChange().getJoinList();
-    };
-  }
-
-  private static void forEachState(Command command, Consumer<byte[]> action) {
-    switch (command) {
-      case Command.Deliver c -> DeliveryWrites.forEachNoticed(c.write(), action);
-      // A former member's device knows when its messages expire.
-      case Command.WriteConversation c
-          when !c.write().hasSettle()
-              && !c.write().hasExpire()
-              && !c.write().hasChange()
-              && usersOf(c.write()).isEmpty() ->
-          action.accept(c.timeline());
-      case Command.ReplaceEntry c when Removals.isRemoval(c) -> action.accept(c.timeline());
-      case Command.UpdateFields c when c.sequenceId().isEmpty() || Removals.isRemoval(c) ->
-          action.accept(c.timeline());
-      case Command.DeleteEntry c -> action.accept(c.timeline());
-      case Command.Trim c -> action.accept(c.timeline());
-      case Command.DeleteTimeline c -> action.accept(c.timeline());
-      case Command.PutMeta c -> action.accept(c.timeline());
-      case Command.DeleteMeta c -> action.accept(c.timeline());
-      default -> {} // A tail finds anything else when it next reads without news.
-    }
-  }
-
   private void tell(long partitionId, List<Command> commands) {
     for (Command command : commands) {
-      forEachState(command, timeline -> changed(partitionId, stateOf(timeline)));
       switch (command) {
-        case Command.Append c -> changed(partitionId, c.timeline());
-        case Command.Deliver c ->
-            DeliveryWrites.forEachFilled(c.write(), inbox -> changed(partitionId, inbox));
+        case Command.OfTimeline<?> c -> tell(partitionId, c);
+        case Command.Deliver c -> {
+          DeliveryWrites.forEachNoticed(c.write(), inbox -> changed(partitionId, stateOf(inbox)));
+          DeliveryWrites.forEachFilled(c.write(), inbox -> changed(partitionId, inbox));
+        }
         case Command.FanOut c -> c.timelines().forEach(timeline -> changed(partitionId, timeline));
-        case Command.Put c -> changed(partitionId, c.timeline());
-        case Command.ReplaceEntry c -> changed(partitionId, c.timeline());
-        case Command.UpdateFields c ->
-            c.sequenceId().ifPresent(_ -> changed(partitionId, c.timeline()));
-        case Command.DeleteEntry c -> changed(partitionId, c.timeline());
-        case Command.WriteConversation c -> {
-          if (!c.write().hasSettle()) {
-            changed(partitionId, c.timeline());
-          }
-          usersOf(c.write())
-              .forEach(user -> changed(partitionId, memberOf(c.timeline(), user.toByteArray())));
-          if (c.write().hasClose()) {
-            changed(partitionId, cursorsOf(c.timeline()));
-          }
-        }
-        case Command.Trim c -> changed(partitionId, c.timeline());
-        case Command.DeleteTimeline c -> {
-          changed(partitionId, c.timeline());
-          changed(partitionId, cursorsOf(c.timeline()));
-        }
         case Command.Load c -> c.pieces().forEach(piece -> loaded(partitionId, piece));
         case Command.CommitCursors c -> moved(partitionId, c.moves());
         case Command.SetCursors c -> moved(partitionId, c.moves());
@@ -304,20 +253,36 @@ public final class TimelineWatchers implements ChangeListener {
                 c.timelines().stream()
                     .map(timeline -> new Command.CursorMove(timeline, c.reader(), 0))
                     .toList());
-        case Command.Erase c -> erased(partitionId);
+        case Command.Erase _ -> erased(partitionId);
         // Nothing that a tail would see.
-        case Command.PutMeta c -> {}
-        case Command.DeleteMeta c -> {}
-        case Command.WriteConsumer c -> {}
-        case Command.AdvanceTime c -> {}
-        case Command.RaiseIdFloor c -> {}
-        case Command.Flush c -> {}
-        case Command.Split c -> {}
-        case Command.Seal c -> {}
-        case Command.Unseal c -> {}
-        case Command.SetOptions c -> {}
-        case Command.ChangeCatalog c -> {}
+        case Command.WriteConsumer _,
+            Command.AdvanceTime _,
+            Command.RaiseIdFloor _,
+            Command.Flush _,
+            Command.Split _,
+            Command.Seal _,
+            Command.Unseal _,
+            Command.SetOptions _,
+            Command.ChangeCatalog _ -> {}
       }
+    }
+  }
+
+  private void tell(long partitionId, Command.OfTimeline<?> command) {
+    Set<Trait> traits = CommandTraits.of(command);
+    byte[] timeline = command.timeline();
+    if (traits.contains(Trait.CHANGES_STATE)) {
+      changed(partitionId, stateOf(timeline));
+    }
+    if (traits.contains(Trait.CHANGES_ENTRIES)) {
+      changed(partitionId, timeline);
+    }
+    if (traits.contains(Trait.CHANGES_CURSORS)) {
+      changed(partitionId, cursorsOf(timeline));
+    }
+    if (command instanceof Command.WriteConversation c) {
+      CommandTraits.formerMembersOf(c.write())
+          .forEach(user -> changed(partitionId, memberOf(timeline, user.toByteArray())));
     }
   }
 

@@ -102,7 +102,7 @@ final class RoutedPartitionTest {
     nodes.get(0).start();
     CompletableFuture<Void> elected = new CompletableFuture<>();
     led = elected;
-    var held = partition.trim(TRIM);
+    var held = partition.write(TRIM);
     led = CompletableFuture.completedFuture(null);
     trim(); // Takes as long as the other one would have.
     assertThat(nodes.get(0).asked).hasValue(1);
@@ -117,7 +117,7 @@ final class RoutedPartitionTest {
     nodes.get(0).start();
     led = new CompletableFuture<>();
     Context.CancellableContext call = Context.current().withCancellation();
-    var held = call.call(() -> partition.trim(TRIM));
+    var held = call.call(() -> partition.write(TRIM));
     call.close();
     led.complete(null);
     assertThat(held.get(20, TimeUnit.SECONDS))
@@ -177,7 +177,7 @@ final class RoutedPartitionTest {
   private boolean isDoneSoon() throws Exception {
     try (Context.CancellableContext caller = Context.current().withCancellation()) {
       return caller
-              .call(() -> partition.trim(TRIM))
+              .call(() -> partition.write(TRIM))
               .completeOnTimeout(new WriteOutcome.Unknown<>("late"), 300, TimeUnit.MILLISECONDS)
               .join()
           instanceof WriteOutcome.Applied;
@@ -249,7 +249,7 @@ final class RoutedPartitionTest {
   }
 
   private WriteOutcome<TrimResult> trim() throws Exception {
-    return partition.trim(TRIM).get(20, TimeUnit.SECONDS);
+    return partition.write(TRIM).get(20, TimeUnit.SECONDS);
   }
 
   private static WriteResponse refused(String reason, String leader) {

@@ -254,7 +254,7 @@ final class ConversationWritesTest {
   @Test
   void aLeavePassesTheDiskReserve() {
     assertThat(List.of(leave("ana"), join("bob")))
-        .map(Removals::isRemoval)
+        .map(command -> CommandTraits.of(command).contains(CommandTraits.Trait.REMOVES))
         .containsExactly(true, false);
   }
 

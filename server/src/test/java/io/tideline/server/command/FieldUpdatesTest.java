@@ -266,8 +266,9 @@ final class FieldUpdatesTest {
   void aRecallThatKeepsAFieldIsARemovalWithTheseBytes() throws IOException {
     var recall = (Command.UpdateFields) update(ENTRY, "recall_except: 'n'");
     assertThat(HEX.formatHex(recall.update())).isEqualTo(hex("38e807 4a016e"));
-    assertThat(Removals.isRemoval(recall)).isTrue();
-    assertThat(Removals.isRemoval(update(ENTRY, ADD_ONE))).isFalse();
+    assertThat(CommandTraits.of(recall)).contains(CommandTraits.Trait.REMOVES);
+    assertThat(CommandTraits.of(update(ENTRY, ADD_ONE)))
+        .doesNotContain(CommandTraits.Trait.REMOVES);
 
     assertThat(apply(2, recall, recall))
         .extracting(o -> o.getDone().getChanged())

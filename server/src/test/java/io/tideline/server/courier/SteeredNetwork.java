@@ -6,7 +6,7 @@ import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.Removals;
+import io.tideline.server.command.CommandTraits;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
@@ -96,7 +96,11 @@ final class SteeredNetwork implements Cluster {
   @Override
   public CompletableFuture<WriteOutcome<List<DeliveryOutcome>>> deliver(
       long partitionId, List<DeliveryWrite> writes) {
-    if (isDiskFull && !writes.stream().map(Command.Deliver::new).allMatch(Removals::isRemoval)) {
+    if (isDiskFull
+        && !writes.stream()
+            .map(Command.Deliver::new)
+            .map(CommandTraits::of)
+            .allMatch(traits -> traits.contains(CommandTraits.Trait.REMOVES))) {
       return CompletableFuture.completedFuture(
           new WriteOutcome.Refused<>(Refusal.of(Refusal.Reason.DISK_FULL, "the disk is full", 0)));
     }

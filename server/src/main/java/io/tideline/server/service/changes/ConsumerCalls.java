@@ -219,7 +219,7 @@ public final class ConsumerCalls {
   private static boolean write(Partition first, ConsumerWrite.Builder write, CallContext context)
       throws Exception {
     return context
-        .awaitApplied(first.writeConsumer(new Command.WriteConsumer(write.build())))
+        .awaitApplied(first.write(new Command.WriteConsumer(write.build())))
         .result()
         .isWritten();
   }

@@ -78,7 +78,7 @@ record ConversationSteps(Steps steps, ByteString key) {
           Partition partition = steps.handlers().stores().route(store(context), key.toByteArray());
           ConversationOutcome outcome =
               context
-                  .awaitApplied(partition.writeConversations(List.of(command)))
+                  .awaitApplied(partition.writeAll(List.of(command)))
                   .result()
                   .getFirst()
                   .outcome();

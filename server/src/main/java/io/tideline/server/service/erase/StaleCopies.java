@@ -83,7 +83,7 @@ record StaleCopies(ConversationSteps conversation) {
     Partition partition = steps.handlers().stores().partition(all.inboxes(), first);
     DeliveryOutcome outcome =
         context
-            .awaitApplied(partition.deliver(List.of(new Command.Deliver(write))))
+            .awaitApplied(partition.writeAll(List.of(new Command.Deliver(write))))
             .result()
             .getFirst()
             .outcome();

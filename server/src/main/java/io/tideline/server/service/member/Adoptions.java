@@ -181,8 +181,7 @@ public final class Adoptions {
       throws Exception {
     var writes =
         batches.stream()
-            .map(
-                batch -> stores.route(store, batch.getFirst().timeline()).writeConversations(batch))
+            .map(batch -> stores.route(store, batch.getFirst().timeline()).writeAll(batch))
             .toList();
     int adopted = 0;
     for (var write : writes) {

@@ -76,7 +76,7 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
     Command.WriteConversation command =
         new Command.WriteConversation(write.setConversation(ByteString.copyFrom(key)).build());
     context.refuseIfOver();
-    var applied = context.awaitApplied(partition.writeConversations(List.of(command)));
+    var applied = context.awaitApplied(partition.writeAll(List.of(command)));
     ConversationOutcome outcome = applied.result().getFirst().outcome();
     return switch (outcome.getStatus()) {
       case DONE ->

@@ -67,6 +67,6 @@ final class Leavers {
             .setPublish(MemberList.newBuilder().addAllMembers(found))
             .build();
     Partition partition = stores.route(memberships, user.concat(key).toByteArray());
-    var _ = context.awaitApplied(partition.deliver(List.of(new Command.Deliver(write))));
+    var _ = context.awaitApplied(partition.writeAll(List.of(new Command.Deliver(write))));
   }
 }

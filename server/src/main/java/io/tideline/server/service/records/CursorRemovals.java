@@ -145,8 +145,7 @@ public final class CursorRemovals {
             stores,
             timeline -> timeline,
             (partition, some) ->
-                partition.removeCursors(
-                    new Command.RemoveCursors(reader, request.getWithDevices(), some)),
+                partition.write(new Command.RemoveCursors(reader, request.getWithDevices(), some)),
             context);
     var written = removal.write(store, List.copyOf(timelines), heapBytes);
     byte[] next = written.stream().anyMatch(entry -> entry.result().hasMore()) ? start : end;

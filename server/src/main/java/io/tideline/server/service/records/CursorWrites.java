@@ -56,7 +56,7 @@ public final class CursorWrites {
     return plan(
         store,
         request.getCursorsList(),
-        (partition, moves) -> partition.commitCursors(new Command.CommitCursors(moves, age)),
+        (partition, moves) -> partition.write(new Command.CommitCursors(moves, age)),
         context);
   }
 
@@ -72,7 +72,7 @@ public final class CursorWrites {
     return plan(
         store,
         request.getCursorsList(),
-        (partition, moves) -> partition.setCursors(new Command.SetCursors(moves, requestId)),
+        (partition, moves) -> partition.write(new Command.SetCursors(moves, requestId)),
         context);
   }
 

@@ -102,7 +102,7 @@ public final class MetaBatches {
     puts.forEach(put -> scatter.add(store, put.timeline(), put));
     Write<WriteScatter.Answer<BatchPutMetaResult>> write =
         scatter.planAnswer(
-            Partition::putMetas,
+            Partition::writeAll,
             (results, index, place) ->
                 result(results.get(index), store, request.getItems(place).getTimeline()),
             MetaBatches::failed);

@@ -118,7 +118,7 @@ public final class MetaCalls {
             StoredEntry.encode(request.getFields()),
             new byte[0],
             memberships.guards(store, key, request.getFields(), context));
-    return Write.of(context, () -> partition.putMeta(command))
+    return Write.of(context, () -> partition.write(command))
         .map(applied -> putReply(request, store, partition, applied));
   }
 
@@ -278,7 +278,7 @@ public final class MetaCalls {
             StoredEntry.encode(merged),
             new byte[0],
             memberships.guards(store, key, request, context));
-    return Write.of(context, () -> partition.putMeta(command), PutMetaResult.Done.class::isInstance)
+    return Write.of(context, () -> partition.write(command), PutMetaResult.Done.class::isInstance)
         .map(
             applied ->
                 applied.result() instanceof PutMetaResult.Done done
@@ -399,7 +399,7 @@ public final class MetaCalls {
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
     Command.DeleteMeta command = new Command.DeleteMeta(key, stores.guardsDeletes(store));
-    return Write.of(context, () -> partition.deleteMeta(command))
+    return Write.of(context, () -> partition.write(command))
         .map(
             applied ->
                 Reply.of(

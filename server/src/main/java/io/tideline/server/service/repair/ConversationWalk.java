@@ -57,7 +57,7 @@ final class ConversationWalk implements Walk {
     }
     if (!rechecks.isEmpty()
         && context
-                .awaitApplied(partition.writeConversations(rechecks))
+                .awaitApplied(partition.writeAll(rechecks))
                 .result()
                 .getFirst()
                 .outcome()

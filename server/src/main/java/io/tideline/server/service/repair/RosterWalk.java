@@ -185,7 +185,7 @@ final class RosterWalk implements Walk {
     for (Map.Entry<Long, List<Command.Deliver>> batch : byPartition.entrySet()) {
       Partition target = stores.partition(store, store.partition(batch.getKey()).orElseThrow());
       context
-          .awaitApplied(target.deliver(batch.getValue()))
+          .awaitApplied(target.writeAll(batch.getValue()))
           .result()
           .forEach(result -> outcomes.add(result.outcome()));
     }

@@ -37,7 +37,7 @@ interface Walk {
     if (!writes.isEmpty()) {
       var _ =
           context.awaitApplied(
-              partition.deliver(writes.stream().map(Command.Deliver::new).toList()));
+              partition.writeAll(writes.stream().map(Command.Deliver::new).toList()));
     }
   }
 }

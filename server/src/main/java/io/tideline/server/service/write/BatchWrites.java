@@ -76,7 +76,7 @@ public final class BatchWrites {
     }
     BatchReply reply = new BatchReply(batch.count());
     return scatter
-        .plan(Partition::appendBatch, reply::failed)
+        .plan(Partition::writeAll, reply::failed)
         .map(
             entries -> {
               entries.forEach(written -> tell(written, store, reply));

@@ -170,7 +170,7 @@ public final class FanOutWrites {
         scatter.plan(
             (partition, some) ->
                 partition
-                    .fanOut(content.to(some))
+                    .write(content.to(some))
                     .exceptionally(defect -> new WriteOutcome.Unknown<>(defect.toString())),
             (failure, places) -> fail(results, places, failure));
     return write.map(written -> fill(results, written));

@@ -72,7 +72,7 @@ public final class HistoryWrites {
         new CompleteWrite<>(
             stores,
             LoadedPiece::timeline,
-            (partition, some) -> partition.load(new Command.Load(some)),
+            (partition, some) -> partition.write(new Command.Load(some)),
             context);
     LoadTimelinesResponse.Builder reply =
         answer(load.write(store, pieces, request.getSerializedSize()));
@@ -111,10 +111,7 @@ public final class HistoryWrites {
     if (!ttls.isEmpty()) {
       var _ =
           new CompleteWrite<>(
-                  stores,
-                  Command.WriteConversation::timeline,
-                  Partition::writeConversations,
-                  context)
+                  stores, Command.WriteConversation::timeline, Partition::writeAll, context)
               .write(store, ttls, request.getSerializedSize());
     }
   }

@@ -232,7 +232,7 @@ public final class OperationWrites {
               subject.key(), subject.sequenceId(), roomBytes, ProtoFormat.encode(update.build()));
       return Write.of(
               context,
-              () -> subject.partition().updateFields(command),
+              () -> subject.partition().write(command),
               result -> result.outcome().hasDone())
           .map(applied -> after(applied.result().outcome(), applied.position()));
     }

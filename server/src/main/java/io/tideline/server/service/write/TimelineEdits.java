@@ -357,9 +357,7 @@ public final class TimelineEdits {
             announcement(request.getAnnounce(), target, ChangeType.CHANGE_TYPE_DELETED),
             request.getRequestId().getBytes(StandardCharsets.UTF_8));
     return Write.of(
-            context,
-            () -> target.partition().deleteEntry(command),
-            EditResult.Done.class::isInstance)
+            context, () -> target.partition().write(command), EditResult.Done.class::isInstance)
         .map(
             applied ->
                 switch (applied.result()) {
@@ -390,7 +388,7 @@ public final class TimelineEdits {
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
     WriteOutcome.Applied<DeleteTimelineResult> applied =
         context.awaitApplied(
-            partition.deleteTimeline(new Command.DeleteTimeline(key, stores.guardsDeletes(store))));
+            partition.write(new Command.DeleteTimeline(key, stores.guardsDeletes(store))));
     return switch (applied.result()) {
       case DeleteTimelineResult.Done done -> {
         DeleteTimelineResponse.Builder reply =
@@ -500,9 +498,7 @@ public final class TimelineEdits {
             requestId,
             fingerprint);
     return Write.of(
-            context,
-            () -> target.partition().replaceEntry(command),
-            EditResult.Done.class::isInstance)
+            context, () -> target.partition().write(command), EditResult.Done.class::isInstance)
         .map(
             applied ->
                 switch (applied.result()) {

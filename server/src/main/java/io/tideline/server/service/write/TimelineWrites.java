@@ -90,7 +90,7 @@ public final class TimelineWrites {
         context.writesTo(stores.route(store, command.timeline(), request.route()));
     // A request that was held up may have been repeated elsewhere, and its key forgotten since.
     context.refuseIfOver();
-    return Write.of(context, () -> partition.append(command))
+    return Write.of(context, () -> partition.write(command))
         .map(
             applied ->
                 appendReply(
@@ -269,7 +269,7 @@ public final class TimelineWrites {
             request.getOverwrite(),
             StoredEntry.KIND_MESSAGE,
             StoredEntry.ofMessage(request.getMessage()));
-    return Write.of(context, () -> partition.put(command))
+    return Write.of(context, () -> partition.write(command))
         .map(applied -> putReply(request, store, partition, applied));
   }
 
@@ -336,7 +336,7 @@ public final class TimelineWrites {
     TimelineValidator.validateEntryId(path, through, store.options().getSequenceMode());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
     WriteOutcome.Applied<TrimResult> applied =
-        context.awaitApplied(partition.trim(new Command.Trim(key, through)));
+        context.awaitApplied(partition.write(new Command.Trim(key, through)));
     return switch (applied.result()) {
       case TrimResult.Done done ->
           Reply.of(

@@ -42,12 +42,9 @@ public final class ConversationHistory {
   public boolean hasEverDelivered() {
     DescribeStoreRequest request =
         DescribeStoreRequest.newBuilder().setName(calls.store()).setWithoutPartitions(true).build();
-    return calls
-            .read(StoreServiceGrpc.getDescribeStoreMethod(), request)
-            .getStore()
-            .getOptions()
-            .getDeliveryId()
-        != 0;
+    return new StoreDefinition(
+            calls.read(StoreServiceGrpc.getDescribeStoreMethod(), request).getStore())
+        .hasEverDelivered();
   }
 
   /**

@@ -55,10 +55,8 @@ public final class DeviceEvent {
   private final Type type;
   private final String conversation;
   private final long sequenceId;
-  private final Optional<Entry> entry;
-  private final boolean isWithheld;
+  private final Optional<FullEntry> entry;
   private final Optional<Instant> expireTime;
-  private final long ttlMillis;
   private final Optional<ConversationView> state;
 
   DeviceEvent(String store, io.tideline.proto.v1.DeviceEvent wire) {
@@ -66,10 +64,8 @@ public final class DeviceEvent {
         wire.getKind(),
         nameOf(wire.getConversation()),
         wire.getSequenceId(),
-        wire.hasEntry() ? WireEntries.fromWire(wire.getEntry()) : null,
-        wire.getEntry().getWithheld(),
+        wire.hasEntry() ? new FullEntry(wire.getEntry()) : null,
         wire.getExpireTimeMs(),
-        wire.getEntry().getTtlMs(),
         wire.hasState()
             ? new ConversationView(store, nameOf(wire.getConversation()), wire.getState())
             : null);
@@ -82,10 +78,8 @@ public final class DeviceEvent {
       @Nullable DeviceEventKind kind,
       String conversation,
       long sequenceId,
-      @Nullable Entry entry,
-      boolean isWithheld,
+      @Nullable FullEntry entry,
       long expireMillis,
-      long ttlMillis,
       @Nullable ConversationView state) {
     this.type =
         switch (kind == null ? DeviceEventKind.UNRECOGNIZED : kind) {
@@ -104,10 +98,8 @@ public final class DeviceEvent {
     this.conversation = conversation;
     this.sequenceId = sequenceId;
     this.entry = Optional.ofNullable(entry);
-    this.isWithheld = isWithheld;
     this.expireTime =
         expireMillis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(expireMillis));
-    this.ttlMillis = ttlMillis;
     this.state = Optional.ofNullable(state);
   }
 
@@ -143,12 +135,17 @@ public final class DeviceEvent {
 
   /** As the conversation has it; only with MESSAGE, CHANGED and DIRECT. */
   public Optional<Entry> entry() {
+    return entry.map(FullEntry::entry);
+  }
+
+  /** As {@link #entry}, with all that the node has told of it. */
+  public Optional<FullEntry> fullEntry() {
     return entry;
   }
 
   /** Whether the entry lacks its content, because it was edited after the user had left. */
   public boolean isWithheld() {
-    return isWithheld;
+    return entry.filter(FullEntry::isWithheld).isPresent();
   }
 
   /** When the device should remove the message, by its own TTL or the conversation's. */
@@ -158,7 +155,7 @@ public final class DeviceEvent {
 
   /** The age at which the entry is deleted, if it was sent with a TTL or under a timer. */
   public Optional<Duration> ttl() {
-    return WireEntries.ttlOf(ttlMillis);
+    return entry.flatMap(FullEntry::ttl);
   }
 
   /** Only with STATE. */
@@ -175,7 +172,7 @@ public final class DeviceEvent {
         + ", sequenceId="
         + sequenceId
         + ", entry="
-        + entry
+        + entry()
         + state.map(view -> ", state=" + view).orElse("")
         + "]";
   }

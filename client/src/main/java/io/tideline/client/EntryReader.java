@@ -39,9 +39,6 @@ final class EntryReader {
       io.tideline.proto.v1.Entry.TARGET_SEQUENCE_ID_FIELD_NUMBER << 3 | VARINT;
   private static final int CHANGE =
       io.tideline.proto.v1.Entry.CHANGE_TYPE_FIELD_NUMBER << 3 | VARINT;
-  private static final int WITHHELD =
-      io.tideline.proto.v1.Entry.WITHHELD_FIELD_NUMBER << 3 | VARINT;
-  private static final int TTL = io.tideline.proto.v1.Entry.TTL_MS_FIELD_NUMBER << 3 | VARINT;
   private static final int FIELD =
       io.tideline.proto.v1.Message.FIELDS_FIELD_NUMBER << 3 | DELIMITED;
   private static final int FIELD_NAME = 1 << 3 | DELIMITED;
@@ -64,8 +61,8 @@ final class EntryReader {
   /** Whether the value that was read last is the text of JSON. */
   private boolean isJson;
 
-  private boolean isWithheld;
-  private long ttlMillis;
+  /** Whether the entry that was read last has more than an {@link Entry} holds. */
+  private boolean hasMoreFields;
 
   EntryReader(ByteString reply) {
     this.reply = reply;
@@ -95,8 +92,7 @@ final class EntryReader {
     boolean recalled = false;
     long target = 0;
     int change = 0;
-    isWithheld = false;
-    ttlMillis = 0;
+    hasMoreFields = false;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case SEQUENCE_ID -> sequenceId = in.readSInt64();
@@ -106,10 +102,11 @@ final class EntryReader {
         case REVISION -> revision = in.readUInt32();
         case RECALLED -> recalled = in.readBool();
         case TARGET -> target = in.readSInt64();
-        case WITHHELD -> isWithheld = in.readBool();
-        case TTL -> ttlMillis = in.readInt64();
         case CHANGE -> change = in.readEnum();
-        default -> skip(tag);
+        default -> {
+          hasMoreFields = true;
+          skip(tag);
+        }
       }
     }
     in.popLimit(outer);
@@ -124,14 +121,16 @@ final class EntryReader {
         WireEntries.fromWire(ChangeType.forNumber(change)));
   }
 
-  /** Of the entry that was read last. */
-  boolean isWithheld() {
-    return isWithheld;
-  }
-
-  /** Of the entry that was read last; 0 for none. */
-  long ttlMillis() {
-    return ttlMillis;
+  /** Few entries have further fields, so the generated parser reads those again. */
+  FullEntry fullEntry() throws IOException {
+    int start = in.getTotalBytesRead();
+    Entry entry = entry();
+    return new FullEntry(
+        entry,
+        hasMoreFields
+            ? io.tideline.proto.v1.Entry.parseDelimitedFrom(
+                reply.substring(start, in.getTotalBytesRead()).newInput())
+            : io.tideline.proto.v1.Entry.getDefaultInstance());
   }
 
   /** Reads a TimelineId if it is one short text, as most are. Else null, and nothing is read. */

@@ -2,7 +2,7 @@ package io.tideline.client;
 
 import io.tideline.proto.v1.ReadHistoryResponse;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -11,26 +11,23 @@ import java.util.Optional;
 public final class HistoryPage {
 
   private final List<Entry> entries;
+  private final Map<Long, FullEntry> byId = new LinkedHashMap<>();
   private final long nextBeforeSequenceId;
-  private final List<Long> withheldIds;
-  private final Map<Long, Duration> ttls = new HashMap<>();
 
   HistoryPage(ReadHistoryResponse wire) {
-    this.entries = wire.getEntriesList().stream().map(WireEntries::fromWire).toList();
+    wire.getEntriesList().forEach(entry -> byId.put(entry.getSequenceId(), new FullEntry(entry)));
+    this.entries = byId.values().stream().map(FullEntry::entry).toList();
     this.nextBeforeSequenceId = wire.getNextBeforeSequenceId();
-    this.withheldIds =
-        wire.getEntriesList().stream()
-            .filter(entry -> entry.getWithheld())
-            .map(entry -> entry.getSequenceId())
-            .toList();
-    for (io.tideline.proto.v1.Entry entry : wire.getEntriesList()) {
-      WireEntries.ttlOf(entry.getTtlMs()).ifPresent(ttl -> ttls.put(entry.getSequenceId(), ttl));
-    }
   }
 
   /** Newest first, recalled ones included. */
   public List<Entry> entries() {
     return entries;
+  }
+
+  /** As {@link #entries}, with all that the node has told of them. */
+  public List<FullEntry> fullEntries() {
+    return List.copyOf(byId.values());
   }
 
   /** Where the next page begins, if {@link #hasMore}. */
@@ -44,12 +41,16 @@ public final class HistoryPage {
 
   /** Whether the entry lacks its content, because it was edited after the user had left. */
   public boolean isWithheld(Entry entry) {
-    return withheldIds.contains(entry.sequenceId());
+    return full(entry).filter(FullEntry::isWithheld).isPresent();
   }
 
   /** As {@link DeviceEvent#ttl}. */
   public Optional<Duration> ttl(Entry entry) {
-    return Optional.ofNullable(ttls.get(entry.sequenceId()));
+    return full(entry).flatMap(FullEntry::ttl);
+  }
+
+  private Optional<FullEntry> full(Entry entry) {
+    return Optional.ofNullable(byId.get(entry.sequenceId()));
   }
 
   @Override
@@ -59,7 +60,7 @@ public final class HistoryPage {
         + ", nextBeforeSequenceId="
         + nextBeforeSequenceId
         + ", withheldIds="
-        + withheldIds
+        + entries.stream().filter(this::isWithheld).map(Entry::sequenceId).toList()
         + "]";
   }
 }

@@ -26,7 +26,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -104,41 +103,36 @@ public final class StoreClient {
     return WireStores.description(response.getStore(), response.getPartitionsList());
   }
 
-  /** What programs note about a store, sorted by name. Errors: STORE_NOT_FOUND. */
+  /**
+   * A store with all its options, in one call and without its partitions. Errors: STORE_NOT_FOUND.
+   */
+  public StoreDefinition definition(String store) {
+    return new StoreDefinition(wireStore(store));
+  }
+
+  /** As {@link StoreDefinition#annotations}. */
   public Map<String, byte[]> annotations(String store) {
-    Map<String, byte[]> annotations = new TreeMap<>();
-    wireStore(store)
-        .getOptions()
-        .getAnnotations()
-        .getValuesMap()
-        .forEach((name, value) -> annotations.put(name, value.toByteArray()));
-    return annotations;
+    return definition(store).annotations();
   }
 
-  /** How far a reader of the store's changes may fall behind; empty if the stream is off. */
+  /** As {@link StoreDefinition#changeRetention}. */
   public Optional<Duration> changeRetention(String store) {
-    return Optional.of(wireStore(store).getOptions())
-        .filter(options -> options.hasChanges())
-        .map(options -> Duration.ofMillis(options.getChanges().getRetentionMs()));
+    return definition(store).changeRetention();
   }
 
-  /** The age at which the store's entries move to HDD; empty if they never do. */
+  /** As {@link StoreDefinition#coldAfter}. */
   public Optional<Duration> coldAfter(String store) {
-    return Optional.of(wireStore(store).getOptions().getColdAfterMs())
-        .filter(millis -> millis > 0)
-        .map(Duration::ofMillis);
+    return definition(store).coldAfter();
   }
 
-  /** Whether the store was created with {@link StoreSpec.Builder#timeIds}. */
+  /** As {@link StoreDefinition#hasTimeIds}. */
   public boolean hasTimeIds(String store) {
-    return wireStore(store).getOptions().getTimeIds();
+    return definition(store).hasTimeIds();
   }
 
-  /** Where the cluster delivers the store's entries; empty if it does not. */
+  /** As {@link StoreDefinition#delivery}. */
   public Optional<DeliverySettings> delivery(String store) {
-    return Optional.of(wireStore(store).getOptions())
-        .filter(options -> options.hasDelivery())
-        .map(options -> new DeliverySettings(options.getDelivery()));
+    return definition(store).delivery();
   }
 
   Store wireStore(String store) {

@@ -1,7 +1,6 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
-import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.PutRequest;
@@ -142,6 +141,11 @@ public final class TidelineClient implements AutoCloseable {
   /** Creates, describes, changes and drops stores. */
   public StoreClient stores() {
     return new StoreClient(core.caller(), core.requestIds(), settings);
+  }
+
+  /** Reads entries with what {@link Entry} lacks, such as whether their content is withheld. */
+  public EntryClient entries() {
+    return new EntryClient(core.caller(), settings);
   }
 
   /** Reads and writes the meta of timelines. */
@@ -556,26 +560,7 @@ public final class TidelineClient implements AutoCloseable {
 
   /** As {@link #get}, without waiting. */
   public CompletableFuture<Optional<Entry>> getAsync(TimelineKey timeline, long sequenceId) {
-    GetRequest request =
-        GetRequest.newBuilder()
-            .setStore(timeline.store())
-            .setTimeline(WireValues.toWire(timeline.identifier()))
-            .setSequenceId(sequenceId)
-            .setRead(settings.readOptions())
-            .build();
-    return Futures.absentIf(
-        ErrorCode.ENTRY_NOT_FOUND,
-        core.caller()
-            .call(
-                TimelineServiceGrpc.getGetMethod(),
-                request,
-                WriteKind.READ,
-                timeline.store(),
-                settings),
-        response -> {
-          settings.saw(response.getSessionToken());
-          return WireEntries.fromWire(response.getEntry());
-        });
+    return entries().get(timeline, sequenceId, WireEntries::fromWire);
   }
 
   /** Reads a range lazily, page by page; nothing is fetched before the iteration begins. */

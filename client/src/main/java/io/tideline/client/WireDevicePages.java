@@ -66,7 +66,7 @@ final class WireDevicePages {
     int kind = 0;
     String conversation = "";
     long sequenceId = 0;
-    Entry entry = null;
+    FullEntry entry = null;
     long expireMillis = 0;
     io.tideline.proto.v1.ConversationView state = null;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -74,7 +74,7 @@ final class WireDevicePages {
         case KIND -> kind = in.readEnum();
         case CONVERSATION -> conversation = conversation(reader);
         case SEQUENCE_ID -> sequenceId = in.readSInt64();
-        case ENTRY -> entry = reader.entry();
+        case ENTRY -> entry = reader.fullEntry();
         case EXPIRE_TIME_MS -> expireMillis = in.readInt64();
         case STATE -> state = reader.parse(io.tideline.proto.v1.ConversationView.parser());
         default -> reader.skip(tag);
@@ -86,9 +86,7 @@ final class WireDevicePages {
         conversation,
         sequenceId,
         entry,
-        entry != null && reader.isWithheld(),
         expireMillis,
-        entry == null ? 0 : reader.ttlMillis(),
         state == null ? null : new ConversationView(store, conversation, state));
   }
 

@@ -104,6 +104,7 @@ final class EntryPagesTest {
                         event.sequenceId(),
                         event.entry(),
                         event.isWithheld(),
+                        event.fullEntry().map(FullEntry::editSequenceId),
                         event.expireTime()))
             .toList());
   }

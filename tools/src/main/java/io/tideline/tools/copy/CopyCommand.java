@@ -22,7 +22,6 @@ import io.tideline.tools.data.IdentifierText;
 import io.tideline.tools.data.Login;
 import io.tideline.tools.data.StoreCommands;
 import io.tideline.tools.dump.StoreAnnotations;
-import io.tideline.tools.dump.StoreCreation;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -109,9 +108,9 @@ public final class CopyCommand implements Callable<Integer> {
         TidelineClient client = connection.connect()) {
       requireComplete(source.store());
       List<Value> leading = prefix(source.store());
-      StoreAnnotations annotations = source.annotations();
+      StoreAnnotations annotations = source.options().annotations();
       source.uncopiedOptions().forEach(output::warn);
-      StoreInfo target = findOrCreate(client, source, annotations);
+      StoreInfo target = findOrCreate(client, source);
       requireUsable(source.store(), target);
       Ancestry ancestry = new Ancestry(target, delete, context.wallClock());
       ancestry.checkOptions(source.store());
@@ -166,8 +165,7 @@ public final class CopyCommand implements Callable<Integer> {
     }
   }
 
-  private StoreInfo findOrCreate(
-      TidelineClient client, Source source, StoreAnnotations annotations) {
+  private StoreInfo findOrCreate(TidelineClient client, Source source) {
     String targetName = as == null ? name : as;
     try {
       return client.stores().describe(targetName).store();
@@ -177,10 +175,10 @@ public final class CopyCommand implements Callable<Integer> {
       }
     }
     StoreSpec.Builder store =
-        StoreCreation.builder(source.store(), annotations, targetName)
-            .coldAfter(coldAfter == null ? source.coldAfter() : coldAfter)
-            .timeIds(source.hasTimeIds())
-            .loading(prefix == null ? WHOLE : PART);
+        source.options().spec(targetName).loading(prefix == null ? WHOLE : PART);
+    if (coldAfter != null) {
+      store.coldAfter(coldAfter);
+    }
     if (replicas != null) {
       store.replicas(replicas);
     }

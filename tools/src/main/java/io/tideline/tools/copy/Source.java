@@ -2,6 +2,7 @@ package io.tideline.tools.copy;
 
 import io.tideline.client.ConversationHistory;
 import io.tideline.client.NodeStatus;
+import io.tideline.client.StoreDefinition;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
@@ -13,10 +14,9 @@ import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.Login;
 import io.tideline.tools.data.Reachability;
 import io.tideline.tools.dump.ClusterSource;
-import io.tideline.tools.dump.StoreAnnotations;
+import io.tideline.tools.dump.CopiedStore;
 import io.tideline.tools.dump.StoreItem;
 import io.tideline.tools.dump.StoreSource;
-import io.tideline.tools.dump.UncopiedOptions;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -33,12 +33,20 @@ final class Source implements AutoCloseable {
   private final @Nullable OldCluster old;
   private final StoreInfo store;
 
+  /** Null if the cluster is {@link #old}. */
+  private final @Nullable StoreDefinition definition;
+
   private Source(
-      String endpoint, TidelineClient client, @Nullable OldCluster old, StoreInfo store) {
+      String endpoint,
+      TidelineClient client,
+      @Nullable OldCluster old,
+      StoreInfo store,
+      @Nullable StoreDefinition definition) {
     this.endpoint = endpoint;
     this.client = client;
     this.old = old;
     this.store = store;
+    this.definition = definition;
   }
 
   /**
@@ -60,8 +68,11 @@ final class Source implements AutoCloseable {
         NodeStatus node = client.admin().nodeStatus();
         old = OldCluster.isOld(node) ? new OldCluster(endpoint, node) : null;
       }
-      StoreInfo store = old == null ? client.stores().describe(name).store() : old.store(name);
-      return new Source(endpoint, client, old, store);
+      if (old != null) {
+        return new Source(endpoint, client, old, old.store(name), null);
+      }
+      StoreDefinition definition = client.stores().definition(name);
+      return new Source(endpoint, client, null, definition.info(), definition);
     } catch (RuntimeException failure) {
       client.close();
       if (old != null) {
@@ -75,44 +86,17 @@ final class Source implements AutoCloseable {
     return store;
   }
 
-  StoreAnnotations annotations() {
-    try {
-      return old == null ? StoreAnnotations.of(client, store.name()) : StoreAnnotations.NONE;
-    } catch (TidelineException refused) {
-      throw failed(endpoint, refused);
-    }
-  }
-
-  boolean hasTimeIds() {
-    try {
-      return old == null && client.stores().hasTimeIds(store.name());
-    } catch (TidelineException refused) {
-      throw failed(endpoint, refused);
-    }
-  }
-
-  /** Zero if the store does not cool. */
-  Duration coldAfter() {
-    try {
-      return old == null
-          ? client.stores().coldAfter(store.name()).orElse(Duration.ZERO)
-          : Duration.ZERO;
-    } catch (TidelineException refused) {
-      throw failed(endpoint, refused);
-    }
+  CopiedStore options() {
+    return definition == null ? CopiedStore.of(store) : CopiedStore.of(definition);
   }
 
   List<String> uncopiedOptions() {
-    try {
-      return old == null ? UncopiedOptions.warnings(client, store.name()) : List.of();
-    } catch (TidelineException refused) {
-      throw failed(endpoint, refused);
-    }
+    return definition == null ? List.of() : CopiedStore.warnings(definition);
   }
 
   /** Empty if the store has never had delivery. */
   Optional<ConversationHistory> conversations() {
-    return annotations().hadDelivery()
+    return options().annotations().hadDelivery()
         ? Optional.of(client.history().conversations(store.name()))
         : Optional.empty();
   }

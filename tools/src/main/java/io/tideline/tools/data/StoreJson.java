@@ -2,6 +2,7 @@ package io.tideline.tools.data;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.PartitionInfo;
+import io.tideline.client.StoreDefinition;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.StoreOptions;
 import io.tideline.client.TidelineClient;
@@ -99,18 +100,16 @@ final class StoreJson {
 
   /** Asks for the options that a {@link StoreInfo} lacks. */
   static ObjectNode addOtherOptions(ObjectNode store, TidelineClient client) {
-    String name = store.path("name").asText();
-    if (client.stores().hasTimeIds(name)) {
+    StoreDefinition definition = client.stores().definition(store.path("name").asText());
+    if (definition.hasTimeIds()) {
       store.put("time_ids", true);
     }
-    client.stores().coldAfter(name).ifPresent(age -> store.put("cold_after_ms", age.toMillis()));
-    client
-        .stores()
-        .changeRetention(name)
+    definition.coldAfter().ifPresent(age -> store.put("cold_after_ms", age.toMillis()));
+    definition
+        .changeRetention()
         .ifPresent(retention -> store.put("changes_retention_ms", retention.toMillis()));
-    client
-        .stores()
-        .delivery(name)
+    definition
+        .delivery()
         .ifPresent(
             delivery ->
                 store

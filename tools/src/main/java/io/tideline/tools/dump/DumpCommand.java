@@ -1,6 +1,7 @@
 package io.tideline.tools.dump;
 
 import io.tideline.client.Identifier;
+import io.tideline.client.StoreDefinition;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
@@ -20,7 +21,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -102,8 +102,9 @@ public final class DumpCommand implements Callable<Integer> {
               + " needs a FILE: standard output carries the dump");
     }
     try (TidelineClient client = connection.connect()) {
-      DumpHeader header = describe(client);
-      UncopiedOptions.warnings(client, store).forEach(output::warn);
+      StoreDefinition definition = client.stores().definition(store);
+      DumpHeader header = header(CopiedStore.of(definition));
+      CopiedStore.warnings(definition).forEach(output::warn);
       if (toStandardOutput) {
         // Standard output is not this command's to close.
         read(
@@ -124,8 +125,8 @@ public final class DumpCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private DumpHeader describe(TidelineClient client) {
-    StoreInfo info = client.stores().describe(store).store();
+  private DumpHeader header(CopiedStore source) {
+    StoreInfo info = source.info();
     if (!info.options().loading().isEmpty() && !allowIncomplete) {
       throw new ToolException(
           ExitCode.FAILED,
@@ -139,13 +140,7 @@ public final class DumpCommand implements Callable<Integer> {
     try {
       List<Value> leading =
           prefix == null ? List.of() : IdentifierText.parsePrefix(prefix, info.identifierSchema());
-      return new DumpHeader(
-          info,
-          StoreAnnotations.of(client, store),
-          client.stores().coldAfter(store).orElse(Duration.ZERO),
-          client.stores().hasTimeIds(store),
-          leading,
-          context.wallClock().instant());
+      return new DumpHeader(source, leading, context.wallClock().instant());
     } catch (IllegalArgumentException wrong) {
       throw new ParameterException(spec.commandLine(), "--prefix: " + wrong.getMessage(), wrong);
     }
@@ -156,15 +151,7 @@ public final class DumpCommand implements Callable<Integer> {
     requireFree(target);
     PartialDump earlier = earlierAttempt(DumpFile.partial(target), now);
     DumpHeader header =
-        earlier == null
-            ? now
-            : new DumpHeader(
-                now.store(),
-                now.annotations(),
-                now.coldAfter(),
-                now.hasTimeIds(),
-                now.prefix(),
-                earlier.header().time());
+        earlier == null ? now : new DumpHeader(now.source(), now.prefix(), earlier.header().time());
     try (DumpFile dump = DumpFile.create(target)) {
       DumpWriter writer = new DumpWriter(dump.out(), header);
       if (earlier != null) {
@@ -252,7 +239,7 @@ public final class DumpCommand implements Callable<Integer> {
 
   private StoreSource open(TidelineClient client, DumpHeader header, @Nullable Identifier start) {
     StoreSource timelines = new ClusterSource(client, header.store(), header.prefix(), start);
-    return header.annotations().hadDelivery()
+    return header.source().annotations().hadDelivery()
         ? new ConversationSource(
             timelines, client.history().conversations(store), header.prefix(), start)
         : timelines;

@@ -65,9 +65,7 @@ final class DumpReader implements StoreSource {
       }
       DumpHeader header = HeaderLine.read(json);
       // Refuses options that no store can have.
-      var _ =
-          StoreCreation.builder(header.store(), header.annotations(), header.store().name())
-              .build();
+      var _ = header.source().spec(header.store().name()).build();
       return header;
     } catch (IllegalArgumentException wrong) {
       throw malformed(1, wrong);

@@ -43,13 +43,13 @@ final class HeaderLine {
       json.set("prefix", DumpValues.write(header.prefix()));
     }
     ObjectNode options = write(store.options());
-    if (!header.annotations().equals(StoreAnnotations.NONE)) {
-      options.set("annotations", header.annotations().toJson());
+    if (!header.source().annotations().equals(StoreAnnotations.NONE)) {
+      options.set("annotations", header.source().annotations().toJson());
     }
-    if (!header.coldAfter().isZero()) {
-      options.put("cold_after_ms", header.coldAfter().toMillis());
+    if (!header.source().coldAfter().isZero()) {
+      options.put("cold_after_ms", header.source().coldAfter().toMillis());
     }
-    if (header.hasTimeIds()) {
+    if (header.source().hasTimeIds()) {
       options.put("time_ids", true);
     }
     json.set("options", options);
@@ -99,18 +99,19 @@ final class HeaderLine {
             .toList();
     JsonFields options = json.object("options");
     return new DumpHeader(
-        new StoreInfo(
-            json.text("name"),
-            json.digits("store_id"),
-            schema,
-            readOptions(options),
-            json.time("create_time_ms"),
-            Optional.empty()),
-        options.has("annotations")
-            ? StoreAnnotations.read(options.object("annotations"))
-            : StoreAnnotations.NONE,
-        Duration.ofMillis(options.has("cold_after_ms") ? options.number("cold_after_ms") : 0),
-        options.has("time_ids") && options.flag("time_ids"),
+        new CopiedStore(
+            new StoreInfo(
+                json.text("name"),
+                json.digits("store_id"),
+                schema,
+                readOptions(options),
+                json.time("create_time_ms"),
+                Optional.empty()),
+            options.has("annotations")
+                ? StoreAnnotations.read(options.object("annotations"))
+                : StoreAnnotations.NONE,
+            Duration.ofMillis(options.has("cold_after_ms") ? options.number("cold_after_ms") : 0),
+            options.has("time_ids") && options.flag("time_ids")),
         json.has("prefix") ? DumpValues.readArray(json, "prefix") : List.of(),
         json.time("dump_time_ms"));
   }

@@ -88,13 +88,11 @@ public final class LoadCommand implements Callable<Integer> {
   private @Nullable Duration coldAfter;
 
   /** What a reading of the whole file has found. */
-  private record Checked(
-      StoreInfo store,
-      StoreAnnotations annotations,
-      Duration coldAfter,
-      boolean hasTimeIds,
-      ItemCounts counts,
-      String checksum) {}
+  private record Checked(CopiedStore source, ItemCounts counts, String checksum) {
+    StoreInfo store() {
+      return source.info();
+    }
+  }
 
   public LoadCommand(ToolContext context) {
     this.context = context;
@@ -135,7 +133,7 @@ public final class LoadCommand implements Callable<Integer> {
       long done =
           LoadJob.timelinesDone(store, dump.checksum()).orElseThrow(() -> notOfThisDump(store));
       requireGivenTtl(store);
-      if (!dump.annotations().areIn(client, name)) {
+      if (!dump.source().annotations().areIn(client, name)) {
         output.warn(
             "Store " + name + " lacks annotations of the dump; they need cluster version 0.4.");
       }
@@ -205,13 +203,7 @@ public final class LoadCommand implements Callable<Integer> {
         counts.add(item);
         progress.update(counts.entries(), -1);
       }
-      return new Checked(
-          reader.store(),
-          reader.header().annotations(),
-          reader.header().coldAfter(),
-          reader.header().hasTimeIds(),
-          counts,
-          reader.checksum());
+      return new Checked(reader.header().source(), counts, reader.checksum());
     } catch (BadDumpException bad) {
       throw new ToolException(
           ExitCode.DATA,
@@ -233,8 +225,10 @@ public final class LoadCommand implements Callable<Integer> {
         throw absent;
       }
     }
-    StoreSpec.Builder spec = StoreCreation.builder(dump.store(), dump.annotations(), name);
-    spec.coldAfter(coldAfter == null ? dump.coldAfter() : coldAfter).timeIds(dump.hasTimeIds());
+    StoreSpec.Builder spec = dump.source().spec(name);
+    if (coldAfter != null) {
+      spec.coldAfter(coldAfter);
+    }
     if (ttl != null) {
       spec.ttl(ttl);
     }

@@ -3,6 +3,7 @@ package io.tideline.tools.dump;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.tideline.client.ConversationHistory;
+import io.tideline.client.StoreDefinition;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.Json;
@@ -21,13 +22,10 @@ public record StoreAnnotations(Map<String, ByteString> values) {
   }
 
   /** Those of a store, and the one that stands for its delivery. */
-  public static StoreAnnotations of(TidelineClient client, String store) {
+  static StoreAnnotations of(StoreDefinition store) {
     Map<String, ByteString> values = new TreeMap<>();
-    client
-        .stores()
-        .annotations(store)
-        .forEach((name, v) -> values.put(name, ByteString.copyFrom(v)));
-    if (client.history().conversations(store).hasEverDelivered()) {
+    store.annotations().forEach((name, v) -> values.put(name, ByteString.copyFrom(v)));
+    if (store.hasEverDelivered()) {
       values.put(ConversationHistory.HAD_DELIVERY, ByteString.copyFromUtf8("1"));
     }
     return new StoreAnnotations(values);
@@ -61,6 +59,7 @@ public record StoreAnnotations(Map<String, ByteString> values) {
 
   /** Whether a store has them all. A node before 0.4 creates a store without them. */
   public boolean areIn(TidelineClient client, String store) {
-    return values.isEmpty() || of(client, store).values.entrySet().containsAll(values.entrySet());
+    return values.isEmpty()
+        || of(client.stores().definition(store)).values.entrySet().containsAll(values.entrySet());
   }
 }

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import io.tideline.client.AppendItem;
 import io.tideline.client.AppendResult;
 import io.tideline.client.CoverageStatus;
@@ -17,6 +19,7 @@ import io.tideline.client.Page;
 import io.tideline.client.RestoreSpec;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.SequenceMode;
+import io.tideline.client.StorageType;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
@@ -24,6 +27,8 @@ import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.TimelineListSpec;
 import io.tideline.client.search.IndexSchema;
+import io.tideline.proto.v1.DescribeStoreRequest;
+import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TidelineServer;
 import io.tideline.tools.Main;
@@ -47,6 +52,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -269,6 +276,61 @@ class DumpAndLoadTest {
   }
 
   @Test
+  void everyOptionIsCarriedOrNamedAsLeftOut() {
+    Set<String> leftOut = Set.of("loading", "changes", "delivery", "delivery_id");
+    IndexSchema index = IndexSchema.builder().keyword("tag").build();
+    List<StoreSpec.Builder> samples =
+        List.of(
+            StoreSpec.builder("options_a")
+                .sequenceMode(SequenceMode.MONOTONIC)
+                .timeIds(true)
+                .ttl(Duration.ofDays(9))
+                .coldAfter(Duration.ofDays(3))
+                .retentionMaxEntries(70)
+                .retentionMaxBytes(80_000)
+                .dedupWindow(Duration.ofHours(2))
+                .auditAll(true)
+                .annotations(Map.of("owner", new byte[] {1}))
+                .messageIndex(index)
+                .metaIndex(index),
+            StoreSpec.builder("options_b").storageType(StorageType.HDD));
+    Set<String> sampled = new TreeSet<>(leftOut);
+    String from = source.server.info().address().grpcAddress();
+    for (StoreSpec.Builder sample : samples) {
+      StoreSpec spec = sample.identifierField("a", IdentifierType.STRING).build();
+      String name = spec.name();
+      source.client.stores().create(spec);
+      run(source, ExitCode.OK, "dump", name, file(name));
+      run(source, ExitCode.OK, "load", file(name), "--as", name + "_load");
+      run(source, ExitCode.OK, "copy", name, "--from", from, "--as", name + "_copy");
+
+      var options = wireOptions(name);
+      options.getAllFields().keySet().forEach(field -> sampled.add(field.getName()));
+      assertThat(wireOptions(name + "_load")).isEqualTo(options);
+      assertThat(wireOptions(name + "_copy")).isEqualTo(options);
+    }
+    assertThat(io.tideline.proto.v1.StoreOptions.getDescriptor().getFields())
+        .extracting(field -> field.getName())
+        .as("give a sample each new option, or name it as left out and warn of it")
+        .containsExactlyInAnyOrderElementsOf(sampled);
+  }
+
+  private static io.tideline.proto.v1.StoreOptions wireOptions(String store) {
+    ManagedChannel channel =
+        ManagedChannelBuilder.forTarget(source.server.info().address().grpcAddress())
+            .usePlaintext()
+            .build();
+    try {
+      return StoreServiceGrpc.newBlockingStub(channel)
+          .describeStore(DescribeStoreRequest.newBuilder().setName(store).build())
+          .getStore()
+          .getOptions();
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  @Test
   void timeIdsAreLoadedAndCopied() {
     String file = file("timed.jsonl");
     String from = source.server.info().address().grpcAddress();
@@ -467,10 +529,7 @@ class DumpAndLoadTest {
             List.of());
     ByteArrayOutputStream dump = new ByteArrayOutputStream();
     DumpWriter writer =
-        new DumpWriter(
-            dump,
-            new DumpHeader(
-                store, StoreAnnotations.NONE, Duration.ZERO, false, List.of(), Instant.EPOCH));
+        new DumpWriter(dump, new DumpHeader(CopiedStore.of(store), List.of(), Instant.EPOCH));
     writer.accept(new StoreItem.Head(head));
     writer.accept(new StoreItem.Entries(timeline.identifier(), kept));
     writer.finish();
@@ -489,10 +548,7 @@ class DumpAndLoadTest {
     StoreInfo store = source.client.stores().describe("pairs").store();
     ByteArrayOutputStream dump = new ByteArrayOutputStream();
     DumpWriter writer =
-        new DumpWriter(
-            dump,
-            new DumpHeader(
-                store, StoreAnnotations.NONE, Duration.ZERO, false, List.of(), Instant.EPOCH));
+        new DumpWriter(dump, new DumpHeader(CopiedStore.of(store), List.of(), Instant.EPOCH));
     writer.accept(new StoreItem.Metadata(new Meta(timeline, Message.empty(), 1, Instant.EPOCH)));
     writer.finish();
     in = new ByteArrayInputStream(dump.toByteArray());

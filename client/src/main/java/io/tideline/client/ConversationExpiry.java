@@ -1,12 +1,64 @@
 package io.tideline.client;
 
 import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/**
- * How the messages of a conversation end.
- *
- * @param conversation which one
- * @param ttl as {@link Messenger#setTtl}; zero for none
- * @param timer as {@link Messenger#setTimer}; zero for none
- */
-public record ConversationExpiry(Identifier conversation, Duration ttl, Duration timer) {}
+/** How the messages of a conversation end, and whether it is closed. Immutable. */
+public final class ConversationExpiry {
+  private final Identifier conversation;
+  private final Duration ttl;
+  private final Duration timer;
+  private final boolean isClosed;
+
+  /** Of an open conversation. Each argument is as the method of its name. */
+  public ConversationExpiry(Identifier conversation, Duration ttl, Duration timer) {
+    this(conversation, ttl, timer, false);
+  }
+
+  ConversationExpiry(Identifier conversation, Duration ttl, Duration timer, boolean isClosed) {
+    this.conversation = conversation;
+    this.ttl = ttl;
+    this.timer = timer;
+    this.isClosed = isClosed;
+  }
+
+  public Identifier conversation() {
+    return conversation;
+  }
+
+  /** As {@link Messenger#setTtl}; zero for none. */
+  public Duration ttl() {
+    return ttl;
+  }
+
+  /** As {@link Messenger#setTimer}; zero for none. */
+  public Duration timer() {
+    return timer;
+  }
+
+  /** See {@link ConversationChange.Builder#close}. */
+  public boolean isClosed() {
+    return isClosed;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof ConversationExpiry expiry
+        && conversation.equals(expiry.conversation)
+        && ttl.equals(expiry.ttl)
+        && timer.equals(expiry.timer)
+        && isClosed == expiry.isClosed;
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(conversation, ttl, timer, isClosed);
+  }
+
+  @Override
+  public String toString() {
+    return "ConversationExpiry[conversation=%s, ttl=%s, timer=%s, isClosed=%s]"
+        .formatted(conversation, ttl, timer, isClosed);
+  }
+}

@@ -13,10 +13,11 @@ import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
@@ -58,7 +59,7 @@ public final class ConversationHistory {
             token -> page(prefix, false, token, one -> Map.entry(one.conversation(), one.ttl())));
   }
 
-  /** As {@link #ttls}, of the conversations with a TTL or a timer. */
+  /** As {@link #ttls}, of the conversations that have a TTL or a timer, or are closed. */
   public Iterable<ConversationExpiry> expiries(List<Value> prefix) {
     return () -> new PageIterator<>(token -> page(prefix, true, token, one -> one));
   }
@@ -86,7 +87,8 @@ public final class ConversationHistory {
     return new ConversationExpiry(
         WireValues.fromWire(wire.getTimeline()),
         Duration.ofMillis(wire.getTtlMs()),
-        Duration.ofMillis(wire.getTimerMs()));
+        Duration.ofMillis(wire.getTimerMs()),
+        wire.getClosed());
   }
 
   /** Sets TTLs, best after the entries; zero removes one. They run while the store has delivery. */
@@ -102,6 +104,11 @@ public final class ConversationHistory {
   /** As {@link #loadTtls}, for timers. Needs cluster version 0.6. */
   public void loadTimers(Map<Identifier, Duration> timers) {
     LoadRequests.ofTimers(calls.store(), timers).forEach(this::sendTimers);
+  }
+
+  /** Closes conversations for good, as in the source. Needs cluster version 0.6. */
+  public void loadClosed(Collection<Identifier> conversations) {
+    LoadRequests.ofClosed(calls.store(), conversations).forEach(this::sendTimers);
   }
 
   /**
@@ -127,7 +134,10 @@ public final class ConversationHistory {
   private void sendTimers(LoadTimelinesRequest request) {
     if (calls.write(HistoryServiceGrpc.getLoadTimelinesMethod(), request, null).getTimerCount()
         == 0) {
-      throw OlderNodes.refusal("loading disappearing or hidden messages", "0.6").toException();
+      throw OlderNodes.refusal(
+              "loading timers, hidden messages, edit history, shared fields or closed conversations",
+              "0.6")
+          .toException();
     }
   }
 
@@ -152,30 +162,38 @@ public final class ConversationHistory {
    * @param entries as they were read from the conversation
    */
   public Map<Long, EntryExtras> extras(Identifier conversation, List<Entry> entries) {
-    TreeSet<Long> wanted = new TreeSet<>();
-    entries.forEach(entry -> wanted.add(entry.sequenceId()));
+    TreeMap<Long, Entry> wanted = new TreeMap<>();
+    entries.forEach(entry -> wanted.put(entry.sequenceId(), entry));
+    boolean mayHaveEarlier = entries.stream().anyMatch(entry -> entry.revision() != 0);
     Map<Long, EntryExtras> extras = new HashMap<>();
     while (!wanted.isEmpty()) {
-      ScanResponse page = scanIds(conversation, wanted.first(), wanted.last());
-      for (io.tideline.proto.v1.Entry entry : page.getEntriesList()) {
-        if (wanted.contains(entry.getSequenceId())) {
-          extras.put(
-              entry.getSequenceId(),
-              new EntryExtras(
-                  entry.getEditSequenceId(),
-                  Duration.ofMillis(entry.getTtlMs()),
-                  entry.getTargetExpired()));
+      ScanResponse page = scan(conversation, wanted.firstKey(), wanted.lastKey(), !mayHaveEarlier);
+      for (io.tideline.proto.v1.Entry now : page.getEntriesList()) {
+        Entry read = wanted.get(now.getSequenceId());
+        if (read != null) {
+          extras.put(read.sequenceId(), extras(read, now));
         }
       }
       if (!page.getCoverage().getHasMore()) {
         break;
       }
-      wanted.headSet(page.getCoverage().getNextSequenceId()).clear();
+      wanted.headMap(page.getCoverage().getNextSequenceId()).clear();
     }
     return extras;
   }
 
-  private ScanResponse scanIds(Identifier conversation, long first, long last) {
+  /** An edit since the entry was read has kept what that entry still has. */
+  private static EntryExtras extras(Entry read, io.tideline.proto.v1.Entry now) {
+    return new EntryExtras(
+            now.getEditSequenceId(), Duration.ofMillis(now.getTtlMs()), now.getTargetExpired())
+        .withEarlier(
+            now.getEarlierList().stream()
+                .filter(version -> version.getRevision() < read.revision())
+                .map(EarlierVersion::fromWire)
+                .toList());
+  }
+
+  private ScanResponse scan(Identifier conversation, long first, long last, boolean idsOnly) {
     ScanRequest.Builder scan =
         ScanRequest.newBuilder()
             .setStore(calls.store())
@@ -183,7 +201,7 @@ public final class ConversationHistory {
             .setFromSequenceId(first)
             .setToSequenceId(last + 1)
             .setLimit(PAGE_ENTRIES);
-    scan.getProjectionBuilder().setIdsOnly(true);
+    scan.getProjectionBuilder().setIdsOnly(idsOnly);
     return calls.read(TimelineServiceGrpc.getScanMethod(), scan.build());
   }
 }

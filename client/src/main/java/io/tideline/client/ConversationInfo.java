@@ -9,12 +9,14 @@ public final class ConversationInfo {
 
   private final long memberCount;
   private final boolean isLarge;
+  private final boolean isClosed;
   private final Optional<Duration> ttl;
   private final Optional<Duration> timer;
 
   ConversationInfo(ListMembersResponse wire) {
     this.memberCount = wire.getMemberCount();
     this.isLarge = wire.getLarge();
+    this.isClosed = wire.getClosed();
     this.ttl = WireEntries.ttlOf(wire.getTtlMs());
     this.timer = WireEntries.ttlOf(wire.getTimerMs());
   }
@@ -26,6 +28,11 @@ public final class ConversationInfo {
   /** See {@link DeliverySettings#withFanOutMembersMax}. */
   public boolean isLarge() {
     return isLarge;
+  }
+
+  /** See {@link ConversationChange.Builder#close}. */
+  public boolean isClosed() {
+    return isClosed;
   }
 
   /** The age at which its messages disappear; empty if it has no TTL of its own. */
@@ -44,6 +51,7 @@ public final class ConversationInfo {
         + memberCount
         + ", isLarge="
         + isLarge
+        + (isClosed ? ", closed" : "")
         + ", ttl="
         + ttl
         + ", timer="

@@ -135,7 +135,9 @@ public enum ErrorCode {
   POSITION_RESET(112, Effect.REFUSED),
   CONSUMER_NOT_FOUND(113, Effect.REFUSED),
   /** Too many entries wait for delivery. Retried. */
-  DELIVERY_BACKLOG(114, Effect.NOT_NOW);
+  DELIVERY_BACKLOG(114, Effect.NOT_NOW),
+  /** The conversation was closed or dissolved, and takes no more members or messages. */
+  CONVERSATION_CLOSED(115, Effect.REFUSED);
 
   /** What a failure with this code says about a write and about trying again. */
   enum Effect {

@@ -3,6 +3,7 @@ package io.tideline.client;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -43,6 +44,11 @@ public final class FullEntry {
     return wire.getEditSequenceId();
   }
 
+  /** What edits have replaced and kept, the oldest first. A read with a projection has none. */
+  public List<EarlierVersion> earlier() {
+    return wire.getEarlierList().stream().map(EarlierVersion::fromWire).toList();
+  }
+
   /** In a change entry, whether its target was deleted by its TTL. */
   public boolean isTargetExpired() {
     return wire.getTargetExpired();
@@ -62,7 +68,7 @@ public final class FullEntry {
 
   @Override
   public String toString() {
-    return "FullEntry[%s, isWithheld=%s, ttl=%s, editSequenceId=%s, origin=%s]"
-        .formatted(entry, isWithheld(), ttl(), editSequenceId(), origin());
+    return "FullEntry[%s, isWithheld=%s, ttl=%s, editSequenceId=%s, earlier=%s]"
+        .formatted(entry, isWithheld(), ttl(), editSequenceId(), earlier());
   }
 }

@@ -92,7 +92,8 @@ public final class HistoryClient {
         response -> {
           settings.saw(response.getSessionToken());
           if (response.getTimerCount() == 0 && hasTtls(request)) {
-            throw OlderNodes.refusal("entries were loaded without their TTL, which", "0.6")
+            throw OlderNodes.refusal(
+                    "entries were loaded without their TTL or edit history, which", "0.6")
                 .toException();
           }
           return new LoadResult(
@@ -105,6 +106,6 @@ public final class HistoryClient {
   private static boolean hasTtls(LoadTimelinesRequest request) {
     return request.getPiecesList().stream()
         .flatMap(piece -> piece.getEntriesList().stream())
-        .anyMatch(entry -> entry.getTtlMs() != 0);
+        .anyMatch(entry -> entry.getTtlMs() != 0 || entry.getEarlierCount() > 0);
   }
 }

@@ -5,6 +5,7 @@ import io.tideline.proto.v1.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,17 @@ final class LoadRequests {
   static List<LoadTimelinesRequest> ofTimers(String store, Map<Identifier, Duration> timers) {
     LoadRequests cut = new LoadRequests(store);
     timers.forEach(cut::addTimer);
+    cut.endRequest();
+    return cut.requests;
+  }
+
+  static List<LoadTimelinesRequest> ofClosed(String store, Collection<Identifier> conversations) {
+    LoadRequests cut = new LoadRequests(store);
+    for (Identifier conversation : conversations) {
+      cut.timeline = WireValues.toWire(conversation);
+      cut.roomFor(0).setClosed(true);
+      cut.endPart();
+    }
     cut.endRequest();
     return cut.requests;
   }
@@ -141,6 +153,7 @@ final class LoadRequests {
             .setTargetExpired(extras.targetExpired())
             .setTargetSequenceId(entry.targetSequenceId())
             .setChangeType(toWire(entry.changeType()));
+    extras.earlier().forEach(version -> out.addEarlier(version.toWire()));
     io.tideline.proto.v1.Message message = WireValues.toWire(entry.message());
     if (message.getFieldsCount() > 0) {
       out.setMessage(message);

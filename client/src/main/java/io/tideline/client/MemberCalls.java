@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.v1.ChangeConversationRequest;
 import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.ChangeMembersResponse;
 import io.tideline.proto.v1.ListMembersRequest;
@@ -14,6 +15,7 @@ import io.tideline.proto.v1.UpdateMemberResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** A messenger's calls about the members and settings of a conversation. */
 record MemberCalls(StoreCalls calls, MessageKeys requestIds) {
@@ -40,6 +42,31 @@ record MemberCalls(StoreCalls calls, MessageKeys requestIds) {
       changedCount += last.getChangedCount();
     }
     return new MemberChangeResult(last, changedCount);
+  }
+
+  CompletableFuture<ConversationChangeResult> change(
+      TimelineKey conversation, ConversationChange change) {
+    ChangeConversationRequest.Builder request =
+        change.wire.toBuilder()
+            .setStore(conversation.store())
+            .setTimeline(WireValues.toWire(conversation.identifier()));
+    if (request.getRequestId().isEmpty()) {
+      request.setRequestId(requestIds.next());
+    }
+    return Futures.map(
+        calls
+            .caller()
+            .call(
+                MemberServiceGrpc.getChangeConversationMethod(),
+                request.build(),
+                WriteKind.REPEATABLE,
+                conversation.store(),
+                conversation,
+                calls.settings()),
+        reply -> {
+          calls.settings().saw(reply.getSessionToken());
+          return new ConversationChangeResult(reply);
+        });
   }
 
   /** Those who leave come first, or a group could become large by replacing its members. */

@@ -112,6 +112,22 @@ public final class Messenger {
     return members.change(conversation(conversation), change);
   }
 
+  /**
+   * Checks conditions and changes members, roles, meta and messages, all in one atomic step. A step
+   * that is refused changes nothing. Needs cluster version 0.6; an older node refuses it.
+   *
+   * @throws TidelineException NOT_A_MEMBER; CONDITION_FAILED, whose field names the condition;
+   *     CONVERSATION_CLOSED; ENTRY_NOT_FOUND
+   */
+  public ConversationChangeResult change(String conversation, ConversationChange change) {
+    return Caller.await(changeAsync(conversation, change), true);
+  }
+
+  public CompletableFuture<ConversationChangeResult> changeAsync(
+      String conversation, ConversationChange change) {
+    return members.change(conversation(conversation), change);
+  }
+
   /** The present members by name, fetched in pages while they are iterated. */
   public Iterable<String> members(String conversation) {
     return () -> new PageIterator<>(token -> members.page(conversation(conversation), token));
@@ -231,7 +247,7 @@ public final class Messenger {
     sends.awaitDelivery(conversation(conversation), sequenceId);
   }
 
-  /** Sets these fields of a message. Who may edit or recall is for the application to decide. */
+  /** Sets these fields of a message, whoever has sent it. {@link #change} can check that. */
   public UpdateResult edit(String conversation, long sequenceId, Message fields) {
     return update(conversation, sequenceId, EntryUpdate.builder().setAll(fields));
   }

@@ -5,12 +5,14 @@ public final class RosterMember {
 
   private final String user;
   private final Message fields;
+  private final Message shared;
   private final long cursorSequenceId;
   private final boolean isPresent;
 
   RosterMember(io.tideline.proto.v1.RosterMember wire) {
     this.user = WireNames.fromWire(wire.getUser());
     this.fields = WireValues.fromWire(wire.getFields());
+    this.shared = WireValues.fromWire(wire.getShared());
     this.cursorSequenceId = wire.getCursorSequenceId();
     this.isPresent = wire.getPresent();
   }
@@ -22,6 +24,11 @@ public final class RosterMember {
   /** The application's fields, such as "muted", without those that the cluster keeps. */
   public Message fields() {
     return fields;
+  }
+
+  /** Those of the {@link #fields} that are {@linkplain ConversationChange.Builder#share shared}. */
+  public Message shared() {
+    return shared;
   }
 
   /** The id through which they have {@linkplain Messenger#markRead read}; 0 without a cursor. */

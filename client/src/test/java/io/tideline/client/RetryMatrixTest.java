@@ -176,6 +176,10 @@ class RetryMatrixTest {
             WriteKind.REPEATABLE,
             c -> c.messenger("chat").setTtl("room", Duration.ZERO)),
         new Operation(
+            "ChangeConversation",
+            WriteKind.REPEATABLE,
+            c -> c.messenger("chat").change("room", ConversationChange.by("ana").close().build())),
+        new Operation(
             "SetMessageTimer",
             WriteKind.REPEATABLE,
             c -> c.messenger("chat").setTimer("room", Duration.ZERO)),

@@ -92,6 +92,7 @@ class BadInputIT {
             BadJobRequests.all(),
             BadLoads.all(),
             BadMembers.all(),
+            BadSteps.all(),
             BadUserRequests.all(),
             BadTails.all(),
             BadDeviceSyncs.all(),

@@ -106,7 +106,7 @@ final class BadMembers {
             ERROR_REASON_INVALID_NAME,
             "operations",
             "through",
-            "none of after, through, earlier, member_version, delivery_id, member_hidden"),
+            "none of after, through, earlier, member_version, delivery_id, member_hidden, member_shared"),
         refused(
             "member's update without delivery",
             removal("muted"),

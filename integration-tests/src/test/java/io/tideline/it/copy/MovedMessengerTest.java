@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.ChangeType;
+import io.tideline.client.ConversationChange;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
@@ -14,6 +15,7 @@ import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.MetaListSpec;
+import io.tideline.client.RosterMember;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.SendOptions;
 import io.tideline.client.StoreSpec;
@@ -156,6 +158,44 @@ final class MovedMessengerTest {
         .as("a dump that has read the secret just before its end")
         .map(Entry::sequenceId)
         .containsExactly(1L, 3L, 4L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"load", "copy"})
+  void rolesEditHistoryAndClosedGroupsAreCarried(String way) {
+    MessengerSettings settings = MessengerSettings.defaults().withoutIndex();
+    String prefix = "roles_" + way;
+    Messenger chat = client.messenger(prefix).createStores(settings);
+    Message admin = Message.of("role", "admin");
+    for (String group : List.of("closed", "team")) {
+      chat.change(
+          group,
+          ConversationChange.by("ana")
+              .ifNew()
+              .join("ana", "bob")
+              .share("ana", admin)
+              .message(HELLO)
+              .build());
+    }
+    chat.updateMember("team", "bob", admin);
+    chat.change(
+        "team",
+        ConversationChange.by("ana").edit(1, Message.of("text", "new")).keepEarlier(3).build());
+    chat.change("closed", ConversationChange.by("ana").close().build());
+
+    move(way, chat.store());
+    move(way, prefix + "_memberships");
+    Messenger moved = client.messenger("new_" + prefix).createStores(settings);
+
+    assertThat(moved.roster("team"))
+        .map(RosterMember::shared)
+        .containsExactly(admin, Message.empty());
+    assertThat(moved.history("bob", "team").fullEntries().getFirst().earlier())
+        .hasSize(1)
+        .isEqualTo(chat.history("bob", "team").fullEntries().getFirst().earlier());
+    assertThat(moved.history("bob", "closed").entries()).hasSize(1);
+    assertThatThrownBy(() -> moved.join("closed", "eve"))
+        .hasMessageContaining("CONVERSATION_CLOSED");
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.format.CursorRecord;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.ids.TimeIds;

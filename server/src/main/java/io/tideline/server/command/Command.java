@@ -3,6 +3,7 @@ package io.tideline.server.command;
 import io.tideline.proto.internal.v1.ConsumerWrite;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DeliveryWrite;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
@@ -428,6 +429,9 @@ public sealed interface Command {
     public int userCount() {
       return write.getChange().getJoinCount()
           + write.getChange().getRemoveCount()
+          + write.getStep().getJoinCount()
+          + write.getStep().getRemoveCount()
+          + write.getStep().getMembersCount()
           + write.getAdopt().getMembersCount()
           + write.getForget().getMembersCount();
     }

@@ -3,6 +3,7 @@ package io.tideline.server.command;
 import io.tideline.proto.internal.v1.ConsumerWrite;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.server.command.delivery.DeliveryWrites;
+import io.tideline.server.command.delivery.StepChecks;
 import io.tideline.server.command.format.BinaryReader;
 import io.tideline.server.command.format.BinaryWriter;
 import io.tideline.server.command.format.FormatException;
@@ -125,7 +126,9 @@ public final class CommandFormat {
       // A member has two records, whose keys begin with the conversation.
       long keyBytes = (long) FIXED_BYTES + c.write().getConversation().size();
       return 2 * (encodedBound(c) + c.userCount() * keyBytes)
-          - c.write().getChange().getEntry().size();
+          - c.write().getChange().getEntry().size()
+          - c.write().getStep().getEntry().size()
+          + StepChecks.writtenBytes(c.write().getStep());
     }
     if (command instanceof Command.UpdateFields update) {
       return (long) encodedBound(update) + update.roomBytes();
@@ -473,7 +476,7 @@ public final class CommandFormat {
                   ConversationWrite.parser(),
                   in.readBytes(),
                   "a conversation's write",
-                  ConversationWrite::hasSettle));
+                  write -> write.hasSettle() || write.hasStep()));
       case FAN_OUT -> readFanOut(in);
       case COMMIT_CURSORS -> new Command.CommitCursors(readMoves(in));
       case COMMIT_CURSORS_AGAIN -> new Command.CommitCursors(readMoves(in), in.readLong());

@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import static io.tideline.server.command.CommandTraits.Trait.ALONE;
+import static io.tideline.server.command.CommandTraits.Trait.APPENDS;
 import static io.tideline.server.command.CommandTraits.Trait.BOOKKEEPING;
 import static io.tideline.server.command.CommandTraits.Trait.CHANGES_CURSORS;
 import static io.tideline.server.command.CommandTraits.Trait.CHANGES_ENTRIES;
@@ -11,9 +12,11 @@ import static io.tideline.server.command.CommandTraits.Trait.REMOVES;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.tideline.proto.internal.v1.ConversationStep;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.FieldUpdate;
+import io.tideline.proto.v1.Ending;
 import io.tideline.server.command.delivery.DeliveryWrites;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.format.FormatException;
@@ -47,6 +50,9 @@ public final class CommandTraits {
     /** It needs a log entry of its own. */
     ALONE,
 
+    /** It appends a caller's message. */
+    APPENDS,
+
     /** It reads rows, which may be on a slow disk. */
     READS_ROWS,
 
@@ -70,7 +76,7 @@ public final class CommandTraits {
 
   public static Set<Trait> of(Command command) {
     return switch (command) {
-      case Command.Append _, Command.FanOut _ -> EnumSet.of(CHANGES_ENTRIES);
+      case Command.Append _, Command.FanOut _ -> EnumSet.of(APPENDS, CHANGES_ENTRIES);
       case Command.Put _ -> EnumSet.of(READS_ROWS, CHANGES_ENTRIES);
       case Command.Trim _, Command.DeleteEntry _ -> ofEdit(true);
       case Command.ReplaceEntry c -> ofEdit(isRecall(c));
@@ -102,6 +108,8 @@ public final class CommandTraits {
           write.getChange().getJoinCount() == 0 && write.getChange().getEntry().isEmpty()
               ? EnumSet.of(REMOVES, CHANGES_ENTRIES)
               : EnumSet.of(CHANGES_ENTRIES);
+      case STEP -> of(write.getStep());
+      case END -> EnumSet.of(REMOVES, HEAVY, CHANGES_ENTRIES);
       case HIDE, FORGET_FOR -> EnumSet.of(CHANGES_ENTRIES);
       case ADOPT, SET_TTL_MS, SET_TIMER_MS, RECHECK -> EnumSet.of(CHANGES_ENTRIES, CHANGES_STATE);
       case INDEX_MEMBERS -> EnumSet.of(HEAVY, CHANGES_ENTRIES, CHANGES_STATE);
@@ -112,6 +120,29 @@ public final class CommandTraits {
       case CLOSE -> ofDeletion();
       case KIND_NOT_SET -> Set.of();
     };
+  }
+
+  private static Set<Trait> of(ConversationStep step) {
+    Set<Trait> traits =
+        step.getEnding() == Ending.ENDING_UNSPECIFIED ? EnumSet.of(CHANGES_ENTRIES) : ofDeletion();
+    boolean edits = step.getUpdate().getOperationsCount() > 0;
+    if (step.hasUpdate()) {
+      traits.addAll(ofEdit(!edits));
+    }
+    if (step.getMetaCount() > 0) {
+      traits.add(CHANGES_STATE);
+    }
+    if (!step.getEntry().isEmpty()) {
+      traits.add(APPENDS);
+    }
+    if (edits
+        || traits.contains(APPENDS)
+        || step.getJoinCount() + step.getMembersCount() + step.getMetaCount() > 0) {
+      traits.remove(REMOVES);
+    } else {
+      traits.add(REMOVES);
+    }
+    return traits;
   }
 
   private static Set<Trait> of(DeliveryWrite write) {
@@ -186,6 +217,9 @@ public final class CommandTraits {
   public static List<ByteString> formerMembersOf(ConversationWrite write) {
     if (write.hasHide()) {
       return List.of(write.getHide().getUser());
+    }
+    if (write.hasStep()) {
+      return write.getStep().getJoinList();
     }
     return write.hasForgetFor() ? List.of(write.getForgetFor()) : write.getChange().getJoinList();
   }

@@ -31,6 +31,7 @@ final class ConversationWrites {
         context.conversations().areDelivered()
                 || command.write().hasSetTtlMs()
                 || command.write().hasSetTimerMs()
+                || command.write().hasEnd()
             ? new ConversationWrites(context, command.timeline()).apply(command.write())
             : ConversationOutcome.newBuilder().setStatus(Status.NO_DELIVERY);
     return new CommandResult.ConversationWritten(outcome.build());
@@ -51,6 +52,13 @@ final class ConversationWrites {
       case FORGET_FOR -> {
         return members.forgetFor(write.getForgetFor());
       }
+      case STEP -> {
+        return new Steps(context, conversation, members, write.getStep()).applyOnce();
+      }
+      case END -> {
+        members.end();
+        members.finish(context.head(conversation).lastSequenceId());
+      }
       case SET_TIMER_MS -> setTimer(write.getSetTimerMs());
       case INDEX_MEMBERS -> indexMembers();
       case ADOPT -> members.adopt(write.getAdopt());
@@ -67,6 +75,8 @@ final class ConversationWrites {
 
   private static boolean isRefusedWhenClosed(ConversationWrite write) {
     return write.hasChange()
+        || write.hasStep()
+        || write.hasEnd()
         || write.hasAdopt()
         || write.hasSetTtlMs()
         || write.hasSetTimerMs()
@@ -134,6 +144,7 @@ final class ConversationWrites {
         || due.getRecheckVersion() != 0
         || due.getHasUnpublished()
         || owesNotices
+        || records.state().getEnded().hasNextUser()
         || !isScheduled) {
       records.putDue(due);
     } else {

@@ -74,10 +74,19 @@ final class Conversations {
     }
     byte[] conversation = append.timeline();
     PendingRecords known = records(conversation);
+    if (known.state().hasEnded()) {
+      return new AppendResult.Ended();
+    }
     if (known.state().getClosed()
         || (append.hasSender() && !known.isPresent(ByteString.copyFrom(append.sender())))) {
       return new AppendResult.NotAMember();
     }
+    return backlog(conversation);
+  }
+
+  /** Null unless too many entries wait for delivery. */
+  AppendResult.@Nullable Backlogged backlog(byte[] conversation) throws IOException {
+    PendingRecords known = records(conversation);
     if (!known.hasState()) {
       return null;
     }

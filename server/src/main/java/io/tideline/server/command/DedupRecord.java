@@ -73,6 +73,9 @@ record DedupRecord(
   /** A request has changed members. Its counts stand for the previous id. */
   static final int MEMBERS_CHANGED = 40;
 
+  /** A step of a conversation, by its request id. Its record is a {@code RememberedUpdate}. */
+  static final int STEP = 41;
+
   /** Instead of an id: an entry was put where one was deleted. The fingerprint is its revision. */
   static final long PUT_SINCE = -1;
 

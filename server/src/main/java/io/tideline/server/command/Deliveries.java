@@ -27,6 +27,7 @@ import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.delivery.PendingMarks;
 import io.tideline.server.command.delivery.RepairStamp;
 import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;

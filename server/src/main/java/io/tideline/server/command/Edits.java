@@ -8,6 +8,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.DeleteTimelineResult;
@@ -92,6 +93,33 @@ final class Edits {
     return isRecall
         ? announceRecall(context, timeline, replace.sequenceId(), announcement, effect)
         : context.append(context.timeline(timeline), announcement.kind(), announcement.value());
+  }
+
+  /**
+   * Writes the row of an entry whose fields were updated. Returns the id of the announcement, 0 if
+   * there is none.
+   *
+   * @param updated with the time of the append: an edit does not put off expiry
+   * @param isReaction as {@link DeliveredEdits#isReaction}
+   */
+  static long update(
+      ApplyContext context,
+      byte[] timeline,
+      long sequenceId,
+      ApplyContext.Row updated,
+      Command.@Nullable Announcement given,
+      boolean isReaction)
+      throws IOException {
+    Command.Announcement announcement =
+        DeliveredEdits.announcement(context, given, sequenceId, ChangeType.CHANGE_TYPE_UPDATED);
+    long changeId =
+        announcement == null
+            ? 0
+            : context.append(context.timeline(timeline), announcement.kind(), announcement.value());
+    byte[] value = updated.value();
+    byte[] stored = isReaction ? value : DeliveredEdits.edited(context, value, changeId);
+    context.out.put(timeline, sequenceId, updated.timestampMillis(), updated.kind(), stored);
+    return changeId;
   }
 
   /** The id of the announcement: an earlier one's, unless this recall has removed more. */

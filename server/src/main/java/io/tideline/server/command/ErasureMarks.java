@@ -9,6 +9,7 @@ import io.tideline.manager.ErasureHash;
 import io.tideline.server.command.format.BinaryReader;
 import io.tideline.server.command.format.BinaryWriter;
 import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.identifier.IdentifierCodec;

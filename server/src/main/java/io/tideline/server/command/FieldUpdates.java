@@ -16,6 +16,7 @@ import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.UpdateMode;
 import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.Revision;
@@ -219,19 +220,13 @@ public final class FieldUpdates {
 
   /** Returns the id of the announcement, 0 if there is none. */
   private long replace(ApplyContext.Row old, byte[] value) throws IOException {
-    byte[] timeline = command.timeline();
-    long id = command.sequenceId().orElseThrow();
-    Command.Announcement announcement =
-        DeliveredEdits.announcement(context, announcement(), id, ChangeType.CHANGE_TYPE_UPDATED);
-    long changeId =
-        announcement == null
-            ? 0
-            : context.append(context.timeline(timeline), announcement.kind(), announcement.value());
-    byte[] stored =
-        DeliveredEdits.isReaction(update) ? value : DeliveredEdits.edited(context, value, changeId);
-    // The time stays that of the append: an edit does not put off expiry.
-    context.out.put(timeline, id, old.timestampMillis(), old.kind(), stored);
-    return changeId;
+    return Edits.update(
+        context,
+        command.timeline(),
+        command.sequenceId().orElseThrow(),
+        new ApplyContext.Row(old.timestampMillis(), old.kind(), value),
+        announcement(),
+        DeliveredEdits.isReaction(update));
   }
 
   /** It fits its room, because all its fields come from the command. */

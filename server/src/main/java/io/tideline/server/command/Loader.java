@@ -5,6 +5,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.format.CursorRecord;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.LoadResult;

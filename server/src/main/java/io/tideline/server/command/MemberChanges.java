@@ -5,6 +5,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.DueWork;
+import io.tideline.proto.internal.v1.Ended;
 import io.tideline.proto.internal.v1.Hiding;
 import io.tideline.proto.internal.v1.MemberList;
 import io.tideline.proto.internal.v1.MemberPeriod;
@@ -17,10 +18,14 @@ import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberPeriods;
 import io.tideline.server.command.delivery.PendingRecords;
+import io.tideline.server.command.format.MetaRecord;
+import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.messenger.Sight;
 import java.io.IOException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +34,9 @@ final class MemberChanges {
 
   /** A remembered answer has both counts in one number; the changed users are in these low bits. */
   private static final int CHANGED_BITS = 20;
+
+  /** Members that one command of an ending looks at. Part of the format. */
+  static final int ENDED_MAX = 1_000;
 
   private final ApplyContext context;
   private final byte[] conversation;
@@ -55,8 +63,7 @@ final class MemberChanges {
 
   ConversationOutcome.Builder changeOnce(MembersChange change) throws IOException {
     if (change.getRequestId().isEmpty()) {
-      change(change);
-      return outcome();
+      return change(change);
     }
     byte[] key =
         DedupRecord.editKey(
@@ -64,10 +71,12 @@ final class MemberChanges {
     long fingerprint = DedupRecord.fingerprint(0, change.toByteArray());
     DedupRecord first = context.dedup(key);
     if (first == null) {
-      change(change);
-      Edits.remember(
-          context, key, sequenceId, (memberCount << CHANGED_BITS) | changedCount, fingerprint);
-      return outcome();
+      ConversationOutcome.Builder outcome = change(change);
+      if (outcome.getStatus() == ConversationOutcome.Status.DONE) {
+        Edits.remember(
+            context, key, sequenceId, (memberCount << CHANGED_BITS) | changedCount, fingerprint);
+      }
+      return outcome;
     }
     if (first.fingerprint() != fingerprint) {
       return outcome().setStatus(ConversationOutcome.Status.REQUEST_ID_REUSED);
@@ -79,36 +88,99 @@ final class MemberChanges {
         .setChangedCount((int) (counts & ((1 << CHANGED_BITS) - 1)));
   }
 
-  private void change(MembersChange change) throws IOException {
+  private ConversationOutcome.Builder change(MembersChange change) throws IOException {
+    if (records.state().hasEnded() && (change.getJoinCount() > 0 || !change.getEntry().isEmpty())) {
+      return outcome().setStatus(ConversationOutcome.Status.ENDED);
+    }
     long last = context.head(conversation).lastSequenceId();
-    for (ByteString user : change.getJoinList()) {
-      join(user, last, change.getWithHistory());
-    }
-    Map<ByteString, MemberState> leavers = new LinkedHashMap<>();
-    for (ByteString user : change.getRemoveList()) {
-      Optional.ofNullable(current(user))
-          .filter(MemberIds::isPresent)
-          .ifPresent(member -> leavers.put(user, member));
-    }
+    join(change.getJoinList(), change.getWithHistory());
+    Map<ByteString, MemberState> leavers = present(change.getRemoveList());
     if (changedCount == 0 && leavers.isEmpty()) {
-      return;
+      return outcome();
     }
     if (!change.getEntry().isEmpty()) {
-      sequenceId =
-          context.append(
-              context.timeline(conversation),
-              EntryKind.ENTRY_KIND_MESSAGE_VALUE,
-              context.conversations().timed(conversation, change.getEntry().toByteArray()));
+      append(change.getEntry());
     }
+    remove(leavers);
+    finish(last);
+    return outcome();
+  }
+
+  void join(List<ByteString> users, boolean withHistory) throws IOException {
+    long last = context.head(conversation).lastSequenceId();
+    for (ByteString user : users) {
+      join(user, last, withHistory);
+    }
+  }
+
+  /** Gives a present member these shared fields. */
+  void share(ByteString user, ByteString fields) throws IOException {
+    MemberState member = Objects.requireNonNull(current(user));
+    if (!member.getShared().equals(fields)) {
+      changedCount -=
+          member.getVersion() == context.commandNumber() ? 1 : 0; // Counted at the join.
+      put(user, member.toBuilder().setShared(fields));
+    }
+  }
+
+  /** Appends a message, by the value of its row. */
+  void append(ByteString value) throws IOException {
+    sequenceId =
+        context.append(
+            context.timeline(conversation),
+            EntryKind.ENTRY_KIND_MESSAGE_VALUE,
+            context.conversations().timed(conversation, value.toByteArray()));
+  }
+
+  void remove(List<ByteString> users) throws IOException {
+    remove(present(users));
+  }
+
+  private Map<ByteString, MemberState> present(List<ByteString> users) throws IOException {
+    Map<ByteString, MemberState> present = new LinkedHashMap<>();
+    for (ByteString user : users) {
+      Optional.ofNullable(current(user))
+          .filter(MemberIds::isPresent)
+          .ifPresent(member -> present.put(user, member));
+    }
+    return present;
+  }
+
+  private void remove(Map<ByteString, MemberState> leavers) throws IOException {
     long keptMeta = leavers.isEmpty() ? 0 : keepMeta();
+    long through = context.head(conversation).lastSequenceId();
     leavers.forEach(
         (user, member) ->
-            put(
-                user,
-                MemberPeriods.left(member, Math.max(last, sequenceId))
-                    .setKeptMetaVersion(keptMeta)));
+            put(user, MemberPeriods.left(member, through).setKeptMetaVersion(keptMeta)));
     memberCount -= leavers.size();
-    finish(changedState(), last);
+  }
+
+  /** Ends the conversation, and removes its next members. The courier asks for further parts. */
+  void end() throws IOException {
+    ConversationState state = records.state();
+    if (state.hasEnded() && !state.getEnded().hasNextUser()) {
+      return;
+    }
+    int count = SmallLimit.FORMER_MEMBERS.or(ENDED_MAX);
+    List<ByteString> users = records.users(state.getEnded().getNextUser(), count + 1);
+    remove(users.subList(0, Math.min(count, users.size())));
+    Ended.Builder ended = Ended.newBuilder();
+    if (users.size() > count && memberCount > 0) {
+      ended.setNextUser(users.getLast());
+    }
+    records.putState(records.state().toBuilder().setEnded(ended));
+    context.conversations().noteDue(conversation);
+  }
+
+  /**
+   * After {@link #join}, {@link #share}, {@link #remove} and {@link #end}.
+   *
+   * @param last the conversation's last id before the command
+   */
+  void finish(long last) throws IOException {
+    if (changedCount > 0) {
+      finish(changedState(), last);
+    }
   }
 
   /** Returns the version of the meta that leavers keep; 0 for none. */
@@ -155,7 +227,11 @@ final class MemberChanges {
       }
     }
     if (changedCount > 0) {
-      finish(changedState().setAdoptedThrough(last), last);
+      ConversationState.Builder state = changedState().setAdoptedThrough(last);
+      if (state.hasEnded() && memberCount > 0) {
+        state.getEndedBuilder().setNextUser(ByteString.EMPTY); // It was dumped while it ended.
+      }
+      finish(state, last);
     }
   }
 

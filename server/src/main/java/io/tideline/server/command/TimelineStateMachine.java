@@ -16,6 +16,7 @@ import io.tideline.server.command.changes.ConsumerRecords;
 import io.tideline.server.command.changes.RecentChanges;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.delivery.UnexpiredView;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.Revision;

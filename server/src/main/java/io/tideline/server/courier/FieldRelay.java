@@ -6,7 +6,7 @@ import io.tideline.lsm.RecordCursor;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.FieldsChange;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.MetaRecord;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.WriteOutcome;

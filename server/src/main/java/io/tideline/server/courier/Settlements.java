@@ -22,7 +22,9 @@ final class Settlements {
   private final long partitionId;
   private final LinkedHashMap<ByteString, Progress> settled = new LinkedHashMap<>();
   private final LinkedHashSet<ByteString> expired = new LinkedHashSet<>();
-  private final LinkedHashSet<ByteString> unindexed = new LinkedHashSet<>();
+
+  /** Writes that go through a further part of a conversation's members. */
+  private final LinkedHashSet<ConversationWrite> parts = new LinkedHashSet<>();
 
   /** They go first: after a settlement, nothing would tell of these users again. */
   private final LinkedHashSet<ConversationWrite> forgotten = new LinkedHashSet<>();
@@ -31,8 +33,8 @@ final class Settlements {
   private boolean isUrgent;
   private boolean hasFailed;
 
-  /** Whether the last write has indexed members. That takes turns with the rest. */
-  private boolean hasIndexed;
+  /** Whether the last write was such a part. That takes turns with the rest. */
+  private boolean wasPart;
 
   private long dueMillis = Long.MIN_VALUE;
 
@@ -59,8 +61,16 @@ final class Settlements {
   }
 
   void indexMembers(ByteString conversation) {
-    if (unindexed.size() < WAITING_MAX) {
-      unindexed.add(conversation);
+    addPart(to(conversation).setIndexMembers(true));
+  }
+
+  void endMembers(ByteString conversation) {
+    addPart(to(conversation).setEnd(true));
+  }
+
+  private void addPart(ConversationWrite.Builder write) {
+    if (parts.size() < WAITING_MAX) {
+      parts.add(write.build());
     }
     isUrgent = true;
   }
@@ -72,7 +82,7 @@ final class Settlements {
   }
 
   private boolean isEmpty() {
-    return settled.isEmpty() && expired.isEmpty() && forgotten.isEmpty() && unindexed.isEmpty();
+    return settled.isEmpty() && expired.isEmpty() && forgotten.isEmpty() && parts.isEmpty();
   }
 
   void sendIfDue(Step step) {
@@ -94,9 +104,9 @@ final class Settlements {
 
   private List<ConversationWrite> take() {
     // Alone in its log entry: a full disk refuses it, but takes the others.
-    hasIndexed = !unindexed.isEmpty() && (!hasIndexed || (settled.isEmpty() && expired.isEmpty()));
-    if (hasIndexed) {
-      return List.of(to(unindexed.removeFirst()).setIndexMembers(true).build());
+    wasPart = !parts.isEmpty() && (!wasPart || (settled.isEmpty() && expired.isEmpty()));
+    if (wasPart) {
+      return List.of(parts.removeFirst());
     }
     List<ConversationWrite> writes = new ArrayList<>();
     for (int i = 0; i < COMMANDS_MAX && !settled.isEmpty(); i++) {

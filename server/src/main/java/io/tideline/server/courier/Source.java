@@ -160,6 +160,9 @@ final class Source {
     if (due.state().getActive().hasNextUser()) {
       settlements.indexMembers(conversation.name);
     }
+    if (due.state().getEnded().hasNextUser()) {
+      settlements.endMembers(conversation.name);
+    }
     if (conversation.advanceTo(due, step)) {
       step.changed(conversation);
     } else {

@@ -21,6 +21,9 @@ public enum SeededBug {
 
   /** A moved cursor tells no device. */
   NOTICE_LOST,
+
+  /** A step does not check the shared fields of who acts. */
+  GUARD_SKIPPED,
   /** A change stream skips an event if its page has ended within a log entry. */
   RESUMED_CHANGES_SKIP_ONE,
   /** A read barrier also confirms the group's next read. */

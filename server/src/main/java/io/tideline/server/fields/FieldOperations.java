@@ -65,11 +65,17 @@ public final class FieldOperations {
    * @throws Refused for the first operation, by field name, that does not fit
    */
   public static Message apply(Message present, FieldUpdate update) throws Refused {
-    Message result = merge(present, update);
-    int bytesMax = update.getBytesMax();
+    Message result = applyToAny(present, update);
     if (result.getFieldsCount() == 0) {
       throw new Refused(ERROR_REASON_REQUIRED, "", "", "required");
     }
+    return result;
+  }
+
+  /** As {@link #apply(Message, FieldUpdate)}, but no field need be left. */
+  public static Message applyToAny(Message present, FieldUpdate update) throws Refused {
+    Message result = merge(present, update);
+    int bytesMax = update.getBytesMax();
     if (result.getFieldsCount() > FIELDS_MAX) {
       throw new Refused(ERROR_REASON_TOO_MANY, "", result.getFieldsCount(), FIELDS_MAX);
     }

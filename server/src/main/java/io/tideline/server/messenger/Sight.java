@@ -279,7 +279,12 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
   /** An entry that it {@link #shows}; without content if that was edited after the last range. */
   public Entry told(Entry entry) {
     return withholds(entry.getEditSequenceId())
-        ? entry.toBuilder().clearMessage().clearEditSequenceId().setWithheld(true).build()
+        ? entry.toBuilder()
+            .clearMessage()
+            .clearEarlier()
+            .clearEditSequenceId()
+            .setWithheld(true)
+            .build()
         : entry;
   }
 

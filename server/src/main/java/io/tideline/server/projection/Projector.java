@@ -22,9 +22,11 @@ public final class Projector {
       return entry;
     }
     if (projection.getIdsOnly()) {
-      return entry.toBuilder().clearMessage().clearFieldTimesMs().build();
+      return entry.toBuilder().clearMessage().clearEarlier().clearFieldTimesMs().build();
     }
-    return FieldTimes.withFields(entry, apply(projection, entry.getMessage())).build();
+    return FieldTimes.withFields(entry, apply(projection, entry.getMessage()))
+        .clearEarlier()
+        .build();
   }
 
   public static Message apply(Projection projection, Message message) {

@@ -54,9 +54,7 @@ final class PartialWrite {
 
   private @Nullable Command rest(Command command) {
     return switch (command) {
-      case Command.Append c -> refused.containsKey(c.timeline()) ? null : c;
-      case Command.Put c -> refused.containsKey(c.timeline()) ? null : c;
-      case Command.UpdateFields c -> refused.containsKey(c.timeline()) ? null : c;
+      case Command.OfTimeline<?> c -> refused.containsKey(c.timeline()) ? null : c;
       case Command.FanOut c -> {
         List<byte[]> left =
             c.timelines().stream().filter(timeline -> !refused.containsKey(timeline)).toList();
@@ -106,7 +104,7 @@ final class PartialWrite {
           && refused.containsKey(append.timeline())) {
         all.add(Objects.requireNonNull(refused.get(append.timeline())));
       } else {
-        // A put or an update is never one of several.
+        // A put, an update or a step is never one of several.
         all.add(written.next());
       }
     }

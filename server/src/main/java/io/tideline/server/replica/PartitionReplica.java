@@ -13,6 +13,7 @@ import io.tideline.lsm.ScrubStatus;
 import io.tideline.proto.v1.FileSizes;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.CommandTraits;
 import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.command.SealRecord;
 import io.tideline.server.command.StateMachine;
@@ -328,7 +329,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   private @Nullable Refusal admit(PendingWrite<?> write) {
     Refusal refusal = write.isRemoval() ? pressure.removalRefusal() : pressure.refusal();
     Command first = write.commands().getFirst();
-    if (refusal == null && (first instanceof Command.Append || first instanceof Command.FanOut)) {
+    if (refusal == null && CommandTraits.of(first).contains(CommandTraits.Trait.APPENDS)) {
       refusal = appendRefusal;
     }
     if (refusal == null) {

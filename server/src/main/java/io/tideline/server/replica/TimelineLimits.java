@@ -134,6 +134,8 @@ final class TimelineLimits {
       case Command.Put c -> limit.isOf(c.timeline()) ? 1 : 0;
       case Command.UpdateFields c ->
           limit.isOf(c.timeline()) && FieldUpdates.mayCreateEntry(c) ? 1 : 0;
+      case Command.WriteConversation c ->
+          !c.write().getStep().getEntry().isEmpty() && limit.isOf(c.timeline()) ? 1 : 0;
       // It names no timeline twice.
       case Command.FanOut c -> c.timelines().stream().anyMatch(limit::isOf) ? 1 : 0;
       default -> 0;

@@ -29,6 +29,7 @@ import io.tideline.server.service.member.MemberUpdates;
 import io.tideline.server.service.member.OwnRemovals;
 import io.tideline.server.service.member.RosterListing;
 import io.tideline.server.service.member.Rosters;
+import io.tideline.server.service.member.StepCalls;
 import io.tideline.server.service.person.UserHistory;
 import io.tideline.server.service.person.UserLists;
 import io.tideline.server.service.records.CursorRemovals;
@@ -80,6 +81,9 @@ final class MessengerServices {
             .on(
                 MemberServiceGrpc.getChangeMembersMethod(),
                 new MemberCalls(shared.stores, rosters, waits, shared.messages)::change)
+            .onWrite(
+                MemberServiceGrpc.getChangeConversationMethod(),
+                new StepCalls(shared.stores, shared.versions, waits, shared.messages)::plan)
             .onRead(MemberServiceGrpc.getListMembersMethod(), rosters::list)
             .on(
                 MemberServiceGrpc.getUpdateMemberMethod(),

@@ -24,6 +24,7 @@ import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.access.Visitor.Answer;
 import io.tideline.server.access.Visitor.Way;
+import io.tideline.server.node.SampleRequests;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.MasterKey;
@@ -77,72 +78,32 @@ final class NoSecretsTest {
       """;
 
   /**
-   * $S is the store, $T a timeline, $M a message, $V a value, $W a word, $C a false condition. $D
-   * is a store with delivery, $U a user.
+   * Refusals and searches with content, and then the {@link SampleRequests}. $W is a word, and $C a
+   * false condition.
    */
   private static final String DIALOGUE =
       """
-      Append {$S,$T,"message":$M}
       Append {$S,$T,"message":$M,"expectedLastSequenceId":99}
       Append {$S,$T,"message":{"fields":{"n":$V}}}
       BatchAppend {$S,"items":[{$T,"message":$M},{$T,"message":{"fields":{"":$V}}}]}
-      FanOut {"inboxStore":"im","inboxes":[$I],"messageKey":"k","message":$M}
-      FanOut {"inboxStore":"im","inboxes":[$I],"messageKey":"k","message":{"fields":{"other":$V}}}
+      FanOut {"inboxStore":"im","inboxes":[$I],"messageKey":"o","message":$M}
+      FanOut {"inboxStore":"im","inboxes":[$I],"messageKey":"o","message":{"fields":{"other":$V}}}
       Put {"store":"manual",$T,"sequenceId":1,"message":$M}
       Update {$S,$T,"sequenceId":2,"setFields":{"text":$V},"announce":true}
       Update {$S,$T,"sequenceId":1,"setFields":{"text":$V},"condition":$C}
       PutMeta {$S,$T,"fields":$M,"mustNotExist":true}
       UpdateMeta {$S,$T,"setFields":{"more":$V}}
       UpdateMeta {$S,$T,"setFields":{"text":$V},"condition":$C}
-      Get {$S,$T,"sequenceId":1}
       Scan {$S,$T,"filter":$C}
-      Latest {$S,"timelines":[$I]}
-      Heads {$S,"timelines":[$I]}
-      ListTimelines {$S}
       ListConversations {$S,"prefix":{},"messageFilter":$C,"meta":{}}
-      Sync {$S,"positions":[{$T}]}
-      BatchRead {$S,"reads":[{"scan":{$S,$T}},{"sync":{$S,"positions":[{$T}]}}]}
-      Tail {$S,"positions":[{$T}]}
-      BatchPutMeta {$S,"items":[{$T,"fields":$M,"mustNotExist":true}],"requestId":"b"}
-      BatchGetMeta {$S,"timelines":[$I]}
-      CheckDelivery {$S,$T,"user":$I,"inboxStore":"im","conversationFields":["c"],"matchFields":["text"]}
-      GetMeta {$S,$T}
-      ListMeta {$S}
       SearchMessages {$S,"query":{"match":{"field":"text","text":$W}},"page":{"highlight":true}}
       SearchMessages {$S,"query":{"phrase":{"field":"unknown","text":$W}}}
       SearchMeta {$S,"query":{"wildcard":{"field":"text","pattern":$W}}}
       Aggregate {$S,"query":{"terms":{"field":"text","values":[$V]}},"metrics":[{"function":"METRIC_FUNCTION_COUNT"}]}
-      CommitCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}]}
-      RemoveCursors {$S,"reader":"bob","allTimelines":true}
-      SetCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}],"requestId":"s"}
-      TailCursors {$S,"timelines":[$I]}
-      GetCursors {$S,"reader":"ana","timelines":[$I]}
-      ListCursors {$S,$T}
-      CountUnread {$S,"reader":"ana","timelines":[$I]}
-      ChangeMembers {$D,$T,"join":[$U],"message":$M}
-      Append {$D,$T,"memberMessage":{"sender":$U,"message":$M}}
-      SetConversationTtl {$D,$T,"ttlMs":86400000}
-      AwaitDelivery {$D,$T}
-      ListMembers {$D,$T}
-      UpdateMember {$D,$T,"user":$U,"operations":{"nickname":{"set":$V}}}
-      QueryMembers {$D,$T}
-      ListConversationTtls {$D}
-      SyncInbox {$D,"user":$U}
-      TailInbox {$D,"user":$U}
-      ReadHistory {$D,$T,"user":$U}
-      ListUserConversations {$D,"user":$U}
-      TotalUnread {$D,"user":$U}
-      SetMessageTimer {$D,$T,"timerMs":86400000}
-      HideMessages {$D,$T,"user":$U,"sequenceIds":[1]}
-      ForgetConversation {$D,$T,"user":{"stringValue":"stranger"}}
-      ReadChanges {$D,"start":"CHANGE_START_SNAPSHOT","limit":1}
-      LeaseShares {$D,"consumer":"push","worker":"w","start":"CHANGE_START_NOW"}
-      Recall {$S,$T,"sequenceId":1}
-      Delete {$S,$T,"sequenceId":1}
-      Trim {$S,$T,"throughSequenceId":2}
-      DeleteMeta {$S,$T}
-      DeleteTimeline {$S,$T}
-      """;
+      ChangeConversation {$D,$T,"guard":{"metaFilter":$C},"message":$M}
+      """
+          + SampleRequests.OF_CONVERSATIONS
+          + SampleRequests.OF_TIMELINES;
 
   @TempDir private static Path directory;
   private static final Map<String, MethodDescriptor<?, ?>> methods = new LinkedHashMap<>();
@@ -336,6 +297,7 @@ final class NoSecretsTest {
     return line.substring(line.indexOf(' '))
         .replace("$D", "'store':'im_chat'")
         .replace("$U", "{'stringValue':'c'}")
+        .replace("$N", "'im'")
         .replace("$S", "'store':'im'")
         .replace("$T", "'timeline':$I")
         .replace("$I", "{'fields':[{'stringValue':'c'}]}")

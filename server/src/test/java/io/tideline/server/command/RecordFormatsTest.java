@@ -9,6 +9,8 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.MetaRecord;
+import io.tideline.server.command.format.RetentionRecord;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

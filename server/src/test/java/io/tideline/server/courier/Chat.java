@@ -25,7 +25,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.MetaRecord;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;

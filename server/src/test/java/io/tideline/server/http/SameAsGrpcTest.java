@@ -23,6 +23,7 @@ import io.tideline.proto.v1.IndexReplica;
 import io.tideline.proto.v1.RemoveNodeRequest;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.http.Caller.Refusal;
+import io.tideline.server.node.SampleRequests;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.CertifiedKey;
 import io.tideline.server.tls.TestCertificates;
@@ -59,10 +60,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class SameAsGrpcTest {
 
   /**
-   * $N is the name of the store, the account and the issuer, $O that of another store. $S is the
-   * store, $T a timeline of it, $I its identifier, $M a message, $K a public key. $D is a store
-   * with delivery, $U a user, $P a prefix of names. {@code <Method.a.0.b>} is that field of the
-   * method's last reply.
+   * Beside the names of {@link SampleRequests}: $N also names the account and the issuer, $O is
+   * another store, $K a public key, $P a prefix of names. {@code <Method.a.0.b>} is that field of
+   * the method's last reply.
    *
    * <p>Hot timelines and operators come and go, so they are listed while there are none.
    */
@@ -78,45 +78,10 @@ final class SameAsGrpcTest {
       DescribeStore {"name":$N}
       DescribeIndexes {$S}
       ListStores {}
-      Append {$S,$T,"message":$M,"messageKey":"k"}
-      Append {$S,$T,"message":$M,"messageKey":"k"}
-      BatchAppend {$S,"items":[{$T,"message":$M},{$T,"message":$M},{$T,"message":$M,"expectedLastSequenceId":99}]}
-      Update {$S,$T,"sequenceId":1,"setFields":{"more":{"boolValue":false}},"announce":true}
-      Recall {$S,$T,"sequenceId":2}
-      Get {$S,$T,"sequenceId":1}
-      Scan {$S,$T,"direction":"SCAN_DIRECTION_BACKWARD"}
-      Scan {$S,$T,"limit":1,"projection":{"fieldNames":["text"]}}
-      Latest {$S,"timelines":[$I]}
-      Heads {$S,"timelines":[$I]}
-      ListTimelines {$S}
-      ListConversations {$S,"named":{"timelines":[$I]},"reader":"ana","meta":{}}
-      Sync {$S,"positions":[{$T,"afterSequenceId":1}]}
-      BatchRead {$S,"reads":[{"scan":{$S,$T}},{"sync":{$S,"positions":[{$T}]}}]}
-      Tail {$S,"positions":[{$T}]}
-      PutMeta {$S,$T,"fields":$M}
-      UpdateMeta {$S,$T,"removeFields":["text"]}
-      BatchPutMeta {$S,"items":[{$T,"fields":$M,"mustNotExist":true}],"requestId":"b"}
-      BatchGetMeta {$S,"timelines":[$I]}
-      CheckDelivery {$S,$T,"user":$I,"inboxStore":$N,"conversationFields":["c"],"matchFields":["text"]}
-      GetMeta {$S,$T}
-      ListMeta {$S}
-      SearchMessages {$S}
-      SearchMeta {$S}
-      Aggregate {$S,"metrics":[{"function":"METRIC_FUNCTION_MAX","field":"n"}]}
-      ParseQuery {$S,"text":"n:[1 TO 5} OR time:>now-1d","nowMs":"1800000000000"}
-      FanOut {"messageKey":"f","message":$M,"inboxStore":$N,"inboxes":[$I]}
+      """
+          + SampleRequests.OF_TIMELINES
+          + """
       AlterStore {"name":$N,"options":{"ttlMs":86400000},"updateFields":["ttl_ms"]}
-      CommitCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}]}
-      RemoveCursors {$S,"reader":"bob","allTimelines":true}
-      SetCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}],"requestId":"s"}
-      TailCursors {$S,"timelines":[$I]}
-      GetCursors {$S,"reader":"ana","timelines":[$I]}
-      ListCursors {$S,$T}
-      CountUnread {$S,"reader":"ana","timelines":[$I]}
-      Delete {$S,$T,"sequenceId":3}
-      Trim {$S,$T,"throughSequenceId":1}
-      DeleteMeta {$S,$T}
-      DeleteTimeline {$S,$T}
       LoadTimelines {$S,"pieces":[{"timeline":$I,"head":{"exists":true,"lastSequenceId":99}}]}
       Erase {$S,"timelines":[$I]}
       GetNodeStatus {}
@@ -147,26 +112,9 @@ final class SameAsGrpcTest {
       CreateStore {"name":"$P_chat","identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"changes":{"retentionMs":3600000},"delivery":{"inboxStore":"$P_in","membershipStore":"$P_of"}}}
       DescribeBacklog {$D}
       AdoptMembers {$D}
-      ChangeMembers {$D,$T,"join":[$U],"message":$M}
-      Append {$D,$T,"memberMessage":{"sender":$U,"message":$M}}
-      SetConversationTtl {$D,$T,"ttlMs":86400000}
-      SetMessageTimer {$D,$T,"timerMs":7200000}
-      Append {$D,$T,"expiringMessage":{"memberMessage":{"sender":$U,"message":$M},"ttlMs":3600000}}
-      HideMessages {$D,$T,"user":$U,"sequenceIds":[1]}
-      ForgetConversation {$D,$T,"user":{"stringValue":"stranger"}}
-      AwaitDelivery {$D,$T}
-      ListMembers {$D,$T}
-      UpdateMember {$D,$T,"user":$U,"operations":{"muted":{"set":{"boolValue":true}}}}
-      QueryMembers {$D,$T}
-      ListConversationTtls {$D}
-      SyncInbox {$D,"user":$U}
-      TailInbox {$D,"user":$U}
-      ReadHistory {$D,$T,"user":$U}
-      ListUserConversations {$D,"user":$U}
-      TotalUnread {$D,"user":$U}
-      TotalUnread {$D,"user":$U,"asDelivered":true}
-      ReadChanges {$D,"start":"CHANGE_START_SNAPSHOT","limit":1}
-      LeaseShares {$D,"consumer":"push","worker":"w","start":"CHANGE_START_NOW"}
+      """
+          + SampleRequests.OF_CONVERSATIONS
+          + """
       ListConsumers {$D}
       DeleteConsumer {$D,"consumer":"push"}
       EraseUser {$D,"user":$U,"requestId":$N}
@@ -347,6 +295,7 @@ final class SameAsGrpcTest {
               .replace("$O", "\"" + name + "_other\"")
               .replace("$T", "\"timeline\":$I")
               .replace("$I", Caller.timeline("c"))
+              .replace("$V", "{\"stringValue\":\"x\"}")
               .replace("$K", "\"" + PUBLIC_KEY + "\"")
               .replace("$M", MESSAGE);
       return Caller.parse(json, DynamicMessage.newBuilder(method(line).getInputType())).build();

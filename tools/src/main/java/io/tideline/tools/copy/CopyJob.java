@@ -172,7 +172,7 @@ final class CopyJob {
       copied.drainWhile(conversation -> conversation.compareTo(next) < 0, remove);
       change.accept(
           Objects.requireNonNullElse(copied.pollIf(next::equals), StoreItem.Ttl.none(next)),
-          new StoreItem.Ttl(next, wanted.ttl(), wanted.timer()));
+          StoreItem.Ttl.of(wanted));
     }
     copied.drainWhile(_ -> true, remove);
   }

@@ -67,6 +67,7 @@ public final class ClientErrors {
           "'tideline top --timelines' shows the busiest. partition.timeline_entries_max is the"
               + " limit.";
       case DELIVERY_BACKLOG -> "'tideline messenger backlog' shows what holds delivery up.";
+      case CONVERSATION_CLOSED -> "Its former members can still read it.";
       case NOT_A_MEMBER -> "See who is a member: 'tideline messenger members'.";
       case POSITION_EXPIRED, POSITION_RESET ->
           "Begin again with --snapshot. Delete a consumer first: 'tideline consumer delete'.";

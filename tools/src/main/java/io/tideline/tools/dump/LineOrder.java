@@ -55,7 +55,7 @@ final class LineOrder {
           throw new IllegalArgumentException(
               "'timer_ms' is " + given.timer().toMillis() + ", but must be positive");
         }
-        if (given.ttl().isNegative() || (given.ttl().isZero() && given.timer().isZero())) {
+        if (given.ttl().isNegative() || given.equals(StoreItem.Ttl.none(given.timeline()))) {
           throw new IllegalArgumentException(
               "'ttl_ms' is " + given.ttl().toMillis() + ", but must be positive");
         }

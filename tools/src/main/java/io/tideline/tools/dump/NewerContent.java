@@ -6,7 +6,7 @@ import java.util.Map;
 
 /**
  * Recognizes what a program or cluster before 0.6 would take without obeying it, so that
- * disappearing or hidden messages would stay visible.
+ * disappearing or hidden messages would stay visible, and roles, closings or edit history be lost.
  */
 final class NewerContent {
 
@@ -19,18 +19,19 @@ final class NewerContent {
     return switch (item) {
       case StoreItem.Entries page -> isIn(page.extras());
       case StoreItem.Metadata(Meta meta) -> isIn(meta);
-      case StoreItem.Ttl given -> !given.timer().isZero();
+      case StoreItem.Ttl given -> !given.timer().isZero() || given.isClosed();
       case StoreItem.Head _, StoreItem.Cursors _ -> false;
     };
   }
 
   static boolean isIn(Map<Long, EntryExtras> extras) {
-    return extras.values().stream().anyMatch(EntryExtras::hasExpiry);
+    return extras.values().stream().anyMatch(one -> one.hasExpiry() || !one.earlier().isEmpty());
   }
 
   /** Of a membership record that the cluster has written. */
   static boolean isIn(Meta meta) {
     return meta.fields().get("member_version") != null
-        && meta.fields().get("member_hidden") != null;
+        && (meta.fields().get("member_hidden") != null
+            || meta.fields().get("member_shared") != null);
   }
 }

@@ -28,6 +28,7 @@ public final class PieceBatches {
   private final Map<Identifier, Map<Long, EntryExtras>> extras = new HashMap<>();
   private final Map<Identifier, Duration> ttls = new HashMap<>();
   private final Map<Identifier, Duration> timers = new HashMap<>();
+  private final List<Identifier> closed = new ArrayList<>();
   private int items;
   private long bytes;
   private boolean takesEditIds;
@@ -74,6 +75,8 @@ public final class PieceBatches {
               .hasNext();
       takesEditIds = true;
     }
+    more.values()
+        .forEach(one -> one.earlier().forEach(version -> bytes += version.fields().encodedBytes()));
     extras.computeIfAbsent(piece.timeline(), _ -> new HashMap<>()).putAll(more);
     add(piece);
   }
@@ -93,7 +96,10 @@ public final class PieceBatches {
     if (!wanted.timer().equals(present.timer())) {
       timers.put(wanted.timeline(), wanted.timer());
     }
-    if (ttls.size() + timers.size() >= BATCH_ITEMS) {
+    if (wanted.isClosed() && !present.isClosed()) {
+      closed.add(wanted.timeline());
+    }
+    if (ttls.size() + timers.size() + closed.size() >= BATCH_ITEMS) {
       var _ = flush();
     }
   }
@@ -104,6 +110,8 @@ public final class PieceBatches {
     LoadResult sum = awaitSent();
     client.history().conversations(store).loadTtls(ttls);
     client.history().conversations(store).loadTimers(timers);
+    client.history().conversations(store).loadClosed(closed);
+    closed.clear();
     ttls.clear();
     timers.clear();
     return sum;

@@ -1,5 +1,6 @@
 package io.tideline.tools.dump;
 
+import io.tideline.client.ConversationExpiry;
 import io.tideline.client.ConversationHistory;
 import io.tideline.client.Cursor;
 import io.tideline.client.Entry;
@@ -76,10 +77,15 @@ public sealed interface StoreItem {
     }
   }
 
-  /** A conversation's own TTL and its timer; zero for none. */
-  record Ttl(Identifier timeline, Duration ttl, Duration timer) implements StoreItem {
+  /** A conversation's own TTL and its timer, zero for none, and whether it is closed. */
+  record Ttl(Identifier timeline, Duration ttl, Duration timer, boolean isClosed)
+      implements StoreItem {
+    public static Ttl of(ConversationExpiry listed) {
+      return new Ttl(listed.conversation(), listed.ttl(), listed.timer(), listed.isClosed());
+    }
+
     public static Ttl none(Identifier timeline) {
-      return new Ttl(timeline, Duration.ZERO, Duration.ZERO);
+      return new Ttl(timeline, Duration.ZERO, Duration.ZERO, false);
     }
   }
 }

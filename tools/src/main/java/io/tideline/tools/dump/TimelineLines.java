@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.ChangeType;
 import io.tideline.client.Cursor;
+import io.tideline.client.EarlierVersion;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryExtras;
 import io.tideline.client.EntryKind;
@@ -116,6 +117,13 @@ final class TimelineLines {
       json.put("target_sequence_id", Long.toString(entry.targetSequenceId()));
     }
     json.set("fields", DumpValues.write(entry.message()));
+    for (EarlierVersion version : extras.earlier()) {
+      json.withArrayProperty("earlier")
+          .addObject()
+          .put("revision", version.revision())
+          .put("edit_time_ms", version.editTime().toEpochMilli())
+          .set("fields", DumpValues.write(version.fields()));
+    }
     return json;
   }
 
@@ -136,6 +144,9 @@ final class TimelineLines {
 
   private static ObjectNode write(StoreItem.Ttl given) {
     ObjectNode json = line(Type.TTL, given.timeline()).put("ttl_ms", given.ttl().toMillis());
+    if (given.isClosed()) {
+      json.put("closed", true);
+    }
     return given.timer().isZero() ? json : json.put("timer_ms", given.timer().toMillis());
   }
 
@@ -151,7 +162,8 @@ final class TimelineLines {
           new StoreItem.Ttl(
               identifier,
               Duration.ofMillis(json.number("ttl_ms")),
-              durationOrZero(json, "timer_ms"));
+              durationOrZero(json, "timer_ms"),
+              json.flag("closed"));
       case META ->
           new StoreItem.Metadata(
               new Meta(
@@ -195,10 +207,23 @@ final class TimelineLines {
   private static Map<Long, EntryExtras> readExtras(JsonFields json) {
     EntryExtras extras =
         new EntryExtras(
-            json.has("edit_sequence_id") ? json.digits("edit_sequence_id") : 0,
-            durationOrZero(json, "ttl_ms"),
-            json.flag("target_expired"));
+                json.has("edit_sequence_id") ? json.digits("edit_sequence_id") : 0,
+                durationOrZero(json, "ttl_ms"),
+                json.flag("target_expired"))
+            .withEarlier(readEarlier(json));
     return extras.equals(EntryExtras.NONE) ? Map.of() : Map.of(json.digits("sequence_id"), extras);
+  }
+
+  private static List<EarlierVersion> readEarlier(JsonFields json) {
+    List<JsonFields> versions = json.has("earlier") ? json.objects("earlier") : List.of();
+    return versions.stream()
+        .map(
+            version ->
+                new EarlierVersion(
+                    version.smallNumber("revision"),
+                    version.time("edit_time_ms"),
+                    DumpValues.readMessage(version.object("fields"))))
+        .toList();
   }
 
   private static Duration durationOrZero(JsonFields json, String name) {

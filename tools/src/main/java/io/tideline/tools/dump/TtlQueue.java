@@ -26,8 +26,7 @@ public final class TtlQueue {
   /** Takes the next one if there is one, and its conversation passes the test; else null. */
   public StoreItem.@Nullable Ttl pollIf(Predicate<Identifier> isDue) {
     if (first == null && listing.hasNext()) {
-      ConversationExpiry next = listing.next();
-      first = new StoreItem.Ttl(next.conversation(), next.ttl(), next.timer());
+      first = StoreItem.Ttl.of(listing.next());
     }
     StoreItem.Ttl taken = first;
     if (taken == null || !isDue.test(taken.timeline())) {

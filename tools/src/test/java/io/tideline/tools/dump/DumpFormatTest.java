@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.client.ChangeType;
 import io.tideline.client.Cursor;
+import io.tideline.client.EarlierVersion;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryExtras;
 import io.tideline.client.EntryKind;
@@ -124,7 +125,7 @@ class DumpFormatTest {
             team, List.of(entry), Map.of(2L, new EntryExtras(5, Duration.ZERO, false))),
         "{'type':'entry','timeline':['team'],'sequence_id':'2','append_time_ms':1700000002000,'revision':1,'edit_sequence_id':'5','fields':{}}");
     assertLine(
-        new StoreItem.Ttl(team, Duration.ofMinutes(1), Duration.ZERO),
+        new StoreItem.Ttl(team, Duration.ofMinutes(1), Duration.ZERO, false),
         "{'type':'ttl','timeline':['team'],'ttl_ms':60000}");
   }
 
@@ -144,8 +145,23 @@ class DumpFormatTest {
             team, List.of(notice), Map.of(3L, new EntryExtras(0, Duration.ZERO, true))),
         "{'type':'entry','timeline':['team'],'sequence_id':'3','append_time_ms':1700000003000,'target_expired':true,'change':'deleted','target_sequence_id':'1','fields':{}}");
     assertLine(
-        new StoreItem.Ttl(team, Duration.ZERO, Duration.ofMinutes(1)),
+        new StoreItem.Ttl(team, Duration.ZERO, Duration.ofMinutes(1), false),
         "{'type':'ttl','timeline':['team'],'ttl_ms':0,'timer_ms':60000}");
+  }
+
+  @Test
+  void aConversationHasEditHistoryAndIsClosed() {
+    Identifier team = Identifier.of("team");
+    Entry edited =
+        new Entry(2, second(2), EntryKind.MESSAGE, Message.empty(), 1, false, 0, ChangeType.NONE);
+    EarlierVersion first = new EarlierVersion(0, second(3), Message.of("text", "a"));
+    assertLine(
+        new StoreItem.Entries(
+            team, List.of(edited), Map.of(2L, EntryExtras.NONE.withEarlier(List.of(first)))),
+        "{'type':'entry','timeline':['team'],'sequence_id':'2','append_time_ms':1700000002000,'revision':1,'fields':{},'earlier':[{'revision':0,'edit_time_ms':1700000003000,'fields':{'text':'a'}}]}");
+    assertLine(
+        new StoreItem.Ttl(team, Duration.ZERO, Duration.ZERO, true),
+        "{'type':'ttl','timeline':['team'],'ttl_ms':0,'closed':true}");
   }
 
   private static void assertLine(StoreItem item, String singleQuoted) {

@@ -38,7 +38,7 @@ public final class MemberPeriods {
 
   /** A present member, who gets nothing after an id. */
   public static MemberState.Builder left(MemberState before, long through) {
-    MemberState.Builder member = before.toBuilder();
+    MemberState.Builder member = before.toBuilder().clearShared();
     member.getPeriodsBuilder(member.getPeriodsCount() - 1).setThrough(through);
     return member;
   }
@@ -73,7 +73,8 @@ public final class MemberPeriods {
 
   /** A member as an application has recorded them, without bounds above the last id. */
   public static MemberState.Builder adopted(MemberState recorded, long last) {
-    MemberState.Builder member = MemberState.newBuilder().setAdoptedThrough(last);
+    MemberState.Builder member =
+        MemberState.newBuilder().setAdoptedThrough(last).setShared(recorded.getShared());
     for (MemberPeriod range : recorded.getHiddenList()) {
       if (range.getAfter() < last) {
         member.addHidden(range.toBuilder().setThrough(Math.min(range.getThrough(), last)));

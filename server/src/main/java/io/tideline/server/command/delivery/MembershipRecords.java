@@ -26,7 +26,10 @@ public final class MembershipRecords {
       Stream.concat(
               Sight.FIELDS.stream(),
               Stream.of(
-                  MemberIds.VERSION_FIELD, MemberIds.DELIVERY_ID_FIELD, MemberIds.HIDDEN_FIELD))
+                  MemberIds.VERSION_FIELD,
+                  MemberIds.DELIVERY_ID_FIELD,
+                  MemberIds.HIDDEN_FIELD,
+                  SharedFields.NAMES_FIELD))
           .toList();
 
   /** What the record of a stranger says: no ids, and a version below that of every join. */
@@ -66,9 +69,11 @@ public final class MembershipRecords {
     return Sight.FIELDS.stream().anyMatch(fieldNames::contains);
   }
 
+  /** Without the cluster's fields, and without the copies of shared ones. */
   public static Message applicationFields(Message record) {
     Message.Builder fields = record.toBuilder();
     CLUSTER_FIELDS.forEach(fields::removeFields);
+    SharedFields.in(record).getFieldsMap().keySet().forEach(fields::removeFields);
     return fields.build();
   }
 
@@ -82,6 +87,7 @@ public final class MembershipRecords {
         present == null ? MemberIds.fields(STRANGER, 0) : present.getFieldsMap();
     return applicationFields(asked).toBuilder()
         .putAllFields(Maps.filterKeys(kept, CLUSTER_FIELDS::contains))
+        .putAllFields(present == null ? Map.of() : SharedFields.in(present).getFieldsMap())
         .build();
   }
 
@@ -97,10 +103,7 @@ public final class MembershipRecords {
 
   /** A record with a member's state, and the application's own fields as they were. */
   public static Message merge(Message record, MemberState member, long deliveryId) {
-    return record.toBuilder()
-        .removeFields("through")
-        .removeFields("earlier")
-        .removeFields(MemberIds.HIDDEN_FIELD)
+    return applicationFields(record).toBuilder()
         .putAllFields(MemberIds.fields(member, deliveryId))
         .build();
   }

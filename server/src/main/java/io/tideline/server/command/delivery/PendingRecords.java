@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -145,6 +146,15 @@ public final class PendingRecords {
     return written != null
         ? written
         : ConversationRecords.member(view, conversation, user.toByteArray());
+  }
+
+  /** The first so many users from this one on who may have a record, in order. */
+  public List<ByteString> users(ByteString from, int count) throws IOException {
+    TreeSet<ByteString> users = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+    users.addAll(members.keySet());
+    ConversationRecords.members(view, conversation, from.toByteArray(), count)
+        .forEach(member -> users.add(member.getUser()));
+    return users.tailSet(from).stream().limit(count).toList();
   }
 
   public boolean isPresent(ByteString user) throws IOException {

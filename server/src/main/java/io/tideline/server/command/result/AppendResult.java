@@ -49,6 +49,9 @@ public sealed interface AppendResult extends CommandResult {
   /** The sender is not a member of the conversation, or that is being erased. */
   record NotAMember() implements AppendResult {}
 
+  /** The conversation was closed or dissolved. */
+  record Ended() implements AppendResult {}
+
   /** So many entries of the conversation wait for delivery. */
   record Backlogged(long entries, long entriesMax) implements AppendResult {}
 

@@ -61,6 +61,7 @@ public final class ResultFormat {
   private static final int DELIVERED = 51;
   private static final int CONSUMER_WRITTEN = 52;
   private static final int NOT_A_MEMBER = 53;
+  private static final int ENDED = 70;
   private static final int BACKLOGGED = 54;
 
   private ResultFormat() {}
@@ -152,6 +153,7 @@ public final class ResultFormat {
       case AppendResult.TimeExpired r ->
           out.putByte(TIME_EXPIRED).putLong(r.appendTimeMillis()).putLong(r.expireBeforeMillis());
       case AppendResult.IdRequired r -> out.putByte(ID_REQUIRED);
+      case AppendResult.Ended r -> out.putByte(ENDED);
       case AppendResult.NotAMember r -> out.putByte(NOT_A_MEMBER);
       case AppendResult.Backlogged r ->
           out.putByte(BACKLOGGED).putLong(r.entries()).putLong(r.entriesMax());
@@ -256,6 +258,7 @@ public final class ResultFormat {
           new AppendResult.DedupWindowExpired(in.readLong(), in.readLong());
       case TIME_EXPIRED -> new AppendResult.TimeExpired(in.readLong(), in.readLong());
       case ID_REQUIRED -> new AppendResult.IdRequired();
+      case ENDED -> new AppendResult.Ended();
       case NOT_A_MEMBER -> new AppendResult.NotAMember();
       case BACKLOGGED -> new AppendResult.Backlogged(in.readLong(), in.readLong());
       case CONVERSATION_WRITTEN ->

@@ -12,7 +12,7 @@ import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.Value;
-import io.tideline.server.command.MetaRecord;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.identifier.Tuples;
 import io.tideline.server.json.JsonPath;

@@ -3,6 +3,7 @@ package io.tideline.server.service.call;
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.prefetch.SlowReads;
 import io.tideline.server.access.UserPermit;
+import io.tideline.server.fields.Effort;
 import java.io.InterruptedIOException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: confined to one thread, which closes it when the work is done, and waits for no
  * other call meanwhile. It may go on with it after closing it.
  */
-public final class Pace implements AutoCloseable {
+public final class Pace implements Effort<InterruptedException>, AutoCloseable {
 
   /** About a millisecond's work, whether bytes are parsed, compared or copied. */
   static final long SLICE_BYTES = 256 << 10;
@@ -62,6 +63,7 @@ public final class Pace implements AutoCloseable {
    *
    * @param bytes that are looked at, or what takes as long
    */
+  @Override
   public void work(long bytes) throws InterruptedException {
     context.work(bytes);
     slice += bytes;

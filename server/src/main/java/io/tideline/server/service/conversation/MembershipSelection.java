@@ -20,7 +20,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UserMemberships;
 import io.tideline.proto.v1.Value;
-import io.tideline.server.command.MetaRecord;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.Sight;

@@ -13,10 +13,10 @@ import io.tideline.proto.v1.Conversation;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.server.command.MetaRecord;
 import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.command.format.CursorRecord;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
@@ -279,7 +279,7 @@ final class PartitionSummaries {
     for (WireFields entry = new WireFields(value); entry.next(); ) {
       if (entry.number() == Entry.MESSAGE_FIELD_NUMBER) {
         fields = query.projection().select(entry.inner());
-      } else {
+      } else if (entry.number() != Entry.EARLIER_FIELD_NUMBER) {
         others = others.concat(entry.field());
       }
     }

@@ -10,6 +10,7 @@ import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListConversationsRequest;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.Value;
@@ -83,13 +84,18 @@ public final class UserRows {
         .build();
   }
 
-  /** A row with more fields of its membership, or with the error that a list would give it. */
+  /**
+   * A row with those fields of its membership that it lacks, or with the error that a list would
+   * give it.
+   */
   public static Conversation withMembership(Conversation row, Map<String, Value> fields) {
     if (row.hasError()) {
       return row;
     }
     Conversation whole =
-        row.toBuilder().setMembership(row.getMembership().toBuilder().putAllFields(fields)).build();
+        row.toBuilder()
+            .setMembership(Message.newBuilder().putAllFields(fields).mergeFrom(row.getMembership()))
+            .build();
     return whole.getSerializedSize() > Limits.CONVERSATION_BYTES_MAX
         ? tooLarge(row.getTimeline(), whole.getSerializedSize())
         : whole;

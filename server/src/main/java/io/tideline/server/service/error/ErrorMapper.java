@@ -1,5 +1,65 @@
 package io.tideline.server.service.error;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ACCOUNT_ALREADY_EXISTS;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ACCOUNT_NOT_FOUND;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_BACKUP_FAILED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_COMPACTION_BACKLOG;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONSUMER_NOT_FOUND;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONVERSATION_CLOSED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CREDENTIAL_EXPIRED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DEDUP_WINDOW_EXPIRED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DELIVERY_BACKLOG;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DISK_FULL;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ENTRY_NOT_FOUND;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_BLOCKED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_RUNNING;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_NOT_INDEXED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_TYPE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_HOT_TIMELINE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IDENTIFIER_ARITY;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IDENTIFIER_TYPE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INDEX_LAG;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INDEX_NOT_FOUND;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INDEX_REBUILDING;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_UTF8;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVERTED_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ISSUER_ALREADY_EXISTS;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ISSUER_NOT_FOUND;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_JOB_NOT_FOUND;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_LOG_BACKLOG;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MEMTABLE_MEMORY;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_META_ALREADY_EXISTS;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_META_NOT_FOUND;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_FINITE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_RETAINED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_POSITION_EXPIRED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_POSITION_RESET;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_RATE_LIMITED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEARCH_BUSY;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_ID_EXISTS;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SHUTTING_DOWN;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STALE_EPOCH;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOKEN_NOT_FOUND;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_DEEP;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY_TAILS;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_UNKNOWN_ENUM_VALUE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_UNSPECIFIED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_WRONG_CLUSTER;
+
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.RetryInfo;
@@ -92,6 +152,7 @@ public final class ErrorMapper {
           ERROR_REASON_ERASURE_RUNNING,
           ERROR_REASON_ERASURE_BLOCKED,
           ERROR_REASON_NOT_A_MEMBER,
+          ERROR_REASON_CONVERSATION_CLOSED,
           ERROR_REASON_POSITION_EXPIRED,
           ERROR_REASON_POSITION_RESET,
           ERROR_REASON_WRONG_CLUSTER ->

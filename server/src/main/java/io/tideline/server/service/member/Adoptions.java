@@ -13,6 +13,7 @@ import io.tideline.proto.v1.AdoptMembersResponse;
 import io.tideline.proto.v1.ClusterEventKind;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListMetaRequest;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Value;
@@ -20,6 +21,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberPeriods;
 import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.command.delivery.SharedFields;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.event.EventLog;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -79,8 +81,9 @@ public final class Adoptions {
       } else if (!isWrittenBy(store, record)
           && !MembershipRecords.isOfAStranger(record.getFields())
           && !hidden(record).contains(MemberIds.ALL_HIDDEN)) {
-        if (!hidden(record).isEmpty()) {
-          versions.require(ClusterVersion.V0_6, "adopting a member with hidden messages");
+        if (!hidden(record).isEmpty() || shared(record).getFieldsCount() > 0) {
+          versions.require(
+              ClusterVersion.V0_6, "adopting a member with hidden messages or shared fields");
         }
         Command.WriteConversation command = adoption(record, all.memberships());
         byPartition
@@ -123,6 +126,12 @@ public final class Adoptions {
     }
     if (sight.isMember()) {
       member.getPeriodsBuilder(member.getPeriodsCount() - 1).clearThrough();
+      Check.bytes(
+          FieldPath.of(SharedFields.NAMES_FIELD),
+          shared(record).getSerializedSize(),
+          SharedFields.BYTES_MAX,
+          "correct the membership record, and repeat the call");
+      member.setShared(SharedFields.encode(shared(record)));
     }
     List<Sight.Range> hidden = new ArrayList<>();
     Check.countAtMost(
@@ -147,6 +156,16 @@ public final class Adoptions {
         .setUser(encode(fields.subList(0, 1)))
         .setState(member);
     return new Command.WriteConversation(write.build());
+  }
+
+  /**
+   * Only of a record that a cluster has written. In others, a user may have given themselves a
+   * role.
+   */
+  private static Message shared(Meta record) {
+    return record.getFields().containsFields(MemberIds.VERSION_FIELD)
+        ? SharedFields.in(record.getFields())
+        : Message.getDefaultInstance();
   }
 
   private static List<String> hidden(Meta record) {

@@ -23,6 +23,7 @@ import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
@@ -31,9 +32,12 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.RequestIds;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
+import io.tideline.server.service.write.TimelineWrites;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** The conversation that a request is about. */
 record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
@@ -56,6 +60,16 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
     return UnsafeByteOperations.unsafeWrap(user);
   }
 
+  /** As {@link #user}. Sorted, so that a retry may name them in another order. */
+  List<ByteString> users(FieldPath path, List<IdentifierValue> named, IdentifierField field) {
+    List<ByteString> users = new ArrayList<>(named.size());
+    for (int i = 0; i < named.size(); i++) {
+      users.add(user(path.index(i), named.get(i), field));
+    }
+    users.sort(ByteString.unsignedLexicographicalComparator());
+    return users;
+  }
+
   /** The key of a user's membership record. */
   byte[] recordOf(ByteString user) {
     return MembershipRecords.key(user, UnsafeByteOperations.unsafeWrap(key));
@@ -71,21 +85,47 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
   /** Throws if the write is refused. */
   Written write(Stores stores, ConversationWrite.Builder write, CallContext context)
       throws Exception {
+    return plan(stores, write, _ -> true, context).run();
+  }
+
+  /**
+   * @param isFinal false for the outcomes after which the caller blocks
+   */
+  Write<Written> plan(
+      Stores stores,
+      ConversationWrite.Builder builder,
+      Predicate<ConversationOutcome> isFinal,
+      CallContext context) {
     Partition partition =
         context.writesTo(stores.route(store, key, RouteHint.getDefaultInstance()));
-    Command.WriteConversation command =
-        new Command.WriteConversation(write.setConversation(ByteString.copyFrom(key)).build());
+    ConversationWrite write = builder.setConversation(ByteString.copyFrom(key)).build();
     context.refuseIfOver();
-    var applied = context.awaitApplied(partition.writeAll(List.of(command)));
-    ConversationOutcome outcome = applied.result().getFirst().outcome();
+    return Write.of(
+            context,
+            () -> partition.write(new Command.WriteConversation(write)),
+            result -> isFinal.test(result.outcome()))
+        .map(
+            applied ->
+                written(
+                    write,
+                    applied.result().outcome(),
+                    SessionToken.of(partition.partitionId(), applied.position())));
+  }
+
+  private Written written(ConversationWrite write, ConversationOutcome outcome, ByteString token) {
     return switch (outcome.getStatus()) {
-      case DONE ->
-          new Written(outcome, SessionToken.of(partition.partitionId(), applied.position()));
+      case DONE -> new Written(outcome, token);
+      case ENDED -> throw refuse(TimelineWrites.closed());
       case NO_DELIVERY -> throw Stores.noDelivery(store.name()).toException();
       case REQUEST_ID_REUSED ->
           throw refuse(
-              RequestIds.reused(
-                  write.getChange().getRequestId().toStringUtf8(), "another change of members"));
+              write.hasStep()
+                  ? RequestIds.reused(
+                      write.getStep().getRequestId().toStringUtf8(),
+                      "another change of the conversation")
+                  : RequestIds.reused(
+                      write.getChange().getRequestId().toStringUtf8(),
+                      "another change of members"));
       case CLOSED ->
           throw refuse(
               Failure.of(

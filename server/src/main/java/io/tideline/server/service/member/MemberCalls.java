@@ -1,6 +1,5 @@
 package io.tideline.server.service.member;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
@@ -9,7 +8,6 @@ import io.tideline.proto.internal.v1.MembersChange;
 import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.ChangeMembersResponse;
 import io.tideline.proto.v1.IdentifierField;
-import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.server.service.backlog.DeliveryWaits;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -18,8 +16,6 @@ import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.MemberValidator;
 import io.tideline.server.service.validate.MessageValidator;
-import java.util.ArrayList;
-import java.util.List;
 
 /** MemberService.ChangeMembers. */
 public final class MemberCalls {
@@ -49,9 +45,8 @@ public final class MemberCalls {
         Conversation.of(stores.requireWritable(request.getStore(), context), request.getTimeline());
     MembersChange.Builder change =
         MembersChange.newBuilder()
-            .addAllJoin(users(FieldPath.of("join"), request.getJoinList(), user, conversation))
-            .addAllRemove(
-                users(FieldPath.of("remove"), request.getRemoveList(), user, conversation))
+            .addAllJoin(conversation.users(FieldPath.of("join"), request.getJoinList(), user))
+            .addAllRemove(conversation.users(FieldPath.of("remove"), request.getRemoveList(), user))
             .setWithHistory(request.getWithHistory())
             .setRequestId(request.getRequestIdBytes());
 
@@ -73,19 +68,5 @@ public final class MemberCalls {
             .setMemberCount(outcome.getMemberCount())
             .setSessionToken(written.sessionToken())
             .build());
-  }
-
-  /** Sorted, so that a retry may name them in another order. */
-  private static List<ByteString> users(
-      FieldPath path,
-      List<IdentifierValue> named,
-      IdentifierField field,
-      Conversation conversation) {
-    List<ByteString> users = new ArrayList<>(named.size());
-    for (int i = 0; i < named.size(); i++) {
-      users.add(conversation.user(path.index(i), named.get(i), field));
-    }
-    users.sort(ByteString.unsignedLexicographicalComparator());
-    return users;
   }
 }

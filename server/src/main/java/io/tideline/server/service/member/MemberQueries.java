@@ -12,13 +12,14 @@ import io.tideline.proto.v1.QueryMembersResponse;
 import io.tideline.proto.v1.RosterMember;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.command.delivery.SharedFields;
+import io.tideline.server.fields.FilterEvaluator;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.read.FilterEvaluator;
 import io.tideline.server.service.records.MetaBatches;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
@@ -65,9 +66,10 @@ public record MemberQueries(
     QueryMembersResponse.Builder reply = QueryMembersResponse.newBuilder();
     try (Pace pace = new Pace(context)) {
       for (int i = 0; i < fields.size(); i++) {
-        if (!request.hasFilter()
-            || FilterEvaluator.matches(request.getFilter(), fields.get(i), pace)) {
-          reply.addMembers(candidates.get(i).row().setFields(fields.get(i)));
+        RosterMember.Builder row = candidates.get(i).row();
+        Message all = fields.get(i).toBuilder().mergeFrom(row.getShared()).build();
+        if (!request.hasFilter() || FilterEvaluator.matches(request.getFilter(), all, pace)) {
+          reply.addMembers(row.setFields(all));
         }
       }
     }
@@ -96,6 +98,7 @@ public record MemberQueries(
                 RosterMember.newBuilder()
                     .setUser(IdentifierCodec.decode(member.getUser().toByteArray()).getFirst())
                     .setCursorSequenceId(cursor)
+                    .setShared(SharedFields.of(member.getState()))
                     .setPresent(isPresent)));
       }
     }

@@ -1,5 +1,6 @@
 package io.tideline.server.service.member;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
 
 import io.tideline.manager.ClusterVersion;
@@ -9,6 +10,7 @@ import io.tideline.proto.v1.UpdateMemberRequest;
 import io.tideline.proto.v1.UpdateMemberResponse;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.proto.v1.UpdateMetaResponse;
+import io.tideline.server.command.delivery.SharedFields;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -55,6 +57,16 @@ public record MemberUpdates(
                   ERROR_REASON_NOT_A_MEMBER,
                   "the user has never been a member of the conversation; join them first")
               .withField("user"));
+    }
+    for (String name : SharedFields.of(facts.getMember()).getFieldsMap().keySet()) {
+      if (request.containsOperations(name)) {
+        throw conversation.refuse(
+            Failure.of(
+                    ERROR_REASON_INVALID_NAME,
+                    "operations names a shared field of the member; change it with ChangeConversation")
+                .withField("operations")
+                .withValue(name));
+      }
     }
     update.setStore(records.name()).setTimeline(Identifiers.decode(key));
     // A part, so that the reply names no route in a store that the caller has not called.

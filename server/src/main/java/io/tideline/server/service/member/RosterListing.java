@@ -67,12 +67,14 @@ public final class RosterListing {
         ListConversationTtlsResponse.newBuilder().setNextPageToken(tokens.of(page.getNextStart()));
     for (int i = 0; i < page.getConversationsCount(); i++) {
       long timerMillis = i < page.getTimersMsCount() ? page.getTimersMs(i) : 0;
-      if (page.getTtlsMs(i) != 0 || (request.getWithTimers() && timerMillis != 0)) {
+      boolean isClosed = i < page.getEndedCount() && page.getEnded(i);
+      if (page.getTtlsMs(i) != 0 || (request.getWithTimers() && (timerMillis != 0 || isClosed))) {
         reply
             .addTtlsBuilder()
             .setTimeline(Identifiers.decode(page.getConversations(i).toByteArray()))
             .setTtlMs(page.getTtlsMs(i))
-            .setTimerMs(timerMillis);
+            .setTimerMs(timerMillis)
+            .setClosed(isClosed);
       }
     }
     return Reply.of(reply.build(), context);
@@ -104,7 +106,8 @@ public final class RosterListing {
         if (state.isPresent()) {
           page.addConversations(ByteString.copyFrom(next))
               .addTtlsMs(state.get().getTtlMs())
-              .addTimersMs(state.get().getTimerMs());
+              .addTimersMs(state.get().getTimerMs())
+              .addEnded(state.get().hasEnded());
         }
         next = firstAt(view, Objects.requireNonNull(IdentifierCodec.prefixEnd(next)), request);
       }

@@ -73,7 +73,8 @@ public final class Rosters {
             .setMemberCount(page.getState().getMemberCount())
             .setLarge(page.getState().hasLargeAfter())
             .setTtlMs(page.getState().getTtlMs())
-            .setTimerMs(page.getState().getTimerMs());
+            .setTimerMs(page.getState().getTimerMs())
+            .setClosed(page.getState().hasEnded());
     ByteString next = page.getNextUser();
     for (NamedMember member : page.getMembersList()) {
       if (!MemberIds.isPresent(member.getState())) {

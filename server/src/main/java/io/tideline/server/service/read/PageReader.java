@@ -8,6 +8,7 @@ import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Filter;
 import io.tideline.server.command.MessageRows;
+import io.tideline.server.fields.FilterEvaluator;
 import io.tideline.server.projection.Projector;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;

@@ -16,7 +16,7 @@ import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.MetaRecord;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.PutMetaResult;
 import io.tideline.server.replica.Partition;

@@ -10,7 +10,7 @@ import io.tideline.proto.v1.ListMetaResponse;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.TimelineId;
-import io.tideline.server.command.MetaRecord;
+import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.projection.Projector;
 import io.tideline.server.service.call.CallContext;

@@ -4,6 +4,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Cursor;
+import io.tideline.proto.v1.EarlierVersion;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.LoadTimelinesRequest;
@@ -14,6 +15,7 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineHead;
 import io.tideline.proto.v1.TimelinePiece;
 import io.tideline.server.command.IdFloor;
+import io.tideline.server.fields.EarlierVersions;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
@@ -119,6 +121,7 @@ public final class HistoryValidator {
         path.field("target_expired"),
         entry.getTargetExpired() && entry.getChangeType() != ChangeType.CHANGE_TYPE_DELETED,
         "an entry that announces no deletion");
+    earlier(path.field("earlier"), entry);
     if (entry.getKind() == EntryKind.ENTRY_KIND_CHANGE) {
       id(path.field("target_sequence_id"), entry.getTargetSequenceId());
       Check.knownAndSet(
@@ -136,6 +139,22 @@ public final class HistoryValidator {
     MemberValidator.validateTtl(path.field("ttl_ms"), entry.getTtlMs());
     if (!entry.getRecalled() || entry.getMessage().getFieldsCount() > 0) {
       messages.validate(path.field("message"), entry.hasMessage(), entry.getMessage());
+    }
+  }
+
+  private void earlier(FieldPath path, Entry entry) {
+    unset(
+        path,
+        entry.getEarlierCount() > 0
+            && (entry.getRecalled() || entry.getKind() != EntryKind.ENTRY_KIND_MESSAGE),
+        "a CHANGE or a recalled entry");
+    Check.countAtMost(path, entry.getEarlierCount(), EarlierVersions.COUNT_MAX, AS_READ);
+    Check.bytes(
+        path, EarlierVersions.bytes(entry.getEarlierList()), EarlierVersions.BYTES_MAX, AS_READ);
+    for (int i = 0; i < entry.getEarlierCount(); i++) {
+      EarlierVersion version = entry.getEarlier(i);
+      time(path.index(i).field("edit_time_ms"), version.getEditTimeMs());
+      messages.validate(path.index(i).field("fields"), version.hasFields(), version.getFields());
     }
   }
 

@@ -27,25 +27,30 @@ public final class MemberValidator {
   public static void validate(ChangeMembersRequest request, MessageValidator messages) {
     int count = request.getJoinCount() + request.getRemoveCount();
     Check.required(count > 0, JOIN, "name users who join, or users to remove");
+    validateUsers(request.getJoinList(), request.getRemoveList());
+    if (request.hasMessage()) {
+      messages.validate(FieldPath.of("message"), true, request.getMessage());
+    }
+    StoreValidator.validateRequestId(request.getRequestId());
+  }
+
+  static void validateUsers(List<IdentifierValue> joining, List<IdentifierValue> removed) {
+    int count = joining.size() + removed.size();
     FieldPath remove = FieldPath.of("remove");
-    FieldPath longer = request.getJoinCount() < request.getRemoveCount() ? remove : JOIN;
+    FieldPath longer = joining.size() < removed.size() ? remove : JOIN;
     Check.countAtMost(
         longer,
         count,
         Limits.BATCH_ITEMS_MAX,
         "join and remove count together; make several calls");
     Set<IdentifierValue> named = new HashSet<>();
-    requireNew(JOIN, request.getJoinList(), named);
-    requireNew(remove, request.getRemoveList(), named);
+    requireNew(JOIN, joining, named);
+    requireNew(remove, removed, named);
     Check.bytes(
         longer,
         named.stream().mapToLong(IdentifierValue::getSerializedSize).sum(),
         Limits.TIMELINES_BYTES_MAX,
         "make several calls");
-    if (request.hasMessage()) {
-      messages.validate(FieldPath.of("message"), true, request.getMessage());
-    }
-    StoreValidator.validateRequestId(request.getRequestId());
   }
 
   private static void requireNew(
@@ -63,10 +68,14 @@ public final class MemberValidator {
   }
 
   public static void validate(UpdateMemberRequest request) {
-    FieldPath operations = FieldPath.of("operations");
-    Check.required(request.getOperationsCount() > 0, operations, "name the fields to change");
+    validateFieldNames(FieldPath.of("operations"), request.getOperationsMap().keySet());
+  }
+
+  /** Of a member's fields. */
+  static void validateFieldNames(FieldPath operations, Set<String> names) {
+    Check.required(!names.isEmpty(), operations, "name the fields to change");
     for (String name : MembershipRecords.CLUSTER_FIELDS) {
-      if (request.containsOperations(name)) {
+      if (names.contains(name)) {
         throw Check.refuse(
             ERROR_REASON_INVALID_NAME,
             operations,

@@ -46,7 +46,7 @@ public record MessageValidator(
   }
 
   /** A whole message: 1 to 1,024 fields. */
-  void validate(FieldPath path, boolean present, Message message) {
+  public void validate(FieldPath path, boolean present, Message message) {
     Check.required(present, path, "give a message with at least one field");
     Check.count(
         path.field("fields"), message.getFieldsCount(), Limits.FIELDS_MAX, "use fewer fields");

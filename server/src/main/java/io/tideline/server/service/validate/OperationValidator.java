@@ -144,10 +144,15 @@ final class OperationValidator {
     // An older node would carry these out, and ignore the operations.
     requireEmpty("set_fields", setFields.size(), "set");
     requireEmpty("remove_fields", removeFields.size(), "remove");
-    Check.countAtMost(OPERATIONS, operations.size(), Limits.FIELDS_MAX, "change fewer fields");
+    validate(messages, OPERATIONS, operations);
+  }
+
+  static void validate(
+      MessageValidator messages, FieldPath path, Map<String, FieldOperation> operations) {
+    Check.countAtMost(path, operations.size(), Limits.FIELDS_MAX, "change fewer fields");
     long bytes = operations.values().stream().mapToLong(FieldOperation::getSerializedSize).sum();
-    Check.bytes(OPERATIONS, bytes, messages.bytesMax(), "shorten their values");
-    operations.forEach((name, operation) -> validate(messages, name, operation));
+    Check.bytes(path, bytes, messages.bytesMax(), "shorten their values");
+    operations.forEach((name, operation) -> validate(messages, path, name, operation));
   }
 
   private static void requireEmpty(String field, int count, String operation) {
@@ -162,13 +167,13 @@ final class OperationValidator {
     }
   }
 
-  private static void validate(MessageValidator messages, String name, FieldOperation operation) {
-    Check.fieldName(OPERATIONS, name);
-    FieldPath path = OPERATIONS.key(name);
+  private static void validate(
+      MessageValidator messages, FieldPath all, String name, FieldOperation operation) {
+    Check.fieldName(all, name);
+    FieldPath path = all.key(name);
     switch (operation.getOperationCase()) {
-      case SET -> messages.validateFields(OPERATIONS, Map.of(name, operation.getSet()));
-      case SET_IF_ABSENT ->
-          messages.validateFields(OPERATIONS, Map.of(name, operation.getSetIfAbsent()));
+      case SET -> messages.validateFields(all, Map.of(name, operation.getSet()));
+      case SET_IF_ABSENT -> messages.validateFields(all, Map.of(name, operation.getSetIfAbsent()));
       case REMOVE -> Check.required(operation.getRemove(), path.field("remove"), "set it to true");
       case INCREMENT -> validateAmount(path.field("increment"), operation.getIncrement());
       case ADD_TO_SET ->

@@ -14,6 +14,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UpdateMode;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.server.fields.FilterEvaluator;
 import io.tideline.server.fields.Recalls;
 import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.replica.Partition;
@@ -22,7 +23,6 @@ import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.RequestIds;
-import io.tideline.server.service.read.FilterEvaluator;
 import java.util.List;
 import java.util.OptionalLong;
 

@@ -7,6 +7,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.v1.Cursor;
+import io.tideline.proto.v1.EarlierVersion;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.LoadTimelinesResponse;
@@ -17,6 +18,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.LoadedPiece;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.result.LoadResult;
+import io.tideline.server.json.JsonValues;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -86,8 +88,11 @@ public final class HistoryWrites {
   }
 
   private static int timerCount(TimelinePiece piece) {
-    return (piece.hasMessageTimerMs() ? 1 : 0)
-        + (int) piece.getEntriesList().stream().filter(entry -> entry.getTtlMs() != 0).count();
+    return (piece.hasMessageTimerMs() || piece.getClosed() ? 1 : 0)
+        + (int)
+            piece.getEntriesList().stream()
+                .filter(entry -> entry.getTtlMs() != 0 || entry.getEarlierCount() > 0)
+                .count();
   }
 
   /** Sets TTLs and timers after the entries, which so count as delivered. */
@@ -106,6 +111,9 @@ public final class HistoryWrites {
       if (piece.hasMessageTimerMs()) {
         ttls.add(
             new Command.WriteConversation(write.setSetTimerMs(piece.getMessageTimerMs()).build()));
+      }
+      if (piece.getClosed()) {
+        ttls.add(new Command.WriteConversation(write.setEnd(true).build()));
       }
     }
     if (!ttls.isEmpty()) {
@@ -196,6 +204,13 @@ public final class HistoryWrites {
             .setTargetExpired(entry.getTargetExpired())
             .setTargetSequenceId(entry.getTargetSequenceId())
             .setChangeType(entry.getChangeType());
+    for (EarlierVersion version : entry.getEarlierList()) {
+      stored
+          .addEarlierBuilder()
+          .setRevision(version.getRevision())
+          .setEditTimeMs(version.getEditTimeMs())
+          .setFields(JsonValues.stored(version.getFields()));
+    }
     if (entry.getMessage().getFieldsCount() > 0) {
       stored.setMessage(entry.getMessage());
     }

@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /** Words for the refusals of operations that only the partition can find. */
-final class OperationRefusals {
+public final class OperationRefusals {
 
   private OperationRefusals() {}
 
@@ -21,7 +21,12 @@ final class OperationRefusals {
     if (refusal.getReason() == ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED) {
       return RequestIds.reused(refusal.getValue(), "other operations, or another edit");
     }
-    return of(refusal, path(refusal, operations));
+    return of(refusal, path(refusal, FieldPath.of("operations"), operations));
+  }
+
+  /** Of operations at this place in a request. */
+  public static Failure of(Refusal refusal, FieldPath all, Map<String, FieldOperation> operations) {
+    return of(refusal, path(refusal, all, operations));
   }
 
   /** Of operations that were made of set_fields and remove_fields. */
@@ -41,7 +46,8 @@ final class OperationRefusals {
         .withLimit(refusal.getLimit());
   }
 
-  private static FieldPath path(Refusal refusal, Map<String, FieldOperation> operations) {
+  private static FieldPath path(
+      Refusal refusal, FieldPath all, Map<String, FieldOperation> operations) {
     if (refusal.getReason() == ErrorReason.ERROR_REASON_SEQUENCE_ID_EXISTS
         || refusal.getReason() == ErrorReason.ERROR_REASON_NOT_RETAINED) {
       return FieldPath.of("sequence_id");
@@ -52,7 +58,6 @@ final class OperationRefusals {
     if (refusal.getReason() == ErrorReason.ERROR_REASON_CONDITION_FAILED) {
       return FieldPath.of("later_request_ids");
     }
-    FieldPath all = FieldPath.of("operations");
     String name = refusal.getFieldName();
     if (name.isEmpty()) {
       return all;

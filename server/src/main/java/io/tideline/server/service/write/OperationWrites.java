@@ -47,7 +47,7 @@ import java.util.OptionalLong;
 public final class OperationWrites {
 
   /** Most messages fit, and so do a hundred commands into one log entry. */
-  private static final int FIRST_ROOM_BYTES = 8 << 10;
+  public static final int FIRST_ROOM_BYTES = 8 << 10;
 
   /** No meta has this version, and an entry has it as its fingerprint once in 2^64. */
   private static final long NO_STATE = -1;
@@ -144,8 +144,7 @@ public final class OperationWrites {
       Subject subject, FieldUpdate.Builder update, UpdateLocks locks, CallContext context)
       throws Exception {
     update
-        .putAllOperations(
-            Map.copyOf(Maps.transformValues(update.getOperationsMap(), OperationWrites::stored)))
+        .putAllOperations(stored(update.getOperationsMap()))
         .setBytesMax(messages.of(subject.store()).bytesMax())
         .setFollowsPaths(followsPaths(update));
     if (versions.isActiveHere(ClusterVersion.V0_5)) {
@@ -185,6 +184,11 @@ public final class OperationWrites {
     return versions.isActiveHere(ClusterVersion.V0_5)
         || (update.getOperationsMap().keySet().stream().anyMatch(name -> name.contains("."))
             && versions.isActive(ClusterVersion.V0_5));
+  }
+
+  /** With JSON in the form that is stored. */
+  public static Map<String, FieldOperation> stored(Map<String, FieldOperation> operations) {
+    return Map.copyOf(Maps.transformValues(operations, one -> stored(one)));
   }
 
   private static FieldOperation stored(FieldOperation operation) {

@@ -1,6 +1,7 @@
 package io.tideline.server.service.write;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONVERSATION_CLOSED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DEDUP_WINDOW_EXPIRED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DELIVERY_BACKLOG;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED;
@@ -240,17 +241,29 @@ public final class TimelineWrites {
                       ERROR_REASON_NOT_A_MEMBER,
                       "the sender is not a member of the conversation, or it is being erased; nothing was written. Join the sender first")
                   .withField(SENDER.toString());
+          case AppendResult.Ended _ -> closed();
           case AppendResult.Backlogged backlog ->
-              Failure.of(
-                      ERROR_REASON_DELIVERY_BACKLOG,
-                      "%d entries of the conversation wait for delivery, and backlog_entries_max is %d; nothing was written. Retry; if it lasts, see `tideline cluster health`"
-                          .formatted(backlog.entries(), backlog.entriesMax()))
-                  .withValue(backlog.entries() + " entries")
-                  .withLimit(backlog.entriesMax() + " entries")
-                  .withRetryAfterMillis(BACKLOG_RETRY_AFTER_MILLIS);
+              backlogged(backlog.entries(), backlog.entriesMax());
           case AppendResult.TooManyEntries hot -> Outcomes.toFailure(Refusal.of(hot));
         };
     return failure.withStore(store.name()).withTimeline(timeline);
+  }
+
+  public static Failure closed() {
+    return Failure.of(
+            ERROR_REASON_CONVERSATION_CLOSED,
+            "the conversation is closed, and takes no more members or messages; nothing was written. Begin one with another name")
+        .withField("timeline");
+  }
+
+  public static Failure backlogged(long entries, long entriesMax) {
+    return Failure.of(
+            ERROR_REASON_DELIVERY_BACKLOG,
+            "%d entries of the conversation wait for delivery, and backlog_entries_max is %d; nothing was written. Retry; if it lasts, see `tideline cluster health`"
+                .formatted(entries, entriesMax))
+        .withValue(entries + " entries")
+        .withLimit(entriesMax + " entries")
+        .withRetryAfterMillis(BACKLOG_RETRY_AFTER_MILLIS);
   }
 
   public Write<Reply> planPut(PutRequest request, CallContext context) {

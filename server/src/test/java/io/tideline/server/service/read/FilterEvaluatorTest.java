@@ -15,6 +15,7 @@ import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.fields.FilterEvaluator;
 import io.tideline.server.json.JsonValues;
 import io.tideline.server.service.Samples;
 import io.tideline.server.service.call.CallContext;

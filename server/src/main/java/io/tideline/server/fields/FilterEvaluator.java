@@ -1,4 +1,4 @@
-package io.tideline.server.service.read;
+package io.tideline.server.fields;
 
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.Comparison;
@@ -12,7 +12,6 @@ import io.tideline.server.json.JsonPath;
 import io.tideline.server.json.JsonPath.Reach;
 import io.tideline.server.json.JsonTexts;
 import io.tideline.server.json.JsonValues;
-import io.tideline.server.service.call.Pace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
@@ -23,6 +22,8 @@ import java.util.function.Predicate;
 /**
  * Decides whether the fields of a message or of meta meet a validated filter. A thousand conditions
  * on long texts or lists are long work, so each is counted.
+ *
+ * <p>Guards are checked while the log is applied. So answers and counts are part of its format.
  */
 public final class FilterEvaluator {
 
@@ -34,53 +35,52 @@ public final class FilterEvaluator {
 
   private FilterEvaluator() {}
 
-  public static boolean matches(Filter filter, Message message, Pace pace)
-      throws InterruptedException {
-    return matches(filter, message.getFieldsMap(), pace);
+  public static <E extends Exception> boolean matches(
+      Filter filter, Message message, Effort<E> effort) throws E {
+    return matches(filter, message.getFieldsMap(), effort);
   }
 
-  public static boolean matches(Filter filter, Map<String, Value> fields, Pace pace)
-      throws InterruptedException {
-    pace.work(CONDITION_BYTES);
+  public static <E extends Exception> boolean matches(
+      Filter filter, Map<String, Value> fields, Effort<E> effort) throws E {
+    effort.work(CONDITION_BYTES);
     return switch (filter.getConditionCase()) {
-      case COMPARISON -> matches(filter.getComparison(), fields, pace);
-      case AND -> !any(filter.getAnd(), fields, false, pace);
-      case OR -> any(filter.getOr(), fields, true, pace);
-      case NOT -> !matches(filter.getNot(), fields, pace);
-      case EXISTS -> exists(filter.getExists(), fields, pace);
+      case COMPARISON -> matches(filter.getComparison(), fields, effort);
+      case AND -> !any(filter.getAnd(), fields, false, effort);
+      case OR -> any(filter.getOr(), fields, true, effort);
+      case NOT -> !matches(filter.getNot(), fields, effort);
+      case EXISTS -> exists(filter.getExists(), fields, effort);
       case CONDITION_NOT_SET ->
           throw new IllegalArgumentException("a filter without a condition was not refused");
     };
   }
 
   /** Whether one of the filters gives this answer. */
-  private static boolean any(
-      FilterList filters, Map<String, Value> fields, boolean answer, Pace pace)
-      throws InterruptedException {
+  private static <E extends Exception> boolean any(
+      FilterList filters, Map<String, Value> fields, boolean answer, Effort<E> effort) throws E {
     for (Filter filter : filters.getFiltersList()) {
-      if (matches(filter, fields, pace) == answer) {
+      if (matches(filter, fields, effort) == answer) {
         return true;
       }
     }
     return false;
   }
 
-  private static boolean exists(String name, Map<String, Value> fields, Pace pace)
-      throws InterruptedException {
-    return fields.containsKey(name) || anyInJson(name, fields, Reach.WHOLE, _ -> true, pace);
+  private static <E extends Exception> boolean exists(
+      String name, Map<String, Value> fields, Effort<E> effort) throws E {
+    return fields.containsKey(name) || anyInJson(name, fields, Reach.WHOLE, _ -> true, effort);
   }
 
-  private static boolean matches(Comparison comparison, Map<String, Value> fields, Pace pace)
-      throws InterruptedException {
+  private static <E extends Exception> boolean matches(
+      Comparison comparison, Map<String, Value> fields, Effort<E> effort) throws E {
     String name = comparison.getFieldName();
     ComparisonOperator operator = comparison.getOperator();
     Value operand = comparison.getValue();
     if (JsonValues.isJson(operand)) {
-      return matchesJson(name, operator, operand, fields, pace);
+      return matchesJson(name, operator, operand, fields, effort);
     }
     Value found = fields.get(name);
     if (found != null && !JsonValues.isJson(found)) {
-      if (matchesPlain(found, operator, operand, pace)) {
+      if (matchesPlain(found, operator, operand, effort)) {
         return true;
       }
       if (name.indexOf('.') < 0) {
@@ -89,17 +89,25 @@ public final class FilterEvaluator {
     }
     if (operand.hasStringListValue()) {
       return anyInJson(
-          name, fields, Reach.WHOLE, json -> holds(plain(json), operator, operand), pace);
+          name, fields, Reach.WHOLE, json -> holds(plain(json), operator, operand), effort);
     }
     return anyInJson(
-        name, fields, Reach.ELEMENTS, element -> matchesElement(element, operator, operand), pace);
+        name,
+        fields,
+        Reach.ELEMENTS,
+        element -> matchesElement(element, operator, operand),
+        effort);
   }
 
   /** A JSON operand is compared by value, whatever kind the field has. */
-  private static boolean matchesJson(
-      String name, ComparisonOperator operator, Value operand, Map<String, Value> fields, Pace pace)
-      throws InterruptedException {
-    pace.work(length(operand));
+  private static <E extends Exception> boolean matchesJson(
+      String name,
+      ComparisonOperator operator,
+      Value operand,
+      Map<String, Value> fields,
+      Effort<E> effort)
+      throws E {
+    effort.work(length(operand));
     JsonEquality json = new JsonEquality(operand);
     boolean isEqual = operator == ComparisonOperator.COMPARISON_OPERATOR_EQUAL;
     if (!isEqual && operator != ComparisonOperator.COMPARISON_OPERATOR_NOT_EQUAL) {
@@ -108,33 +116,32 @@ public final class FilterEvaluator {
     Predicate<Value> test = found -> json.isEqualTo(found) == isEqual;
     Value plain = fields.get(name);
     if (plain != null && !JsonValues.isJson(plain)) {
-      pace.work(plain.getSerializedSize());
+      effort.work(plain.getSerializedSize());
       if (test.test(plain)) {
         return true;
       }
     }
-    return anyInJson(name, fields, Reach.WHOLE, test, pace);
+    return anyInJson(name, fields, Reach.WHOLE, test, effort);
   }
 
-  private static boolean anyInJson(
-      String name, Map<String, Value> fields, Reach reach, Predicate<Value> test, Pace pace)
-      throws InterruptedException {
+  private static <E extends Exception> boolean anyInJson(
+      String name, Map<String, Value> fields, Reach reach, Predicate<Value> test, Effort<E> effort)
+      throws E {
     JsonPath path = new JsonPath(name);
     long chars = path.jsonChars(fields);
     // Each dot costs a look-up, also in a message without JSON.
-    pace.work(chars + (long) CONDITION_BYTES * (path.fieldNames().size() - 1));
+    effort.work(chars + (long) CONDITION_BYTES * (path.fieldNames().size() - 1));
     return chars > 0 && path.anyMatch(fields, reach, test);
   }
 
-  private static boolean matchesPlain(
-      Value found, ComparisonOperator operator, Value operand, Pace pace)
-      throws InterruptedException {
+  private static <E extends Exception> boolean matchesPlain(
+      Value found, ComparisonOperator operator, Value operand, Effort<E> effort) throws E {
     if (operator == ComparisonOperator.COMPARISON_OPERATOR_CONTAINS) {
-      pace.work(length(found));
+      effort.work(length(found));
       return found.getKindCase() == Value.KindCase.STRING_LIST_VALUE
           && found.getStringListValue().getValuesList().contains(operand.getStringValue());
     }
-    pace.work(Math.min(length(found), length(operand)));
+    effort.work(Math.min(length(found), length(operand)));
     return holds(found, operator, operand);
   }
 

@@ -1,9 +1,4 @@
-package io.tideline.server.command;
-
-import io.tideline.server.command.format.BinaryReader;
-import io.tideline.server.command.format.BinaryWriter;
-import io.tideline.server.command.format.FormatException;
-import io.tideline.server.command.format.RecordTables;
+package io.tideline.server.command.format;
 
 /**
  * What was written to a timeline since the last look at what it keeps. One record per timeline in
@@ -14,12 +9,12 @@ import io.tideline.server.command.format.RecordTables;
  * @param rows written since; below 0 while the next look is put off
  * @param valueBytes of the values written since
  */
-record RetentionRecord(long since, long rows, long valueBytes) {
+public record RetentionRecord(long since, long rows, long valueBytes) {
 
   private static final int VERSION = 1;
 
   /** Version u8, then the numbers as i64. */
-  byte[] encode() {
+  public byte[] encode() {
     return new BinaryWriter()
         .putByte(VERSION)
         .putLong(since)
@@ -28,7 +23,7 @@ record RetentionRecord(long since, long rows, long valueBytes) {
         .toByteArray();
   }
 
-  static RetentionRecord decode(byte[] bytes) throws FormatException {
+  public static RetentionRecord decode(byte[] bytes) throws FormatException {
     BinaryReader in = new BinaryReader(bytes);
     int version = in.readByte();
     if (version != VERSION) {

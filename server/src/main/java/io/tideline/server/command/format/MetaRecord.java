@@ -1,6 +1,5 @@
-package io.tideline.server.command;
+package io.tideline.server.command.format;
 
-import io.tideline.server.command.format.RecordTables;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 
@@ -9,7 +8,7 @@ import java.util.Objects;
  * RecordTables#META} whose key is the timeline.
  *
  * @param revision rises by one with each change; above that of every meta deleted before it in the
- *     partition, see {@link DeletedMetas}
+ *     partition, see {@code DeletedMetas}
  * @param version names this very state, whatever it was made from, so it is what a conditional put
  *     compares. At least 1
  * @param updateTimeMillis when it was last changed, milliseconds since the epoch

@@ -1,0 +1,275 @@
+package io.tideline.client;
+
+import io.tideline.proto.v1.ChangeConversationRequest;
+import io.tideline.proto.v1.Ending;
+import io.tideline.proto.v1.MessageChange;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * One atomic step of a conversation, with the conditions under which it is taken. Immutable; build
+ * with {@link #builder} or {@link #by}, and pass to {@link Messenger#change}.
+ *
+ * <pre>{@code
+ * chat.change("team", ConversationChange.by("ana").ifMember(Filter.equal("role", "admin"))
+ *     .leave("bob").message(Message.of("text", "Ana removed Bob")).build());
+ * }</pre>
+ *
+ * <p>The parts take effect in this order, however they were given: join, share, meta, the change of
+ * an earlier message, the new message, leave, close.
+ */
+public final class ConversationChange {
+  /** Without store and timeline. */
+  final ChangeConversationRequest wire;
+
+  private ConversationChange(ChangeConversationRequest wire) {
+    this.wire = wire;
+  }
+
+  /** A step that no member takes, such as a stranger's join or a message of the system. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /** A step that fails with NOT_A_MEMBER unless this user is one. They are its message's sender. */
+  public static Builder by(String user) {
+    Builder change = new Builder();
+    change.wire.getGuardBuilder().setUser(WireNames.toWire(user));
+    return change;
+  }
+
+  @Override
+  public String toString() {
+    return "ConversationChange"
+        + wire.getAllFields().keySet().stream().map(field -> field.getName()).toList();
+  }
+
+  /** Collects a step. A condition that is given twice must hold both times. Not thread-safe. */
+  public static final class Builder {
+    private final ChangeConversationRequest.Builder wire = ChangeConversationRequest.newBuilder();
+    private final Set<String> joining = new LinkedHashSet<>();
+    private final Set<String> leaving = new LinkedHashSet<>();
+    private final List<Filter> ofMember = new ArrayList<>();
+    private final List<Filter> ofMeta = new ArrayList<>();
+
+    private Builder() {}
+
+    /**
+     * The {@linkplain #share shared} fields of who acts must match; else CONDITION_FAILED. It does
+     * not see the fields of {@link Messenger#updateMember}.
+     */
+    public Builder ifMember(Filter sharedFields) {
+      ofMember.add(sharedFields);
+      return this;
+    }
+
+    /** The conversation's meta must match; else CONDITION_FAILED. Absent meta has no fields. */
+    public Builder ifMeta(Filter meta) {
+      ofMeta.add(meta);
+      return this;
+    }
+
+    /** The conversation must not exist yet; else CONDITION_FAILED. Who acts must then join. */
+    public Builder ifNew() {
+      wire.getGuardBuilder().setIsNew(true);
+      return this;
+    }
+
+    /** They get all messages from now on. One step names at most 1,000 users. */
+    public Builder join(Collection<String> users) {
+      joining.addAll(users);
+      return this;
+    }
+
+    public Builder join(String... users) {
+      return join(List.of(users));
+    }
+
+    /** As {@link MemberChange.Builder#withHistory}. */
+    public Builder withHistory() {
+      wire.setWithHistory(true);
+      return this;
+    }
+
+    /** They lose their shared fields, and may still read what they could. */
+    public Builder leave(Collection<String> users) {
+      leaving.addAll(users);
+      return this;
+    }
+
+    public Builder leave(String... users) {
+      return leave(List.of(users));
+    }
+
+    /**
+     * Sets fields of a member that guards can check, such as a role; at most 1 KiB for each member.
+     * Rosters, the member's list and their devices show them.
+     */
+    public Builder share(String user, Message fields) {
+      return share(user, MetaUpdate.builder().setAll(fields).build());
+    }
+
+    /** As {@link #share(String, Message)}, with removals and operations. */
+    public Builder share(String user, MetaUpdate update) {
+      wire.addMembersBuilder().setUser(WireNames.toWire(user)).putAllOperations(operations(update));
+      return this;
+    }
+
+    /** Sets fields of the conversation's meta, and creates that if it is absent. */
+    public Builder meta(Message fields) {
+      return meta(MetaUpdate.builder().setAll(fields).build());
+    }
+
+    /** As {@link #meta(Message)}, with removals and operations. */
+    public Builder meta(MetaUpdate update) {
+      operations(update)
+          .forEach(
+              (name, operation) -> {
+                requireFirst(!wire.containsMeta(name), "the meta's field '" + name + "'");
+                wire.putMeta(name, operation);
+              });
+      return this;
+    }
+
+    private static Map<String, io.tideline.proto.v1.FieldOperation> operations(MetaUpdate update) {
+      if (update.condition().isPresent() || update.expectedRevision().isPresent()) {
+        throw new IllegalArgumentException(
+            "a part of a step takes no onlyIf or expectedRevision; use ifMember or ifMeta");
+      }
+      return operations(update.fields());
+    }
+
+    private static Map<String, io.tideline.proto.v1.FieldOperation> operations(FieldChange change) {
+      if (change.requestId() != null) {
+        throw new IllegalArgumentException(
+            "a part of a step takes no requestId; give it to the step");
+      }
+      change.requireDistinctFields();
+      return WireOperations.toWire(change);
+    }
+
+    /** Sets fields of an earlier message. A step changes at most one. */
+    public Builder edit(long sequenceId, Message fields) {
+      return edit(sequenceId, EntryUpdate.builder().setAll(fields).build());
+    }
+
+    /** As {@link #edit(long, Message)}, with removals, operations and a condition. */
+    public Builder edit(long sequenceId, EntryUpdate update) {
+      if (update.expectedRevision().isPresent()) {
+        throw new IllegalArgumentException("a step's edit takes no expectedRevision; use onlyIf");
+      }
+      MessageChange.Builder change =
+          target(sequenceId).putAllOperations(operations(update.fields()));
+      update.condition().ifPresent(filter -> change.setCondition(WireValues.toWire(filter)));
+      return this;
+    }
+
+    /** As {@link Messenger#recall}. */
+    public Builder recall(long sequenceId, String... keepFields) {
+      target(sequenceId).setRecall(true).addAllKeepFields(List.of(keepFields));
+      return this;
+    }
+
+    /** Removes a message without a trace. */
+    public Builder delete(long sequenceId) {
+      target(sequenceId).setDelete(true);
+      return this;
+    }
+
+    private MessageChange.Builder target(long sequenceId) {
+      requireFirst(wire.getUpdate().getSequenceId() == 0, "the change of an earlier message");
+      return wire.getUpdateBuilder().setSequenceId(sequenceId);
+    }
+
+    /** Who acts must have sent the edited, recalled or deleted message; else CONDITION_FAILED. */
+    public Builder onlyOwn() {
+      wire.getUpdateBuilder().setOnlyOwn(true);
+      return this;
+    }
+
+    /**
+     * Keeps what the edit replaces as {@link FullEntry#earlier}, until the message is removed.
+     *
+     * @param versions how many the message keeps, 1 to 100
+     */
+    public Builder keepEarlier(int versions) {
+      wire.getUpdateBuilder().setKeepEarlier(versions);
+      return this;
+    }
+
+    /** Sends a message: the first of those who join, and the last of those who leave. */
+    public Builder message(Message message) {
+      requireFirst(!wire.hasMessage(), "the message");
+      wire.setMessage(WireValues.toWire(message));
+      return this;
+    }
+
+    /** As {@link #message(Message)}, of one that disappears at this age. */
+    public Builder message(Message message, Duration ttl) {
+      wire.setMessageTtlMs(Math.max(1, Limits.positive("ttl", ttl).toMillis()));
+      return message(message);
+    }
+
+    /**
+     * Removes all members, who keep their history. From then on, joins and messages fail with
+     * CONVERSATION_CLOSED.
+     */
+    public Builder close() {
+      return end(Ending.ENDING_CLOSE);
+    }
+
+    /** As {@link #close}, and deletes the conversation's messages, meta and cursors. */
+    public Builder dissolve() {
+      return end(Ending.ENDING_DISSOLVE);
+    }
+
+    private Builder end(Ending ending) {
+      requireFirst(wire.getEnding() == Ending.ENDING_UNSPECIFIED, "the ending");
+      wire.setEnding(ending);
+      return this;
+    }
+
+    /**
+     * Names the step, so that a repetition within the dedup window gets the first answer. By
+     * default the client makes an id for its own retries.
+     *
+     * @param id 1 to 128 bytes
+     */
+    public Builder requestId(String id) {
+      if (id.isEmpty()) {
+        throw new IllegalArgumentException("the request id is empty; give 1 to 128 bytes");
+      }
+      wire.setRequestId(Utf8.requireWellFormed(id));
+      return this;
+    }
+
+    private static void requireFirst(boolean isFirst, String part) {
+      if (!isFirst) {
+        throw new IllegalArgumentException(part + " is given twice; a step has it once");
+      }
+    }
+
+    public ConversationChange build() {
+      ChangeConversationRequest.Builder request = wire.build().toBuilder();
+      joining.forEach(user -> request.addJoin(WireNames.toWire(user)));
+      leaving.forEach(user -> request.addRemove(WireNames.toWire(user)));
+      if (!ofMember.isEmpty()) {
+        request.getGuardBuilder().setMemberFilter(all(ofMember));
+      }
+      if (!ofMeta.isEmpty()) {
+        request.getGuardBuilder().setMetaFilter(all(ofMeta));
+      }
+      return new ConversationChange(request.build());
+    }
+
+    private static io.tideline.proto.v1.Filter all(List<Filter> filters) {
+      return WireValues.toWire(
+          filters.size() == 1 ? filters.get(0) : Filter.and(filters.toArray(Filter[]::new)));
+    }
+  }
+}

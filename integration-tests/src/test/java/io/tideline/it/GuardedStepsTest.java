@@ -1,0 +1,376 @@
+package io.tideline.it;
+
+import static io.tideline.client.ConversationChange.by;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.collect.Lists;
+import com.google.common.collect.Streams;
+import io.tideline.client.Conversation;
+import io.tideline.client.ConversationChange;
+import io.tideline.client.ConversationChangeResult;
+import io.tideline.client.DeviceEvent;
+import io.tideline.client.DevicePosition;
+import io.tideline.client.EarlierVersion;
+import io.tideline.client.EntryUpdate;
+import io.tideline.client.ErrorCode;
+import io.tideline.client.Filter;
+import io.tideline.client.FullEntry;
+import io.tideline.client.Message;
+import io.tideline.client.Messenger;
+import io.tideline.client.MessengerSettings;
+import io.tideline.client.MetaUpdate;
+import io.tideline.client.Projection;
+import io.tideline.client.RosterMember;
+import io.tideline.client.RosterSpec;
+import io.tideline.client.ScanSpec;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
+import io.tideline.client.TimelineKey;
+import io.tideline.server.node.TestCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** ChangeConversation through the Java client, on three nodes. */
+@Tag("slow")
+final class GuardedStepsTest {
+  private static final Filter IS_ADMIN = Filter.equal("role", "admin");
+  private static final Message ADMIN = Message.of("role", "admin");
+  private static final Message HELLO = Message.of("text", "hello");
+
+  @TempDir private static Path directory;
+  private static TestCluster cluster;
+  private static TidelineClient client;
+  private static Messenger chat;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = TestCluster.start(directory, 3).manual();
+    cluster.awaitNewestVersion();
+    client = connect(0);
+    chat = client.messenger("im").createStores(MessengerSettings.defaults().withoutIndex());
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  private static TidelineClient connect(int node) {
+    return TidelineClient.connect(cluster.grpcAddress(node)).withDeadline(Duration.ofMinutes(2));
+  }
+
+  /** Ana and Bob are admins, and Cy is a plain member. Its first message has id 1. */
+  private static ConversationChangeResult create(String group) {
+    return chat.change(
+        group,
+        by("ana")
+            .ifNew()
+            .join("ana", "bob", "cy")
+            .share("ana", ADMIN)
+            .share("bob", ADMIN)
+            .meta(Message.of("title", "Hikers"))
+            .message(HELLO)
+            .build());
+  }
+
+  @Test
+  void aGroupIsCreatedOnceWithItsRolesAndItsTitle() {
+    ConversationChangeResult created = create("new");
+
+    assertThat(List.of(created.sequenceId(), created.memberCount())).containsExactly(1L, 3L);
+    assertThat(created.changedCount()).isEqualTo(3);
+    assertThat(chat.roster("new", RosterSpec.present().withFilter(IS_ADMIN)))
+        .extracting(RosterMember::user, RosterMember::shared)
+        .containsExactly(tuple("ana", ADMIN), tuple("bob", ADMIN));
+    Conversation row = row("bob", "new");
+    assertThat(row.meta()).isEqualTo(Message.of("title", "Hikers"));
+    assertThat(row.membership().getString("role")).hasValue("admin");
+    assertThat(row.lastMessage().message().getString("sender")).hasValue("ana");
+    assertRefused("new", ErrorCode.CONDITION_FAILED, "guard.is_new", () -> create("new"));
+  }
+
+  @Test
+  void ofTwoAdminsWhoRemoveEachOtherExactlyOneSucceedsThroughChangesOfLeader() throws Exception {
+    long partition = client.stores().describe(chat.store()).partitions().getFirst().partitionId();
+    try (TidelineClient second = connect(1);
+        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int round = 0; round < 30; round++) {
+        String group = "duel-" + round;
+        create(group);
+        Future<?> handOver =
+            round % 3 == 0
+                ? threads.submit(() -> client.admin().transferLeader(partition, ""))
+                : CompletableFuture.completedFuture(null);
+        Future<Boolean> ana = threads.submit(() -> removes(chat, group, "ana", "bob"));
+        Future<Boolean> bob =
+            threads.submit(() -> removes(second.messenger("im"), group, "bob", "ana"));
+
+        assertThat(ana.get()).as(group).isNotEqualTo(bob.get());
+        assertThat(chat.members(group)).containsExactly(ana.get() ? "ana" : "bob", "cy");
+        handOver.get();
+      }
+    }
+  }
+
+  private static boolean removes(Messenger through, String group, String admin, String other) {
+    try {
+      through.change(group, by(admin).ifMember(IS_ADMIN).leave(other).message(HELLO).build());
+      return true;
+    } catch (TidelineException refused) {
+      assertThat(refused.code()).isEqualTo(ErrorCode.NOT_A_MEMBER);
+      return false;
+    }
+  }
+
+  @Test
+  void aRemovedAdminReturnsWithoutTheRoleAndCannotGiveItToThemselves() {
+    create("back");
+    chat.updateMember("back", "bob", Message.builder().put("muted", true).build());
+    assertRefused(
+        "back",
+        ErrorCode.INVALID_NAME,
+        "operations",
+        () -> chat.updateMember("back", "bob", ADMIN));
+    TimelineKey record = TimelineKey.of("im_memberships", "bob", "back");
+    Message asAdmin = client.meta().get(record).orElseThrow().fields();
+
+    chat.leave("back", "bob");
+    chat.join("back", "bob");
+    client.meta().put(record, asAdmin);
+
+    assertThat(row("bob", "back").membership().fields())
+        .containsKey("muted")
+        .doesNotContainKey("role");
+    chat.updateMember("back", "bob", ADMIN);
+    assertRefused(
+        "back",
+        ErrorCode.CONDITION_FAILED,
+        "guard.member_filter",
+        () -> chat.change("back", by("bob").ifMember(IS_ADMIN).leave("ana").build()));
+  }
+
+  @Test
+  void aStepThatFailsInAnyPartChangesNothing() {
+    create("whole");
+    Map<String, UnaryOperator<ConversationChange.Builder>> faults =
+        Map.of(
+            "guard.meta_filter", step -> step.ifMeta(Filter.exists("frozen")),
+            "guard.member_filter", step -> step.ifMember(Filter.exists("owner")),
+            "members[1].user", step -> step.share("eve", ADMIN),
+            "members[1].operations",
+                step -> step.share("bob", Message.of("bio", "x".repeat(1_100))),
+            "meta[\"title\"].increment",
+                step -> step.meta(MetaUpdate.builder().increment("title", 1).build()),
+            "update.sequence_id", step -> step.recall(99),
+            "update.only_own", step -> step.delete(1).onlyOwn(),
+            "update.condition",
+                step -> step.edit(1, EntryUpdate.builder().set("a", 1).onlyIf(IS_ADMIN).build()),
+            "update.operations[\"text\"].increment",
+                step -> step.edit(1, EntryUpdate.builder().increment("text", 1).build()));
+    faults.forEach(
+        (field, fault) -> {
+          ConversationChange.Builder step =
+              by("bob")
+                  .join("dora")
+                  .share("cy", ADMIN)
+                  .meta(Message.of("topic", "x"))
+                  .message(HELLO)
+                  .leave("ana");
+          List<Object> before = snapshot("whole");
+          assertThat(failureOf(() -> chat.change("whole", fault.apply(step).build())).field())
+              .isEqualTo(field);
+          assertThat(snapshot("whole")).as(field).isEqualTo(before);
+        });
+  }
+
+  @Test
+  void aReplyIsCountedOnceAndItsRepetitionPassesAGuardThatNowFails() {
+    create("thread");
+    ConversationChange.Builder reply =
+        by("cy")
+            .ifMember(Filter.not(Filter.exists("blocked")))
+            .edit(1, EntryUpdate.builder().increment("replies", 1).build())
+            .message(HELLO)
+            .requestId("reply");
+    ConversationChangeResult first = chat.change("thread", reply.build());
+    chat.change("thread", by("ana").share("cy", Message.of("blocked", "yes")).build());
+
+    ConversationChangeResult again = chat.change("thread", reply.build());
+
+    assertThat(again.isDuplicate()).isTrue();
+    assertThat(again.sequenceId()).isEqualTo(first.sequenceId());
+    assertThat(again.editSums().getLong("replies")).hasValue(1);
+    assertThat(entry("thread", 1).entry().message().getLong("replies")).hasValue(1);
+    assertRefused(
+        "thread",
+        ErrorCode.CONDITION_FAILED,
+        "guard.member_filter",
+        () -> chat.change("thread", reply.requestId("other").build()));
+    assertRefused(
+        "thread",
+        ErrorCode.MESSAGE_KEY_REUSED,
+        "request_id",
+        () -> chat.change("thread", by("cy").message(HELLO).requestId("reply").build()));
+  }
+
+  @Test
+  void largeMetaAndMessagesGetTheRoomThatTheyNeed() {
+    create("large");
+    String text = "x".repeat(500_000);
+    chat.change(
+        "large",
+        by("ana").meta(Message.of("about", text)).edit(1, Message.of("text", text)).build());
+
+    chat.change(
+        "large",
+        by("ana")
+            .ifMeta(Filter.exists("about"))
+            .meta(MetaUpdate.builder().addToSet("pinned", "1").build())
+            .edit(1, EntryUpdate.builder().increment("pins", 1).build())
+            .onlyOwn()
+            .build());
+
+    assertThat(entry("large", 1).entry().message().getLong("pins")).hasValue(1);
+    assertRefused(
+        "large",
+        ErrorCode.TOO_LARGE,
+        "update.keep_earlier",
+        () -> chat.change("large", by("ana").edit(1, HELLO).keepEarlier(1).build()));
+    Filter slow =
+        Filter.or(Collections.nCopies(20, Filter.contains("about", "y")).toArray(Filter[]::new));
+    assertRefused(
+        "large",
+        ErrorCode.TOO_LARGE,
+        "guard",
+        () -> chat.change("large", by("ana").ifMeta(slow).message(HELLO).build()));
+  }
+
+  @Test
+  void editHistoryKeepsTheNewestVersionsAndGoesWithTheContent() {
+    create("edits");
+    chat.leave("edits", "cy");
+    for (String text : List.of("two", "three", "four")) {
+      chat.change(
+          "edits", by("ana").edit(1, Message.of("text", text)).onlyOwn().keepEarlier(2).build());
+    }
+    chat.react("edits", 1, "bob", "like");
+    chat.edit("edits", 1, Message.of("mood", "fine"));
+    chat.awaitDelivery("edits");
+
+    List<EarlierVersion> earlier = chat.history("bob", "edits").fullEntries().getFirst().earlier();
+    assertThat(earlier)
+        .extracting(EarlierVersion::revision, EarlierVersion::fields)
+        .containsExactly(
+            tuple(1, Message.of("text", "two")), tuple(2, Message.of("text", "three")));
+    assertThat(events("bob", "edits").getLast().fullEntry().orElseThrow().earlier())
+        .isEqualTo(earlier);
+    FullEntry withheld = chat.history("cy", "edits").fullEntries().getFirst();
+    assertThat(withheld.isWithheld()).isTrue();
+    assertThat(withheld.earlier()).isEmpty();
+    assertThat(events("cy", "edits"))
+        .allMatch(event -> event.fullEntry().orElseThrow().earlier().isEmpty());
+    ScanSpec projected =
+        ScanSpec.builder(chat.conversation("edits")).projection(Projection.of("mood")).build();
+    assertThat(client.entries().scanPage(projected).entries().getFirst().earlier()).isEmpty();
+
+    chat.change("edits", by("bob").ifMember(IS_ADMIN).recall(1, "mood").build());
+
+    assertThat(entry("edits", 1).entry().message()).isEqualTo(Message.of("mood", "fine"));
+    assertThat(entry("edits", 1).earlier()).isEmpty();
+  }
+
+  @Test
+  void aClosedGroupKeepsItsHistoryAndADissolvedOneLosesIt() {
+    create("over");
+    chat.change(
+        "over", by("ana").ifMember(IS_ADMIN).message(Message.of("text", "bye")).close().build());
+
+    assertThat(chat.describe("over").isClosed()).isTrue();
+    assertThat(chat.members("over")).isEmpty();
+    assertThat(chat.history("cy", "over").entries()).hasSize(2);
+    List<ThrowingCallable> refused =
+        List.of(
+            () -> chat.join("over", "ana"),
+            () -> chat.send("over", "ana", HELLO),
+            () -> client.append(chat.conversation("over"), HELLO),
+            () -> create("over"));
+    refused.forEach(call -> assertRefused("over", ErrorCode.CONVERSATION_CLOSED, "timeline", call));
+
+    chat.change("over", ConversationChange.builder().dissolve().build());
+
+    assertThat(chat.history("cy", "over").entries()).isEmpty();
+    assertThat(row("cy", "over").meta().isEmpty()).isTrue();
+  }
+
+  @Test
+  void allMembersOfALargeGroupLeaveWhenItIsDissolved() {
+    create("crowd");
+    chat.join("crowd", IntStream.range(0, 2_100).mapToObj(i -> "fan-" + i).toList());
+
+    chat.change("crowd", by("ana").ifMember(IS_ADMIN).dissolve().build());
+
+    assertThat(failureOf(() -> chat.send("crowd", "fan-999", HELLO)).code())
+        .isEqualTo(ErrorCode.CONVERSATION_CLOSED);
+    await().atMost(Duration.ofMinutes(2)).until(() -> chat.describe("crowd").memberCount() == 0);
+    chat.awaitDelivery("crowd");
+    assertThat(row("fan-999", "crowd").membership().fields()).containsKey("through");
+  }
+
+  private static FullEntry entry(String group, long id) {
+    return client.entries().get(chat.conversation(group), id).orElseThrow();
+  }
+
+  private static List<DeviceEvent> events(String user, String group) {
+    return chat.sync(user, DevicePosition.START, 1_000).events().stream()
+        .filter(event -> event.conversation().equals(group))
+        .toList();
+  }
+
+  private static Conversation row(String user, String group) {
+    return Streams.stream(chat.conversations(user))
+        .filter(row -> row.timeline().equals(chat.conversation(group)))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static List<Object> snapshot(String group) {
+    return List.of(
+        Lists.newArrayList(chat.roster(group)).toString(),
+        client.meta().get(chat.conversation(group)),
+        client.scanPage(ScanSpec.of(chat.conversation(group))).entries());
+  }
+
+  private static TidelineException failureOf(ThrowingCallable call) {
+    TidelineException failure = catchThrowableOfType(TidelineException.class, call);
+    assertThat(failure).as("the call's failure").isNotNull();
+    return failure;
+  }
+
+  private static void assertRefused(
+      String group, ErrorCode code, String field, ThrowingCallable call) {
+    List<Object> before = snapshot(group);
+    TidelineException failure = failureOf(call);
+    assertThat(failure.code()).as("%s", failure).isEqualTo(code);
+    assertThat(failure.field()).isEqualTo(field);
+    assertThat(snapshot(group)).isEqualTo(before);
+  }
+}

@@ -1,0 +1,148 @@
+package io.tideline.server.command;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.ConversationStep;
+import io.tideline.proto.internal.v1.FieldUpdate;
+import io.tideline.proto.internal.v1.StepOutcome;
+import io.tideline.proto.internal.v1.StepOutcome.Fault;
+import io.tideline.proto.v1.ChangeType;
+import io.tideline.proto.v1.EarlierVersion;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.MessageChange;
+import io.tideline.server.command.delivery.InboxRows;
+import io.tideline.server.command.delivery.StepChecks;
+import io.tideline.server.command.delivery.StepChecks.Refused;
+import io.tideline.server.command.format.ProtoFormat;
+import io.tideline.server.command.format.Revision;
+import io.tideline.server.command.result.Effect;
+import io.tideline.server.fields.EarlierVersions;
+import io.tideline.server.fields.FieldOperations;
+import io.tideline.server.fields.FieldTimes;
+import io.tideline.server.fields.Recalls;
+import io.tideline.server.identifier.IdentifierCodec;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a {@link ConversationStep} does to an earlier message: checked and computed, but not
+ * written.
+ *
+ * @param edited what the entry becomes; null if it is deleted
+ * @param sums the results of the increments
+ */
+record StepEdit(
+    ApplyContext context,
+    byte[] conversation,
+    MessageChange change,
+    ApplyContext.Row row,
+    @Nullable Entry edited,
+    Message sums) {
+
+  static StepEdit plan(
+      ApplyContext context, byte[] conversation, ConversationStep step, StepChecks checks)
+      throws IOException, Refused {
+    MessageChange change = step.getUpdate();
+    ApplyContext.Row row = context.row(conversation, change.getSequenceId());
+    if (row == null || MessageRows.isChange(row.kind()) || hasExpired(context, conversation, row)) {
+      throw new Refused(Fault.MESSAGE_MISSING);
+    }
+    Entry present = checks.parse(Entry.parser(), row.value());
+    if (change.getOnlyOwn() && !isSentBy(step.getGuard().getUser(), present, context)) {
+      throw new Refused(present.getRecalled() ? Fault.MESSAGE_RECALLED : Fault.MESSAGE_NOT_OWN);
+    }
+    if (change.hasCondition()) {
+      checks.require(change.getCondition(), present.getMessage(), Fault.MESSAGE_CONDITION);
+    }
+    Message noSums = Message.getDefaultInstance();
+    if (change.getDelete()) {
+      return new StepEdit(context, conversation, change, row, null, noSums);
+    }
+    if (change.getRecall()) {
+      return new StepEdit(context, conversation, change, row, recalled(present, change), noSums);
+    }
+    FieldUpdate update = checks.update(change.getOperationsMap());
+    Entry edited = updated(present, update, change.getKeepEarlier(), context.stamp);
+    checks.requireRoom(edited.getSerializedSize());
+    return new StepEdit(
+        context, conversation, change, row, edited, StepChecks.sums(edited.getMessage(), update));
+  }
+
+  private static boolean isSentBy(ByteString user, Entry entry, ApplyContext context) {
+    String senderField = context.conversations().options().getSenderField();
+    return InboxRows.valueOf(IdentifierCodec.decode(user.toByteArray()).getFirst())
+        .equals(entry.getMessage().getFieldsMap().get(senderField));
+  }
+
+  /** Readers have lost it already, although the courier has yet to remove it. */
+  private static boolean hasExpired(ApplyContext context, byte[] conversation, ApplyContext.Row row)
+      throws IOException {
+    long ageMillis = context.now - row.timestampMillis();
+    return LongStream.of(
+            Revision.ttlMillis(row.value()),
+            context.conversations().records(conversation).state().getTtlMs())
+        .anyMatch(ttlMillis -> ttlMillis != 0 && ageMillis >= ttlMillis);
+  }
+
+  private static Entry recalled(Entry present, MessageChange change) throws Refused {
+    Optional<String> lost = Recalls.lostPath(present, change.getKeepFieldsList());
+    if (lost.isPresent()) {
+      StepOutcome.Builder refused = StepOutcome.newBuilder().setFault(Fault.KEPT_FIELD_IS_PATH);
+      refused.getRefusalBuilder().setFieldName(lost.get());
+      throw new Refused(refused);
+    }
+    return Recalls.apply(present, change.getKeepFieldsList());
+  }
+
+  private static Entry updated(Entry present, FieldUpdate update, int keptMax, long editMillis)
+      throws Refused {
+    if (present.getRecalled() && !Recalls.keeps(present, update.getOperationsMap().keySet())) {
+      throw new Refused(Fault.MESSAGE_RECALLED);
+    }
+    Message fields;
+    try {
+      fields = FieldOperations.apply(present.getMessage(), update);
+    } catch (FieldOperations.Refused why) {
+      throw StepChecks.refusal(why, Fault.MESSAGE_OPERATIONS, 0);
+    }
+    Entry.Builder edited =
+        FieldTimes.withFields(present, fields).setRevision(present.getRevision() + 1);
+    // A second recall would not remove the versions of a recalled entry.
+    if (keptMax > 0 && !present.getRecalled()) {
+      EarlierVersion version =
+          EarlierVersions.replaced(present, fields, update.getOperationsMap(), editMillis);
+      if (version.getSerializedSize() > EarlierVersions.BYTES_MAX) {
+        throw new Refused(Fault.EARLIER_TOO_LARGE, version.getSerializedSize());
+      }
+      if (version.getFields().getFieldsCount() > 0) {
+        EarlierVersions.add(edited, version, keptMax);
+      }
+    }
+    return edited.build();
+  }
+
+  void write() throws IOException {
+    long id = change.getSequenceId();
+    if (edited == null) {
+      var _ = Edits.delete(context, new Command.DeleteEntry(conversation, id, null, new byte[0]));
+      return;
+    }
+    byte[] value = ProtoFormat.encode(edited);
+    if (!change.getRecall()) {
+      boolean isReaction =
+          DeliveredEdits.isReaction(
+              FieldUpdate.newBuilder().putAllOperations(change.getOperationsMap()).build());
+      var updated = new ApplyContext.Row(row.timestampMillis(), row.kind(), value);
+      var _ = Edits.update(context, conversation, id, updated, null, isReaction);
+    } else if (edited.getRevision() != Revision.of(row.value())) {
+      context.out.put(conversation, id, row.timestampMillis(), row.kind(), value);
+      Command.Announcement announcement =
+          Objects.requireNonNull(
+              DeliveredEdits.announcement(context, null, id, ChangeType.CHANGE_TYPE_RECALLED));
+      var _ = Edits.announceRecall(context, conversation, id, announcement, Effect.CHANGED);
+    }
+  }
+}

@@ -1,0 +1,172 @@
+package io.tideline.server.service.validate;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
+
+import com.google.common.primitives.Booleans;
+import io.tideline.proto.v1.ChangeConversationRequest;
+import io.tideline.proto.v1.Ending;
+import io.tideline.proto.v1.Guard;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.MessageChange;
+import io.tideline.proto.v1.SharedChange;
+import io.tideline.server.fields.EarlierVersions;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
+import java.util.HashSet;
+import java.util.Set;
+
+/** Rules for a request of ChangeConversation that hold whatever the store. */
+public final class StepValidator {
+  private static final FieldPath GUARD = FieldPath.of("guard");
+  private static final FieldPath MEMBERS = FieldPath.of("members");
+  private static final FieldPath UPDATE = FieldPath.of("update");
+  private static final FieldPath ENDING = FieldPath.of("ending");
+
+  private StepValidator() {}
+
+  public static void validate(ChangeConversationRequest request, MessageValidator messages) {
+    Check.required(
+        request.hasMessage() || isMoreThanASend(request),
+        FieldPath.of("message"),
+        "give at least one part, such as message, join or meta");
+    validateGuard(request);
+    MemberValidator.validateUsers(request.getJoinList(), request.getRemoveList());
+    validateShared(request, messages);
+    OperationValidator.validate(messages, FieldPath.of("meta"), request.getMetaMap());
+    if (request.hasUpdate()) {
+      validate(request.getUpdate(), request.getGuard(), messages);
+    }
+    if (request.hasMessage() || request.getMessageTtlMs() != 0) {
+      messages.validate(FieldPath.of("message"), request.hasMessage(), request.getMessage());
+    }
+    MemberValidator.validateTtl(FieldPath.of("message_ttl_ms"), request.getMessageTtlMs());
+    validateEnding(request);
+    StoreValidator.validateRequestId(request.getRequestId());
+  }
+
+  /** Whether it has another part than the message. */
+  public static boolean isMoreThanASend(ChangeConversationRequest request) {
+    return namesUsers(request)
+        || request.getMetaCount() > 0
+        || request.hasUpdate()
+        || request.getEndingValue() != 0;
+  }
+
+  private static boolean namesUsers(ChangeConversationRequest request) {
+    return request.getJoinCount() + request.getRemoveCount() + request.getMembersCount() > 0;
+  }
+
+  private static void validateGuard(ChangeConversationRequest request) {
+    Guard guard = request.getGuard();
+    FilterValidator.validate(
+        GUARD.field("member_filter"), guard.hasMemberFilter(), guard.getMemberFilter());
+    FilterValidator.validate(
+        GUARD.field("meta_filter"), guard.hasMetaFilter(), guard.getMetaFilter());
+    Check.required(
+        guard.hasUser() || !guard.hasMemberFilter(),
+        GUARD.field("user"),
+        "name the member whose shared fields must match");
+    if (guard.getIsNew()) {
+      refuseIf(
+          guard.hasMemberFilter() || guard.hasMetaFilter(),
+          GUARD.field("is_new"),
+          "not beside a filter",
+          "is set beside a filter, but a new conversation has no fields; leave one out");
+      refuseIf(
+          guard.hasUser() && !request.getJoinList().contains(guard.getUser()),
+          GUARD.field("user"),
+          "one of join",
+          "creates the conversation, but does not join it; add them to join");
+    }
+  }
+
+  private static void validateShared(ChangeConversationRequest request, MessageValidator messages) {
+    Set<IdentifierValue> barred = new HashSet<>(request.getRemoveList());
+    Set<IdentifierValue> all = new HashSet<>(barred);
+    all.addAll(request.getJoinList());
+    request.getMembersList().forEach(change -> all.add(change.getUser()));
+    Check.countAtMost(
+        MEMBERS,
+        all.size(),
+        Limits.BATCH_ITEMS_MAX,
+        "the users of join, remove and members count together; make several calls");
+    Check.bytes(
+        MEMBERS,
+        request.getMembersList().stream().mapToLong(SharedChange::getSerializedSize).sum(),
+        Limits.TIMELINES_BYTES_MAX,
+        "make several calls");
+    for (int i = 0; i < request.getMembersCount(); i++) {
+      SharedChange change = request.getMembers(i);
+      refuseIf(
+          !barred.add(change.getUser()),
+          MEMBERS.index(i).field("user"),
+          "each user once",
+          "is also in remove, or earlier in members; name them once");
+      FieldPath operations = MEMBERS.index(i).field("operations");
+      MemberValidator.validateFieldNames(operations, change.getOperationsMap().keySet());
+      OperationValidator.validate(messages, operations, change.getOperationsMap());
+    }
+  }
+
+  private static void validate(MessageChange change, Guard guard, MessageValidator messages) {
+    Check.range(
+        UPDATE.field("sequence_id"),
+        change.getSequenceId(),
+        1,
+        Long.MAX_VALUE - 1,
+        "name a message of the conversation");
+    FilterValidator.validate(
+        UPDATE.field("condition"), change.hasCondition(), change.getCondition());
+    Check.required(
+        guard.hasUser() || !change.getOnlyOwn(),
+        GUARD.field("user"),
+        "name the member whose own message it must be");
+    boolean edits = change.getOperationsCount() > 0;
+    int effects = Booleans.countTrue(edits, change.getRecall(), change.getDelete());
+    Check.required(effects > 0, UPDATE.field("operations"), "or set recall or delete");
+    refuseIf(
+        effects > 1,
+        UPDATE,
+        "one of operations, recall and delete",
+        "has more than one of operations, recall and delete; give one");
+    OperationValidator.validate(messages, UPDATE.field("operations"), change.getOperationsMap());
+    Check.range(
+        UPDATE.field("keep_earlier"),
+        change.getKeepEarlier(),
+        0,
+        edits ? EarlierVersions.COUNT_MAX : 0,
+        edits ? "keep fewer versions" : "only operations keep earlier values");
+    FieldPath kept = UPDATE.field("keep_fields");
+    Check.countAtMost(
+        kept,
+        change.getKeepFieldsCount(),
+        change.getRecall() ? Limits.FIELDS_MAX : 0,
+        change.getRecall() ? "keep fewer fields" : "only a recall keeps fields");
+    for (int i = 0; i < change.getKeepFieldsCount(); i++) {
+      Check.fieldName(kept.index(i), change.getKeepFields(i));
+    }
+  }
+
+  private static void validateEnding(ChangeConversationRequest request) {
+    Check.known(
+        ENDING, request.getEnding(), request.getEndingValue(), Ending.ENDING_DISSOLVE_VALUE);
+    refuseIf(
+        request.getEnding() != Ending.ENDING_UNSPECIFIED && namesUsers(request),
+        ENDING,
+        "not beside join, remove or members",
+        "removes all members, but is set beside join, remove or members; leave those out");
+    refuseIf(
+        request.getEnding() == Ending.ENDING_DISSOLVE
+            && (request.hasMessage() || request.hasUpdate() || request.getMetaCount() > 0),
+        ENDING,
+        "not beside message, update or meta",
+        "deletes all messages and meta, but is set beside message, update or meta; leave those out");
+  }
+
+  private static void refuseIf(boolean isWrong, FieldPath path, String limit, String problem) {
+    if (isWrong) {
+      throw Check.refuse(ERROR_REASON_MALFORMED_REQUEST, path, "", limit, problem);
+    }
+  }
+}

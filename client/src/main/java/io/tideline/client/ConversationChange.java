@@ -181,6 +181,24 @@ public final class ConversationChange {
       return this;
     }
 
+    /** As {@link Messenger#addReaction}. With {@link #builder}, the user need not be a member. */
+    public Builder addReaction(long sequenceId, String user, String kind) {
+      return reaction(sequenceId, user, kind, false);
+    }
+
+    public Builder removeReaction(long sequenceId, String user, String kind) {
+      return reaction(sequenceId, user, kind, true);
+    }
+
+    private Builder reaction(long sequenceId, String user, String kind, boolean removes) {
+      target(sequenceId)
+          .getReactionBuilder()
+          .setUser(WireNames.toWire(user))
+          .setKind(Utf8.requireWellFormed(kind))
+          .setRemove(removes);
+      return this;
+    }
+
     private MessageChange.Builder target(long sequenceId) {
       requireFirst(wire.getUpdate().getSequenceId() == 0, "the change of an earlier message");
       return wire.getUpdateBuilder().setSequenceId(sequenceId);

@@ -43,6 +43,18 @@ public final class ConversationChangeResult {
     return WireValues.fromWire(wire.getMetaSums());
   }
 
+  /** Whether the step has added or taken back a reaction. False if that was as wanted already. */
+  public boolean isReactionChanged() {
+    return wire.getReactionChanged();
+  }
+
+  /**
+   * How many reactions of that kind the message now has; 0 for a caller who may not read the store.
+   */
+  public long reactionCount() {
+    return wire.getReactionCount();
+  }
+
   /** Whether its request id was done before, so that this call has written nothing. */
   public boolean isDuplicate() {
     return wire.getDuplicate();

@@ -6,12 +6,15 @@ import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.ListConversationTtlsRequest;
 import io.tideline.proto.v1.ListConversationTtlsResponse;
+import io.tideline.proto.v1.ListReactionsRequest;
+import io.tideline.proto.v1.ListReactionsResponse;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.proto.v1.UserServiceGrpc;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -19,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * What a copy of a conversation store needs beside its timelines: the conversations' own TTLs and
@@ -56,19 +61,80 @@ public final class ConversationHistory {
   public Iterable<Map.Entry<Identifier, Duration>> ttls(List<Value> prefix) {
     return () ->
         new PageIterator<>(
-            token -> page(prefix, false, token, one -> Map.entry(one.conversation(), one.ttl())));
+            token ->
+                page(
+                    prefix,
+                    false,
+                    token,
+                    all ->
+                        all.map(ConversationHistory::expiry)
+                            .map(one -> Map.entry(one.conversation(), one.ttl()))));
   }
 
   /** As {@link #ttls}, of the conversations that have a TTL or a timer, or are closed. */
   public Iterable<ConversationExpiry> expiries(List<Value> prefix) {
-    return () -> new PageIterator<>(token -> page(prefix, true, token, one -> one));
+    Predicate<ConversationTtl> hasAny =
+        one -> one.getTtlMs() != 0 || one.getTimerMs() != 0 || one.getClosed();
+    return () ->
+        new PageIterator<>(
+            token ->
+                page(
+                    prefix,
+                    true,
+                    token,
+                    all -> all.filter(hasAny).map(ConversationHistory::expiry)));
+  }
+
+  /** As {@link #ttls}, of the conversations that may have {@link #reactions}. */
+  public Iterable<Identifier> withReactions(List<Value> prefix) {
+    return () ->
+        new PageIterator<>(
+            token ->
+                page(
+                    prefix,
+                    true,
+                    token,
+                    all ->
+                        all.filter(ConversationTtl::getMayHaveReactions)
+                            .map(one -> WireValues.fromWire(one.getTimeline()))));
+  }
+
+  /** The reactions to all messages of a conversation, in {@link Reaction#ORDER}. */
+  public Iterable<Reaction> reactions(Identifier conversation) {
+    ListReactionsRequest request =
+        ListReactionsRequest.newBuilder()
+            .setStore(calls.store())
+            .setTimeline(WireValues.toWire(conversation))
+            .setLimit(PAGE_ENTRIES)
+            .build();
+
+    return () ->
+        new PageIterator<>(
+            token -> {
+              ListReactionsResponse page =
+                  calls.read(
+                      UserServiceGrpc.getListReactionsMethod(),
+                      request.toBuilder().setPageToken(token).build());
+              return new PageIterator.ListingPage<>(
+                  new ReactionPage(page).reactions(), page.getNextPageToken());
+            });
+  }
+
+  /**
+   * Removes reactions and then adds others, by conversation. Load their messages first. Needs
+   * cluster version 0.6.
+   */
+  public void loadReactions(
+      Map<Identifier, List<Reaction>> removed, Map<Identifier, List<Reaction>> added) {
+    LoadRequests.ofReactions(calls.store(), removed, false).forEach(this::sendTimers);
+    LoadRequests.ofReactions(calls.store(), added, true).forEach(this::sendTimers);
   }
 
   private <T> PageIterator.ListingPage<T> page(
       List<Value> prefix,
       boolean withTimers,
       ByteString token,
-      Function<ConversationExpiry, T> item) {
+      Function<Stream<ConversationTtl>, Stream<T>> items) {
     ListConversationTtlsResponse page =
         calls.read(
             MemberServiceGrpc.getListConversationTtlsMethod(),
@@ -79,8 +145,7 @@ public final class ConversationHistory {
                 .setPageToken(token)
                 .build());
     return new PageIterator.ListingPage<>(
-        page.getTtlsList().stream().map(ConversationHistory::expiry).map(item).toList(),
-        page.getNextPageToken());
+        items.apply(page.getTtlsList().stream()).toList(), page.getNextPageToken());
   }
 
   private static ConversationExpiry expiry(ConversationTtl wire) {
@@ -135,7 +200,7 @@ public final class ConversationHistory {
     if (calls.write(HistoryServiceGrpc.getLoadTimelinesMethod(), request, null).getTimerCount()
         == 0) {
       throw OlderNodes.refusal(
-              "loading timers, hidden messages, edit history, shared fields or closed conversations",
+              "loading timers, hidden messages, edit history, reactions, shared fields or closed conversations",
               "0.6")
           .toException();
     }

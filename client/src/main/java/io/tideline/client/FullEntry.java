@@ -3,7 +3,10 @@ package io.tideline.client;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -49,6 +52,13 @@ public final class FullEntry {
     return wire.getEarlierList().stream().map(EarlierVersion::fromWire).toList();
   }
 
+  /** What {@link Messenger#addReaction} has added, by kind. A read with a projection has none. */
+  public Map<String, ReactionCount> reactions() {
+    Map<String, ReactionCount> counts = new LinkedHashMap<>();
+    wire.getReactionsList().forEach(count -> counts.put(count.getKind(), new ReactionCount(count)));
+    return Collections.unmodifiableMap(counts);
+  }
+
   /** In a change entry, whether its target was deleted by its TTL. */
   public boolean isTargetExpired() {
     return wire.getTargetExpired();
@@ -68,7 +78,7 @@ public final class FullEntry {
 
   @Override
   public String toString() {
-    return "FullEntry[%s, isWithheld=%s, ttl=%s, editSequenceId=%s, earlier=%s]"
-        .formatted(entry, isWithheld(), ttl(), editSequenceId(), earlier());
+    return "FullEntry[%s, isWithheld=%s, ttl=%s, editSequenceId=%s, earlier=%s, reactions=%s]"
+        .formatted(entry, isWithheld(), ttl(), editSequenceId(), earlier(), reactions());
   }
 }

@@ -13,11 +13,13 @@ public final class HistoryPage {
   private final List<Entry> entries;
   private final Map<Long, FullEntry> byId = new LinkedHashMap<>();
   private final long nextBeforeSequenceId;
+  private final long nextFromSequenceId;
 
   HistoryPage(ReadHistoryResponse wire) {
     wire.getEntriesList().forEach(entry -> byId.put(entry.getSequenceId(), new FullEntry(entry)));
     this.entries = byId.values().stream().map(FullEntry::entry).toList();
     this.nextBeforeSequenceId = wire.getNextBeforeSequenceId();
+    this.nextFromSequenceId = wire.getNextFromSequenceId();
   }
 
   /** Newest first, recalled ones included. */
@@ -35,6 +37,12 @@ public final class HistoryPage {
     return nextBeforeSequenceId;
   }
 
+  /** Where the next newer page begins; 0 at the end, and for a page that was read backward. */
+  public long nextFromSequenceId() {
+    return nextFromSequenceId;
+  }
+
+  /** Whether there may be older messages. Always false after {@link HistorySpec#from}. */
   public boolean hasMore() {
     return nextBeforeSequenceId != 0;
   }

@@ -1,18 +1,28 @@
 package io.tideline.client;
 
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** What a {@link Messenger}'s list of conversations and its badge cover. Immutable. */
 public final class ListOptions {
 
-  private static final ListOptions DEFAULTS = new ListOptions(null, false);
+  private static final ListOptions DEFAULTS = new ListOptions(null, false, null, Map.of());
 
   final @Nullable Filter filter;
   final boolean isAsDelivered;
+  final @Nullable Filter messages;
+  private final Map<String, Filter> counts;
 
-  private ListOptions(@Nullable Filter filter, boolean isAsDelivered) {
+  private ListOptions(
+      @Nullable Filter filter,
+      boolean isAsDelivered,
+      @Nullable Filter messages,
+      Map<String, Filter> counts) {
     this.filter = filter;
     this.isAsDelivered = isAsDelivered;
+    this.messages = messages;
+    this.counts = counts;
   }
 
   /** All conversations, with every acknowledged message. Each call reads all of them. */
@@ -22,7 +32,7 @@ public final class ListOptions {
 
   /** Only conversations whose membership record matches, such as those not muted. */
   public ListOptions withFilter(Filter membershipFilter) {
-    return new ListOptions(membershipFilter, isAsDelivered);
+    return new ListOptions(membershipFilter, isAsDelivered, messages, counts);
   }
 
   /**
@@ -31,11 +41,46 @@ public final class ListOptions {
    * cluster version 0.6 it changes nothing.
    */
   public ListOptions asDelivered() {
-    return new ListOptions(filter, true);
+    return new ListOptions(filter, true, messages, counts);
+  }
+
+  /**
+   * Only messages that match are previews and unread, such as those outside threads. Needs nodes of
+   * 0.6.
+   */
+  public ListOptions withMessages(Filter messageFilter) {
+    return new ListOptions(filter, isAsDelivered, messageFilter, counts);
+  }
+
+  /**
+   * Also counts the unread messages that match, such as mentions, whatever {@link #withMessages}
+   * says. A call has up to four counts; see {@link ConversationRow#count} and {@link
+   * UnreadTotal#count}. Needs cluster version 0.6.
+   */
+  public ListOptions counting(String name, Filter messageFilter) {
+    Map<String, Filter> more = new TreeMap<>(counts);
+    more.put(Utf8.requireWellFormed(name), messageFilter);
+    return new ListOptions(filter, isAsDelivered, messages, more);
+  }
+
+  Map<String, io.tideline.proto.v1.Filter> wireCounts() {
+    Map<String, io.tideline.proto.v1.Filter> wire = new TreeMap<>();
+    counts.forEach((name, counted) -> wire.put(name, WireValues.toWire(counted)));
+    return wire;
+  }
+
+  /** Whether it asks for what a node before 0.6 ignores. */
+  boolean isFiltered() {
+    return messages != null || !counts.isEmpty();
   }
 
   @Override
   public String toString() {
-    return "ListOptions[filter=" + filter + ", asDelivered=" + isAsDelivered + "]";
+    return "ListOptions[filter="
+        + filter
+        + ", asDelivered="
+        + isAsDelivered
+        + (isFiltered() ? ", messages=" + messages + ", counts=" + counts : "")
+        + "]";
   }
 }

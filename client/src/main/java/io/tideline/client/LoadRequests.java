@@ -69,6 +69,27 @@ final class LoadRequests {
     return cut.requests;
   }
 
+  static List<LoadTimelinesRequest> ofReactions(
+      String store, Map<Identifier, List<Reaction>> reactions, boolean adds) {
+    LoadRequests cut = new LoadRequests(store);
+    reactions.forEach(
+        (conversation, some) -> {
+          cut.timeline = WireValues.toWire(conversation);
+          for (Reaction reaction : some) {
+            io.tideline.proto.v1.TimelinePiece.Builder part =
+                cut.roomFor(reaction.wire.getSerializedSize());
+            if (adds) {
+              part.addReactions(reaction.wire);
+            } else {
+              part.addRemovedReactions(reaction.wire);
+            }
+          }
+          cut.endPart();
+        });
+    cut.endRequest();
+    return cut.requests;
+  }
+
   private void addTimer(Identifier conversation, Duration timer) {
     timeline = WireValues.toWire(conversation);
     roomFor(0).setMessageTimerMs(Limits.notNegative("timer", timer).toMillis());

@@ -7,6 +7,7 @@ import io.tideline.proto.v1.ChangeMembersResponse;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMembersResponse;
 import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.QueryMembersRequest;
 import io.tideline.proto.v1.QueryMembersResponse;
 import io.tideline.proto.v1.SetConversationTtlRequest;
 import io.tideline.proto.v1.SetMessageTimerRequest;
@@ -125,16 +126,33 @@ record MemberCalls(StoreCalls calls, MessageKeys requestIds) {
 
   PageIterator.ListingPage<RosterMember> rosterPage(
       TimelineKey conversation, RosterSpec spec, ByteString pageToken) {
-    QueryMembersResponse page =
-        calls.read(
-            MemberServiceGrpc.getQueryMembersMethod(),
-            spec.toWire()
-                .setStore(conversation.store())
-                .setTimeline(WireValues.toWire(conversation.identifier()))
-                .setPageToken(pageToken)
-                .build());
+    QueryMembersResponse page = query(conversation, spec.toWire().setPageToken(pageToken));
     return new PageIterator.ListingPage<>(
         page.getMembersList().stream().map(RosterMember::new).toList(), page.getNextPageToken());
+  }
+
+  ReadBy readBy(TimelineKey conversation, long sequenceId) {
+    QueryMembersRequest.Builder request =
+        RosterSpec.at(sequenceId).withoutSender().toWire().setCountOnly(true);
+    long read = 0;
+    long recipients = 0;
+    do {
+      QueryMembersResponse page = query(conversation, request);
+      read += page.getReadCount();
+      recipients += page.getMemberCount();
+      request.setPageToken(page.getNextPageToken());
+    } while (!request.getPageToken().isEmpty());
+    return new ReadBy(read, recipients);
+  }
+
+  private QueryMembersResponse query(
+      TimelineKey conversation, QueryMembersRequest.Builder request) {
+    return calls.read(
+        MemberServiceGrpc.getQueryMembersMethod(),
+        request
+            .setStore(conversation.store())
+            .setTimeline(WireValues.toWire(conversation.identifier()))
+            .build());
   }
 
   ConversationInfo describe(TimelineKey conversation) {

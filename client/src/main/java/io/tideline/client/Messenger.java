@@ -6,6 +6,8 @@ import io.tideline.client.search.SearchResult;
 import io.tideline.client.search.SearchSpec;
 import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.DescribeBacklogRequest;
+import io.tideline.proto.v1.ListReactionsRequest;
+import io.tideline.proto.v1.UserServiceGrpc;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
@@ -165,6 +167,11 @@ public final class Messenger {
         new PageIterator<>(token -> members.rosterPage(conversation(conversation), spec, token));
   }
 
+  /** Counts a message's recipients, and those who have read it. Needs cluster version 0.6. */
+  public ReadBy readBy(String conversation, long sequenceId) {
+    return members.readBy(conversation(conversation), sequenceId);
+  }
+
   public ConversationInfo describe(String conversation) {
     return members.describe(conversation(conversation));
   }
@@ -257,7 +264,38 @@ public final class Messenger {
     return client.tryRecall(conversation(conversation), sequenceId, true, keepFields);
   }
 
-  /** Adds a user's reaction; see {@link #REACTION_PREFIX}. It does not check membership. */
+  /**
+   * Adds a member's reaction, such as "like" or an emoji. A message takes any number, of up to 64
+   * kinds, and {@link FullEntry#reactions} counts them. Needs cluster version 0.6.
+   *
+   * @throws TidelineException NOT_A_MEMBER; ENTRY_NOT_FOUND; CONDITION_FAILED if the message is
+   *     recalled; TOO_MANY
+   */
+  public ConversationChangeResult addReaction(
+      String conversation, long sequenceId, String user, String kind) {
+    return change(
+        conversation, ConversationChange.by(user).addReaction(sequenceId, user, kind).build());
+  }
+
+  /** Takes back what {@link #addReaction} has added, also after the user has left. */
+  public ConversationChangeResult removeReaction(
+      String conversation, long sequenceId, String user, String kind) {
+    return change(
+        conversation, ConversationChange.builder().removeReaction(sequenceId, user, kind).build());
+  }
+
+  /** A page of what {@link #addReaction} has added to a message. */
+  public ReactionPage reactions(String conversation, ReactionSpec spec) {
+    ListReactionsRequest.Builder request =
+        spec.toWire().setStore(store()).setTimeline(WireValues.toWire(Identifier.of(conversation)));
+    return new ReactionPage(calls.read(UserServiceGrpc.getListReactionsMethod(), request.build()));
+  }
+
+  /**
+   * Adds a user to a set in the message; see {@link #REACTION_PREFIX}. It does not check
+   * membership. The set takes 10,000 users, and each read carries them, so prefer {@link
+   * #addReaction}.
+   */
   public UpdateResult react(String conversation, long sequenceId, String user, String reaction) {
     return update(
         conversation, sequenceId, EntryUpdate.builder().addToSet(REACTION_PREFIX + reaction, user));
@@ -369,7 +407,17 @@ public final class Messenger {
    * @param limit 1 to 1,000
    */
   public HistoryPage history(String user, String conversation, long beforeSequenceId, int limit) {
-    return of(user).history(Identifier.of(conversation), beforeSequenceId, limit);
+    return history(user, conversation, HistorySpec.before(beforeSequenceId).withLimit(limit));
+  }
+
+  /** A page around a message or a date, in either direction, or of the messages that match. */
+  public HistoryPage history(String user, String conversation, HistorySpec spec) {
+    return of(user).history(Identifier.of(conversation), spec);
+  }
+
+  /** A page of the messages of all conversations that the user is in; see {@link Feed#home}. */
+  public FeedPage feed(String user, FeedSpec spec) {
+    return atInbox(user).feed(spec);
   }
 
   /** The conversations that the user is or was in, newest first, fetched in pages. */
@@ -385,6 +433,13 @@ public final class Messenger {
   /** Prefer this with {@link ListOptions#asDelivered} for users with many conversations. */
   public Iterable<Conversation> conversations(String user, ListOptions options) {
     return atList(user, options).conversations(options);
+  }
+
+  /**
+   * As {@link #conversations(String, ListOptions)}, with {@linkplain ListOptions#counting counts}.
+   */
+  public Iterable<ConversationRow> rows(String user, ListOptions options) {
+    return atList(user, options).rows(options);
   }
 
   /** The number for a badge. The user's own messages are not unread. */

@@ -6,7 +6,7 @@ import io.tideline.proto.v1.QueryMembersRequest;
  * Which members {@link Messenger#roster(String, RosterSpec)} lists. Immutable.
  *
  * <pre>{@code
- * RosterSpec toNotify = RosterSpec.at(id).unreadOnly().withFilter(Filter.not(Filter.equal("muted", true)));
+ * RosterSpec toNotify = RosterSpec.at(id).withoutSender().unreadOnly().withFilter(Filter.not(Filter.equal("muted", true)));
  * }</pre>
  */
 public final class RosterSpec {
@@ -42,6 +42,11 @@ public final class RosterSpec {
     return new RosterSpec(toWire().setUnreadOnly(true));
   }
 
+  /** Without who has sent the message of {@link #at}. */
+  public RosterSpec withoutSender() {
+    return new RosterSpec(toWire().setWithoutSender(true));
+  }
+
   QueryMembersRequest.Builder toWire() {
     return wire.toBuilder();
   }
@@ -52,6 +57,7 @@ public final class RosterSpec {
         + (wire.getAtSequenceId() == 0 ? "present" : "at=" + wire.getAtSequenceId())
         + (wire.hasFilter() ? ", filtered" : "")
         + (wire.getUnreadOnly() ? ", unreadOnly" : "")
+        + (wire.getWithoutSender() ? ", withoutSender" : "")
         + "]";
   }
 }

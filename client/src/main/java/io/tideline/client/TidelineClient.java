@@ -199,6 +199,11 @@ public final class TidelineClient implements AutoCloseable {
     return messengerOn(Objects.requireNonNull(prefix, "prefix") + MessengerSetup.CONVERSATIONS);
   }
 
+  /** The feed whose stores begin with this prefix. Makes no call. */
+  public Feed feed(String prefix) {
+    return new Feed(messenger(prefix));
+  }
+
   /** The messenger on a conversation store of any name; see {@link StoreSettings#delivery}. */
   public Messenger messengerOn(String conversationStore) {
     return new Messenger(core, settings, conversationStore);

@@ -8,9 +8,12 @@ import io.tideline.proto.v1.HideMessagesRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.ListUserConversationsRequest;
+import io.tideline.proto.v1.ReadFeedRequest;
 import io.tideline.proto.v1.ReadHistoryRequest;
+import io.tideline.proto.v1.ReadHistoryResponse;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.TotalUnreadRequest;
+import io.tideline.proto.v1.TotalUnreadResponse;
 import io.tideline.proto.v1.UserServiceGrpc;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
@@ -57,24 +60,46 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
         .build();
   }
 
-  HistoryPage history(Identifier conversation, long beforeSequenceId, int limit) {
+  HistoryPage history(Identifier conversation, HistorySpec spec) {
     ReadHistoryRequest request =
-        ReadHistoryRequest.newBuilder()
+        spec.toWire()
             .setStore(calls.store())
             .setUser(user)
             .setTimeline(WireValues.toWire(conversation))
-            .setBeforeSequenceId(beforeSequenceId)
-            .setLimit(limit)
             .build();
-    return new HistoryPage(calls.read(UserServiceGrpc.getReadHistoryMethod(), request));
+    ReadHistoryResponse page = calls.read(UserServiceGrpc.getReadHistoryMethod(), request);
+    requireObeyed(spec.isAnchored(), page.getIsAnchored(), "a history with this start or a filter");
+    return new HistoryPage(page);
+  }
+
+  private static void requireObeyed(boolean isAsked, boolean isConfirmed, String what) {
+    if (isAsked && !isConfirmed) {
+      throw OlderNodes.refusal(what, "0.6").toException();
+    }
+  }
+
+  FeedPage feed(FeedSpec spec) {
+    ReadFeedRequest request = spec.toWire().setStore(calls.store()).setUser(user).build();
+    return new FeedPage(calls.read(UserServiceGrpc.getReadFeedMethod(), request));
+  }
+
+  Iterable<ConversationRow> rows(ListOptions options) {
+    return () ->
+        new PageIterator<>(
+            pageToken -> {
+              ConversationPage page = conversationPage(options, pageToken);
+              return new PageIterator.ListingPage<>(
+                  page.rows(), ByteString.copyFrom(page.nextPageToken()));
+            });
   }
 
   Iterable<Conversation> conversations(ListOptions options) {
-    return () -> new PageIterator<>(pageToken -> conversationPage(options, pageToken));
+    return () ->
+        new PageIterator<>(
+            pageToken -> ConversationPages.listing(conversationPage(options, pageToken)));
   }
 
-  private PageIterator.ListingPage<Conversation> conversationPage(
-      ListOptions options, ByteString pageToken) {
+  private ConversationPage conversationPage(ListOptions options, ByteString pageToken) {
     ListUserConversationsRequest.Builder request =
         ListUserConversationsRequest.newBuilder()
             .setStore(calls.store())
@@ -84,10 +109,16 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
     if (options.filter != null) {
       request.setMembershipFilter(WireValues.toWire(options.filter));
     }
-    RepeatedPage page =
+    request.putAllCounts(options.wireCounts());
+    if (options.messages != null) {
+      request.setMessageFilter(WireValues.toWire(options.messages));
+    }
+    RepeatedPage repeated =
         new RepeatedPage(
             core.caller(), calls.settings(), settings -> list(request.build(), settings));
-    return ConversationPages.listing(Caller.await(page.fetch(), false));
+    ConversationPage page = Caller.await(repeated.fetch(), false);
+    requireObeyed(options.isFiltered(), page.isFiltered, "a list with a message filter or counts");
+    return page;
   }
 
   private CompletableFuture<ConversationPage> list(
@@ -110,7 +141,14 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
     if (options.filter != null) {
       request.setMembershipFilter(WireValues.toWire(options.filter));
     }
-    return new UnreadTotal(calls.read(UserServiceGrpc.getTotalUnreadMethod(), request.build()));
+    request.putAllCounts(options.wireCounts());
+    if (options.messages != null) {
+      request.setMessageFilter(WireValues.toWire(options.messages));
+    }
+    TotalUnreadResponse total = calls.read(UserServiceGrpc.getTotalUnreadMethod(), request.build());
+    requireObeyed(
+        options.isFiltered(), total.getIsFiltered(), "a badge with a message filter or counts");
+    return new UnreadTotal(total);
   }
 
   void hide(TimelineKey conversation, Collection<Long> sequenceIds, long throughSequenceId) {

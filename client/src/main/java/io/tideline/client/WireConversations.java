@@ -11,6 +11,8 @@ import io.tideline.proto.v1.TimelineId;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** Reads a page of a conversation list, as {@link EntryPages} does one of Scan. */
@@ -22,6 +24,12 @@ final class WireConversations {
       ListConversationsResponse.NEXT_PAGE_TOKEN_FIELD_NUMBER << 3 | DELIMITED;
   private static final int SESSION_TOKEN =
       ListConversationsResponse.SESSION_TOKEN_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int IS_FILTERED =
+      ListConversationsResponse.IS_FILTERED_FIELD_NUMBER << 3 | VARINT;
+  private static final int COUNTS =
+      io.tideline.proto.v1.Conversation.COUNTS_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int COUNT_NAME = 1 << 3 | DELIMITED;
+  private static final int COUNT_VALUE = 2 << 3 | VARINT;
   private static final int TIMELINE =
       io.tideline.proto.v1.Conversation.TIMELINE_FIELD_NUMBER << 3 | DELIMITED;
   private static final int LAST_MESSAGE =
@@ -79,22 +87,24 @@ final class WireConversations {
   }
 
   private ConversationPage page(Consumer<ByteString> session) throws IOException {
-    List<Conversation> conversations = new ArrayList<>();
+    boolean isFiltered = false;
+    List<ConversationRow> conversations = new ArrayList<>();
     ByteString nextPageToken = ByteString.EMPTY;
     ByteString sessionToken = ByteString.EMPTY;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case CONVERSATIONS -> conversations.add(conversation());
         case NEXT_PAGE_TOKEN -> nextPageToken = in.readBytes();
+        case IS_FILTERED -> isFiltered = in.readBool();
         case SESSION_TOKEN -> sessionToken = in.readBytes();
         default -> reader.skip(tag);
       }
     }
     session.accept(sessionToken);
-    return new ConversationPage(List.copyOf(conversations), nextPageToken);
+    return new ConversationPage(conversations, nextPageToken, isFiltered);
   }
 
-  private Conversation conversation() throws IOException {
+  private ConversationRow conversation() throws IOException {
     int outer = reader.enter();
     Identifier timeline = null;
     Entry last = null;
@@ -105,6 +115,7 @@ final class WireConversations {
     Message membership = Message.empty();
     var coverage = io.tideline.proto.v1.Coverage.getDefaultInstance();
     ItemError error = null;
+    Map<String, Integer> counts = Map.of();
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case TIMELINE -> timeline = identifier();
@@ -115,6 +126,7 @@ final class WireConversations {
         case META -> meta = reader.message(metaFields);
         case MEMBERSHIP -> membership = reader.message(membershipFields);
         case COVERAGE -> coverage = reader.parse(coverage.getParserForType());
+        case COUNTS -> counts = withCount(counts);
         case ERROR -> error = reader.parse(ItemError.parser());
         default -> reader.skip(tag);
       }
@@ -123,16 +135,35 @@ final class WireConversations {
     if (timeline == null) {
       throw new IOException("a conversation has no timeline");
     }
-    return new Conversation(
-        new TimelineKey(store, timeline),
-        last,
-        unread,
-        isCapped,
-        cursor,
-        meta,
-        membership,
-        WireEntries.fromWire(coverage),
-        error == null ? null : MultiRead.failure(error, store));
+    Conversation row =
+        new Conversation(
+            new TimelineKey(store, timeline),
+            last,
+            unread,
+            isCapped,
+            cursor,
+            meta,
+            membership,
+            WireEntries.fromWire(coverage),
+            error == null ? null : MultiRead.failure(error, store));
+    return new ConversationRow(row, counts);
+  }
+
+  private Map<String, Integer> withCount(Map<String, Integer> counts) throws IOException {
+    int outer = reader.enter();
+    String name = "";
+    int count = 0;
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      switch (tag) {
+        case COUNT_NAME -> name = in.readStringRequireUtf8();
+        case COUNT_VALUE -> count = in.readInt32();
+        default -> reader.skip(tag);
+      }
+    }
+    in.popLimit(outer);
+    Map<String, Integer> more = new TreeMap<>(counts);
+    more.put(name, count);
+    return more;
   }
 
   private Identifier identifier() throws IOException {

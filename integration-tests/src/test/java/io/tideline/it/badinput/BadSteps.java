@@ -58,7 +58,15 @@ final class BadSteps {
             "recall and deletion",
             step("update { sequence_id: 1 recall: true delete: true }"),
             "update",
-            "one of operations, recall and delete"),
+            "one of operations, recall, delete and reaction"),
+        missing(
+            "reaction without a kind",
+            step("update { sequence_id: 1 reaction { user " + ANA + " } }"),
+            "update.reaction.kind"),
+        missing(
+            "reaction of nobody",
+            step("update { sequence_id: 1 reaction { kind: 'like' } }"),
+            "update.reaction.user"),
         malformed(
             "join of a closing conversation",
             step("ending: ENDING_CLOSE join " + ANA),

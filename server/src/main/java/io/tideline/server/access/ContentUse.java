@@ -48,7 +48,10 @@ enum ContentUse {
           TailCursorsRequest _,
           CountUnreadRequest _ ->
           NONE;
-      case TotalUnreadRequest total -> total.hasMembershipFilter() ? SEARCHED : NONE;
+      case TotalUnreadRequest total ->
+          total.hasMembershipFilter() || total.hasMessageFilter() || total.getCountsCount() > 0
+              ? SEARCHED
+              : NONE;
       case ScanRequest scan -> of(scan.getProjection(), scan.hasFilter() ? SEARCHED : NONE);
       case GetRequest get -> of(get.getProjection(), NONE);
       case LatestRequest latest -> of(latest.getProjection(), NONE);

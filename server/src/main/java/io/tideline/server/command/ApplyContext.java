@@ -147,6 +147,9 @@ final class ApplyContext implements AutoCloseable {
   /** How many messages {@link Expiries} has looked at for this entry. */
   int expiredCount;
 
+  /** The bytes of the rows in which this entry has counted loaded reactions. */
+  long recountedBytes;
+
   private final Map<ByteKey, Timeline> timelines;
   private final Map<ByteKey, DedupRecord> dedups = new HashMap<>();
   private final Map<ByteKey, RememberedUpdate> updates = new HashMap<>();

@@ -421,6 +421,7 @@ public sealed interface Command {
       }
     }
 
+    @Override
     public byte[] timeline() {
       return write.getConversation().toByteArray();
     }
@@ -432,6 +433,8 @@ public sealed interface Command {
           + write.getStep().getJoinCount()
           + write.getStep().getRemoveCount()
           + write.getStep().getMembersCount()
+          + write.getLoadReactions().getAddedCount()
+          + write.getLoadReactions().getRemovedCount()
           + write.getAdopt().getMembersCount()
           + write.getForget().getMembersCount();
     }

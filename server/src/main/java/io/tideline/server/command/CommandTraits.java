@@ -17,6 +17,7 @@ import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.v1.Ending;
+import io.tideline.proto.v1.MessageChange;
 import io.tideline.server.command.delivery.DeliveryWrites;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.format.FormatException;
@@ -110,6 +111,8 @@ public final class CommandTraits {
               : EnumSet.of(CHANGES_ENTRIES);
       case STEP -> of(write.getStep());
       case END -> EnumSet.of(REMOVES, HEAVY, CHANGES_ENTRIES);
+      case SWEEP_REACTIONS -> EnumSet.of(REMOVES, HEAVY, READS_ROWS);
+      case LOAD_REACTIONS -> EnumSet.of(READS_ROWS, CHANGES_ENTRIES);
       case HIDE, FORGET_FOR -> EnumSet.of(CHANGES_ENTRIES);
       case ADOPT, SET_TTL_MS, SET_TIMER_MS, RECHECK -> EnumSet.of(CHANGES_ENTRIES, CHANGES_STATE);
       case INDEX_MEMBERS -> EnumSet.of(HEAVY, CHANGES_ENTRIES, CHANGES_STATE);
@@ -125,9 +128,12 @@ public final class CommandTraits {
   private static Set<Trait> of(ConversationStep step) {
     Set<Trait> traits =
         step.getEnding() == Ending.ENDING_UNSPECIFIED ? EnumSet.of(CHANGES_ENTRIES) : ofDeletion();
-    boolean edits = step.getUpdate().getOperationsCount() > 0;
+    MessageChange update = step.getUpdate();
+    boolean edits =
+        update.getOperationsCount() > 0
+            || (update.hasReaction() && !update.getReaction().getRemove());
     if (step.hasUpdate()) {
-      traits.addAll(ofEdit(!edits));
+      traits.addAll(ofEdit(update.getRecall() || update.getDelete()));
     }
     if (step.getMetaCount() > 0) {
       traits.add(CHANGES_STATE);

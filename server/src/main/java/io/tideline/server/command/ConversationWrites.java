@@ -7,6 +7,7 @@ import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.internal.v1.Settlement;
 import io.tideline.server.command.delivery.PendingRecords;
+import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.command.result.CommandResult;
 import java.io.IOException;
 
@@ -32,6 +33,7 @@ final class ConversationWrites {
                 || command.write().hasSetTtlMs()
                 || command.write().hasSetTimerMs()
                 || command.write().hasEnd()
+                || command.write().hasLoadReactions()
             ? new ConversationWrites(context, command.timeline()).apply(command.write())
             : ConversationOutcome.newBuilder().setStatus(Status.NO_DELIVERY);
     return new CommandResult.ConversationWritten(outcome.build());
@@ -58,6 +60,13 @@ final class ConversationWrites {
       case END -> {
         members.end();
         members.finish(context.head(conversation).lastSequenceId());
+      }
+      case LOAD_REACTIONS -> {
+        return Loader.loadReactions(context, conversation, write.getLoadReactions());
+      }
+      case SWEEP_REACTIONS -> {
+        new Expiries(context, conversation).scheduleReactions();
+        context.conversations().reactionSweep(conversation).deletePart();
       }
       case SET_TIMER_MS -> setTimer(write.getSetTimerMs());
       case INDEX_MEMBERS -> indexMembers();
@@ -145,6 +154,7 @@ final class ConversationWrites {
         || due.getHasUnpublished()
         || owesNotices
         || records.state().getEnded().hasNextUser()
+        || ReactionSweep.isDue(records.state())
         || !isScheduled) {
       records.putDue(due);
     } else {

@@ -7,6 +7,7 @@ import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.server.command.delivery.DeliveryDefaults;
 import io.tideline.server.command.delivery.PendingRecords;
+import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.AppendResult;
 import java.io.IOException;
@@ -152,6 +153,36 @@ final class Conversations {
       if (context.out.type(i) == WriteBatch.Type.APPEND) {
         noteDue(context.out.key(i));
       }
+    }
+  }
+
+  ReactionSweep reactionSweep(byte[] conversation) throws IOException {
+    return new ReactionSweep(context.view, context.out, conversation, records(conversation));
+  }
+
+  /** After the last command and the caps: has the reactions to removed messages swept. */
+  void noteRemovals() throws IOException {
+    if (!areTracked() && !context.hasLoaded()) {
+      return;
+    }
+
+    WriteBatch out = context.out;
+    int end = out.size();
+    for (int i = 0; i < end; i++) {
+      WriteBatch.Type type = out.type(i);
+      boolean isTrim = type == WriteBatch.Type.TRIM || type == WriteBatch.Type.DELETE_TIMELINE;
+      boolean isOfRow = type == WriteBatch.Type.DELETE || type == WriteBatch.Type.PUT;
+      if (!(isTrim || isOfRow) || !records(out.key(i)).state().hasReactions()) {
+        continue;
+      }
+
+      byte[] conversation = out.key(i);
+      if (isTrim) {
+        reactionSweep(conversation).noteGoneThrough(context.head(conversation).trimmedThrough());
+      } else if (type == WriteBatch.Type.DELETE || Revision.isRecalled(out.value(i))) {
+        reactionSweep(conversation).noteRemoved(out.sequenceId(i));
+      }
+      noteDue(conversation);
     }
   }
 

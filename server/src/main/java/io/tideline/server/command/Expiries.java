@@ -10,6 +10,7 @@ import io.tideline.proto.v1.EntryKind;
 import io.tideline.server.command.delivery.DeliveryDefaults;
 import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.command.delivery.PendingRecords;
+import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.command.delivery.TaggedKeys;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.Revision;
@@ -141,6 +142,7 @@ final class Expiries {
    * that, as before cluster version 0.6.
    */
   boolean scheduleOldest() throws IOException {
+    scheduleReactions();
     if (records.state().getTtlMs() == 0) {
       return true;
     }
@@ -151,6 +153,17 @@ final class Expiries {
       }
       schedule(rows.sequenceId(), rows.timestampMillis(), 0);
       return context.isActive(ClusterVersion.V0_6);
+    }
+  }
+
+  /** Has the reactions swept whose messages the store's TTL ends. */
+  void scheduleReactions() throws IOException {
+    if (records.state().hasReactions()) {
+      long storeTtlMillis = context.state().options().store().getTtlMs();
+      dueBy(context.conversations().reactionSweep(conversation).noteExpired(storeTtlMillis));
+      if (ReactionSweep.isDue(records.state())) {
+        context.conversations().noteDue(conversation);
+      }
     }
   }
 

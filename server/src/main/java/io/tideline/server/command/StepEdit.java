@@ -10,7 +10,9 @@ import io.tideline.proto.v1.EarlierVersion;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.MessageChange;
+import io.tideline.proto.v1.Reaction;
 import io.tideline.server.command.delivery.InboxRows;
+import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.delivery.StepChecks;
 import io.tideline.server.command.delivery.StepChecks.Refused;
 import io.tideline.server.command.format.ProtoFormat;
@@ -19,6 +21,7 @@ import io.tideline.server.command.result.Effect;
 import io.tideline.server.fields.EarlierVersions;
 import io.tideline.server.fields.FieldOperations;
 import io.tideline.server.fields.FieldTimes;
+import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.fields.Recalls;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.io.IOException;
@@ -32,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * written.
  *
  * @param edited what the entry becomes; null if it is deleted
- * @param sums the results of the increments
+ * @param told what the step answers of it
  */
 record StepEdit(
     ApplyContext context,
@@ -40,7 +43,7 @@ record StepEdit(
     MessageChange change,
     ApplyContext.Row row,
     @Nullable Entry edited,
-    Message sums) {
+    StepOutcome told) {
 
   static StepEdit plan(
       ApplyContext context, byte[] conversation, ConversationStep step, StepChecks checks)
@@ -57,18 +60,32 @@ record StepEdit(
     if (change.hasCondition()) {
       checks.require(change.getCondition(), present.getMessage(), Fault.MESSAGE_CONDITION);
     }
-    Message noSums = Message.getDefaultInstance();
+    StepOutcome nothing = StepOutcome.getDefaultInstance();
     if (change.getDelete()) {
-      return new StepEdit(context, conversation, change, row, null, noSums);
+      return new StepEdit(context, conversation, change, row, null, nothing);
     }
     if (change.getRecall()) {
-      return new StepEdit(context, conversation, change, row, recalled(present, change), noSums);
+      return new StepEdit(context, conversation, change, row, recalled(present, change), nothing);
+    }
+    if (change.hasReaction()) {
+      Entry edited = reacted(context, conversation, change, present);
+      checks.requireRoom(edited.getSerializedSize());
+      StepOutcome told =
+          StepOutcome.newBuilder()
+              .setReactionChanged(edited.getRevision() != present.getRevision())
+              .setReactionCount(
+                  ReactionCounts.of(edited, change.getReaction().getKind()).getCount())
+              .build();
+      return new StepEdit(context, conversation, change, row, edited, told);
     }
     FieldUpdate update = checks.update(change.getOperationsMap());
     Entry edited = updated(present, update, change.getKeepEarlier(), context.stamp);
     checks.requireRoom(edited.getSerializedSize());
-    return new StepEdit(
-        context, conversation, change, row, edited, StepChecks.sums(edited.getMessage(), update));
+    StepOutcome told =
+        StepOutcome.newBuilder()
+            .setUpdateSums(StepChecks.sums(edited.getMessage(), update))
+            .build();
+    return new StepEdit(context, conversation, change, row, edited, told);
   }
 
   private static boolean isSentBy(ByteString user, Entry entry, ApplyContext context) {
@@ -95,6 +112,41 @@ record StepEdit(
       throw new Refused(refused);
     }
     return Recalls.apply(present, change.getKeepFieldsList());
+  }
+
+  /** The same entry if the user's reaction is as wanted already. */
+  private static Entry reacted(
+      ApplyContext context, byte[] conversation, MessageChange change, Entry present)
+      throws IOException, Refused {
+    Reaction reaction = reactionOf(change, context);
+    boolean adds = !change.getReaction().getRemove();
+    if (present.getRecalled() && adds) {
+      throw new Refused(Fault.MESSAGE_RECALLED);
+    }
+    if (present.getRecalled()
+        || context.conversations().records(conversation).hasReaction(reaction) == adds) {
+      return present;
+    }
+
+    Entry.Builder edited = present.toBuilder().setRevision(present.getRevision() + 1);
+    if (!adds) {
+      ReactionCounts.remove(edited, reaction);
+    } else if (ReactionCounts.hasRoomFor(present, reaction.getKind())) {
+      ReactionCounts.add(edited, reaction);
+    } else {
+      throw new Refused(Fault.REACTION_KINDS);
+    }
+
+    return edited.build();
+  }
+
+  private static Reaction reactionOf(MessageChange change, ApplyContext context) {
+    return Reaction.newBuilder()
+        .setSequenceId(change.getSequenceId())
+        .setKind(change.getReaction().getKind())
+        .setUser(change.getReaction().getUser())
+        .setTimeMs(context.stamp)
+        .build();
   }
 
   private static Entry updated(Entry present, FieldUpdate update, int keptMax, long editMillis)
@@ -131,7 +183,11 @@ record StepEdit(
       return;
     }
     byte[] value = ProtoFormat.encode(edited);
-    if (!change.getRecall()) {
+    if (change.hasReaction()) {
+      if (told.getReactionChanged()) {
+        writeReaction(new ApplyContext.Row(row.timestampMillis(), row.kind(), value));
+      }
+    } else if (!change.getRecall()) {
       boolean isReaction =
           DeliveredEdits.isReaction(
               FieldUpdate.newBuilder().putAllOperations(change.getOperationsMap()).build());
@@ -143,6 +199,18 @@ record StepEdit(
           Objects.requireNonNull(
               DeliveredEdits.announcement(context, null, id, ChangeType.CHANGE_TYPE_RECALLED));
       var _ = Edits.announceRecall(context, conversation, id, announcement, Effect.CHANGED);
+    }
+  }
+
+  private void writeReaction(ApplyContext.Row counted) throws IOException {
+    var _ = Edits.update(context, conversation, change.getSequenceId(), counted, null, true);
+
+    PendingRecords records = context.conversations().records(conversation);
+    if (change.getReaction().getRemove()) {
+      records.deleteReaction(reactionOf(change, context));
+    } else {
+      records.putReaction(reactionOf(change, context));
+      new Expiries(context, conversation).scheduleReactions();
     }
   }
 }

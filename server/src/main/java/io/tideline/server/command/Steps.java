@@ -94,7 +94,7 @@ final class Steps {
   }
 
   private ConversationOutcome.Builder apply() throws IOException {
-    if (records.state().hasEnded() && !isBareDissolution()) {
+    if (records.state().hasEnded() && !mayFollowTheEnd()) {
       return members.outcome().setStatus(Status.ENDED);
     }
     try {
@@ -114,8 +114,14 @@ final class Steps {
     }
   }
 
-  private boolean isBareDissolution() {
-    return step.getEnding() == Ending.ENDING_DISSOLVE && step.getGuard().getUser().isEmpty();
+  /** A dissolution, and a reaction that is taken back, as an erasure does. */
+  private boolean mayFollowTheEnd() {
+    boolean onlyTakesBack =
+        step.getUpdate().getReaction().getRemove()
+            && step.getJoinCount() + step.getMembersCount() + step.getMetaCount() == 0
+            && step.getEntry().isEmpty();
+    return step.getGuard().getUser().isEmpty()
+        && (step.getEnding() == Ending.ENDING_DISSOLVE || onlyTakesBack);
   }
 
   private void checkGuard() throws IOException, Refused {
@@ -201,7 +207,7 @@ final class Steps {
     }
     if (edit != null) {
       edit.write();
-      outcome.setUpdateSums(edit.sums());
+      outcome.mergeFrom(edit.told());
     }
     if (!step.getEntry().isEmpty()) {
       members.append(step.getEntry());

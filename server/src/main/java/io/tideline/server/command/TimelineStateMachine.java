@@ -351,6 +351,7 @@ public final class TimelineStateMachine implements StateMachine {
       if (newState.retentionSince() != 0) {
         Retention.enforce(context, newState, changes);
       }
+      context.conversations().noteRemovals();
       changes.finish();
       context.conversations().noteAppends();
       Expiries.schedule(context);

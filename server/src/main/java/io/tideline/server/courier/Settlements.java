@@ -23,7 +23,7 @@ final class Settlements {
   private final LinkedHashMap<ByteString, Progress> settled = new LinkedHashMap<>();
   private final LinkedHashSet<ByteString> expired = new LinkedHashSet<>();
 
-  /** Writes that go through a further part of a conversation's members. */
+  /** Writes that go through a further part of a conversation's members or reactions. */
   private final LinkedHashSet<ConversationWrite> parts = new LinkedHashSet<>();
 
   /** They go first: after a settlement, nothing would tell of these users again. */
@@ -66,6 +66,10 @@ final class Settlements {
 
   void endMembers(ByteString conversation) {
     addPart(to(conversation).setEnd(true));
+  }
+
+  void sweepReactions(ByteString conversation) {
+    addPart(to(conversation).setSweepReactions(true));
   }
 
   private void addPart(ConversationWrite.Builder write) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.prefetch.Prefetch;
 import io.tideline.server.command.delivery.ExpiryRecords;
+import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.replica.Refusal;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -162,6 +163,9 @@ final class Source {
     }
     if (due.state().getEnded().hasNextUser()) {
       settlements.endMembers(conversation.name);
+    }
+    if (ReactionSweep.isDue(due.state())) {
+      settlements.sweepReactions(conversation.name);
     }
     if (conversation.advanceTo(due, step)) {
       step.changed(conversation);

@@ -36,6 +36,9 @@ public enum SmallLimit {
   /** Conversations in one step of a device's fall-back. */
   FALL_BACK_CONVERSATIONS,
 
+  /** Reactions that one command sweeps. */
+  SWEPT_REACTIONS,
+
   /** Rows without a message from which on readers jump over them. */
   VACANT_ROWS;
 

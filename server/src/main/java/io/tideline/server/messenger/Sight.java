@@ -282,6 +282,7 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
         ? entry.toBuilder()
             .clearMessage()
             .clearEarlier()
+            .clearReactions()
             .clearEditSequenceId()
             .setWithheld(true)
             .build()

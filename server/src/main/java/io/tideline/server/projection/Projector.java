@@ -22,10 +22,16 @@ public final class Projector {
       return entry;
     }
     if (projection.getIdsOnly()) {
-      return entry.toBuilder().clearMessage().clearEarlier().clearFieldTimesMs().build();
+      return entry.toBuilder()
+          .clearMessage()
+          .clearEarlier()
+          .clearReactions()
+          .clearFieldTimesMs()
+          .build();
     }
     return FieldTimes.withFields(entry, apply(projection, entry.getMessage()))
         .clearEarlier()
+        .clearReactions()
         .build();
   }
 

@@ -15,6 +15,7 @@ import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.service.admin.ErasureCalls;
 import io.tideline.server.service.backlog.BacklogCalls;
 import io.tideline.server.service.backlog.DeliveryWaits;
+import io.tideline.server.service.conversation.Feeds;
 import io.tideline.server.service.conversation.UserIndexes;
 import io.tideline.server.service.device.InboxCalls;
 import io.tideline.server.service.device.MemberReads;
@@ -27,6 +28,7 @@ import io.tideline.server.service.member.MemberCalls;
 import io.tideline.server.service.member.MemberQueries;
 import io.tideline.server.service.member.MemberUpdates;
 import io.tideline.server.service.member.OwnRemovals;
+import io.tideline.server.service.member.ReactionReads;
 import io.tideline.server.service.member.RosterListing;
 import io.tideline.server.service.member.Rosters;
 import io.tideline.server.service.member.StepCalls;
@@ -44,6 +46,7 @@ final class MessengerServices {
   final CleanupJobs cleanups;
   private final Rosters rosters;
   private final RosterListing rosterListing;
+  private final ReactionReads reactions;
   private final DeliveryWaits waits;
   private final UserIndexes indexes;
   private final NodeParts node;
@@ -55,6 +58,8 @@ final class MessengerServices {
     this.cleanups = new CleanupJobs(node.jobs(), node.runner().memory(), node.monotonic());
     this.rosters = new Rosters(shared.stores, shared.forwarding);
     this.rosterListing = new RosterListing(shared.stores, shared.forwarding);
+    this.reactions =
+        new ReactionReads(shared.stores, shared.versions, shared.forwarding, shared.gate::self);
     this.indexes =
         new UserIndexes(shared.stores, shared.forwarding, shared.repairs, shared.metaBatches);
     this.waits =
@@ -108,6 +113,7 @@ final class MessengerServices {
         new ServiceTable(NodeRosterServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeRosterServiceGrpc.getReadRosterMethod(), rosters::readForNode)
             .on(NodeRosterServiceGrpc.getListRostersMethod(), rosterListing::listForNode)
+            .on(NodeRosterServiceGrpc.getReadReactionsMethod(), reactions::readForNode)
             .build());
   }
 
@@ -167,6 +173,7 @@ final class MessengerServices {
                 shared.compactions,
                 rosters,
                 rosterListing,
+                reactions,
                 waits,
                 shared.metas,
                 shared.listing,
@@ -175,9 +182,16 @@ final class MessengerServices {
                 new CursorRemovals(shared.stores, shared.forwarding, shared.versions)),
             cleanups);
     UserHistory userHistory =
-        new UserHistory(shared.stores, shared.gate, rosters, shared.reads, node.clock());
+        new UserHistory(shared.stores, shared.gate, rosters, reactions, shared.reads, node.clock());
     UserLists userLists =
-        new UserLists(shared.stores, shared.gate, shared.conversations, shared.walks, indexes);
+        new UserLists(
+            shared.stores,
+            shared.gate,
+            shared.versions,
+            shared.conversations,
+            shared.walks,
+            indexes,
+            new Feeds(shared.stores, shared.forwarding, indexes));
     OwnRemovals removals = new OwnRemovals(shared.stores, shared.versions, shared.gate::self);
     return List.of(
         new ServiceTable(UserServiceGrpc.getServiceDescriptor(), node.runner(), true)
@@ -188,6 +202,8 @@ final class MessengerServices {
                 UserServiceGrpc.getTotalUnreadMethod(),
                 userLists::totalUnread,
                 userLists::totalUnread)
+            .onRead(UserServiceGrpc.getReadFeedMethod(), userLists::feed, userLists::feed)
+            .on(UserServiceGrpc.getListReactionsMethod(), reactions::list, reactions::list)
             .on(UserServiceGrpc.getHideMessagesMethod(), removals::hide, removals::hide)
             .on(UserServiceGrpc.getForgetConversationMethod(), removals::forget, removals::forget)
             .on(UserServiceGrpc.getEraseUserMethod(), erase::eraseUser)

@@ -7,6 +7,7 @@ import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.service.conversation.Posts;
 import io.tideline.server.service.delivery.DeliveryCalls;
 import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.read.BatchReads;
@@ -69,6 +70,9 @@ final class TimelineServices {
             .build(),
         new ServiceTable(NodeConversationServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeConversationServiceGrpc.getSummarizeMethod(), shared.summaries::summarize)
+            .on(
+                NodeConversationServiceGrpc.getReadPostsMethod(),
+                new Posts(shared.stores, shared.forwarding)::readForNode)
             .build());
   }
 

@@ -56,6 +56,8 @@ public final class SampleRequests {
       ChangeMembers {$D,$T,"join":[$U],"message":$M}
       Append {$D,$T,"memberMessage":{"sender":$U,"message":$M}}
       ChangeConversation {$D,$T,"guard":{"user":$U},"members":[{"user":$U,"operations":{"role":{"set":$V}}}],"meta":{"title":{"set":$V}},"update":{"sequenceId":2,"operations":{"text":{"set":$V}},"keepEarlier":1},"message":$M}
+      ChangeConversation {$D,$T,"guard":{"user":$U},"update":{"sequenceId":2,"reaction":{"kind":"like"}}}
+      ListReactions {$D,$T,"user":$U,"sequenceId":2}
       SetConversationTtl {$D,$T,"ttlMs":86400000}
       SetMessageTimer {$D,$T,"timerMs":7200000}
       Append {$D,$T,"expiringMessage":{"memberMessage":{"sender":$U,"message":$M},"ttlMs":3600000}}
@@ -69,7 +71,9 @@ public final class SampleRequests {
       SyncInbox {$D,"user":$U}
       TailInbox {$D,"user":$U}
       ReadHistory {$D,$T,"user":$U}
-      ListUserConversations {$D,"user":$U}
+      ReadHistory {$D,$T,"user":$U,"aroundSequenceId":2}
+      ReadFeed {$D,"user":$U}
+      ListUserConversations {$D,"user":$U,"counts":{"texts":{"exists":"text"}}}
       TotalUnread {$D,"user":$U}
       TotalUnread {$D,"user":$U,"asDelivered":true}
       ReadChanges {$D,"start":"CHANGE_START_SNAPSHOT","limit":1}

@@ -12,6 +12,8 @@ enum Check {
   BADGE(When.ALWAYS, (run, user) -> ListChecks.badge(run, user, false)),
   DELIVERED_LIST(When.DELIVERED, (run, user) -> ListChecks.list(run, user, true)),
   DELIVERED_BADGE(When.DELIVERED, (run, user) -> ListChecks.badge(run, user, true)),
+  COUNTS(When.DELIVERED, ListChecks::counts),
+  FEED(When.DELIVERED, FeedChecks::check),
   INBOX(When.DELIVERED, InboxCheck::check),
   SYNC(When.DELIVERED, (run, user) -> run.deviceOf(user, Device.Kind.PLAIN).check(run)),
   STATE_SYNC(When.RESTED, (run, user) -> run.deviceOf(user, run.any(Device.WITH_STATE)).check(run)),

@@ -28,6 +28,9 @@ final class ConversationModel {
   /** Those who have ever forgotten it. The roster keeps their names. */
   final Set<String> forgetters = new TreeSet<>();
 
+  /** The members with a shared role. */
+  final Set<String> admins = new TreeSet<>();
+
   final Set<String> muted = new TreeSet<>();
   final Map<String, Long> cursors = new TreeMap<>();
   String title = "";
@@ -54,6 +57,7 @@ final class ConversationModel {
     members.addAll(other.members);
     formerMembers.putAll(other.formerMembers);
     muted.addAll(other.muted);
+    admins.addAll(other.admins);
     forgetters.addAll(other.forgetters);
     cursors.putAll(other.cursors);
   }
@@ -76,6 +80,7 @@ final class ConversationModel {
   }
 
   void leave(String user) {
+    admins.remove(user);
     if (members.remove(user)) {
       formerMembers.put(user, title);
       messages.values().forEach(message -> message.left(user));
@@ -91,7 +96,8 @@ final class ConversationModel {
 
   void erase(String user) {
     forget(user);
-    List.of(members, forgetters, muted, cursors.keySet()).forEach(users -> users.remove(user));
+    List.of(members, admins, forgetters, muted, cursors.keySet())
+        .forEach(users -> users.remove(user));
     messages.values().forEach(message -> message.formerReaders.remove(user));
     messages.values().forEach(message -> message.forgetters.remove(user));
   }
@@ -176,15 +182,19 @@ final class ConversationModel {
     return formerMembers.getOrDefault(user, title);
   }
 
-  /** History is not unread, nor is anything in a conversation that the user has left. */
   long unread(String user) {
+    return unreadMessages(user).size();
+  }
+
+  /** History is not unread, nor is anything in a conversation that the user has left. */
+  List<MessageModel> unreadMessages(String user) {
     if (!members.contains(user)) {
-      return 0;
+      return List.of();
     }
     return readableBy(user).stream()
         .filter(message -> message.receivers.contains(user) && !message.sender.equals(user))
         .filter(message -> message.id > cursors.getOrDefault(user, 0L) && !message.isRecalled())
-        .count();
+        .toList();
   }
 
   @Override

@@ -31,6 +31,7 @@ record DeviceChecks(
     }
     if (event.hasEntry()) {
       assertThat(Content.of(event.getEntry())).as(what).isIn(message.everShownTo(user));
+      ReactionSteps.checkOwn(run, conversation, event.getEntry(), user);
       assertThat(event.getEntry().getTtlMs())
           .as("the TTL when %s", what)
           .isEqualTo(message.ttlMillis);

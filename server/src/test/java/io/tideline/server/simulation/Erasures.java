@@ -23,7 +23,11 @@ final class Erasures {
       // By chance alone, the user would seldom have a reaction to erase.
       conversation
           .preview(user)
-          .ifPresent(last -> MessageSteps.toggleLike(run, conversation, last, user));
+          .ifPresent(
+              last -> {
+                MessageSteps.toggleLike(run, conversation, last, user);
+                ReactionSteps.toggleStar(run, conversation, last, user);
+              });
     }
     boolean withMessages = run.oneIn(2);
     run.transcript.add("erase", user, withMessages ? "with messages" : "without messages");
@@ -44,6 +48,10 @@ final class Erasures {
           run.transcript.reached(Rare.ERASED_REACTION, true);
           message.toggleLike(user);
         }
+        if (message.stars.contains(user)) {
+          run.transcript.reached(Rare.ERASED_STAR, true);
+          message.toggleStar(user);
+        }
       }
     }
     run.replacePlainDevice(user);
@@ -51,7 +59,10 @@ final class Erasures {
   }
 
   static void eraseConversation(Simulation run) {
-    ConversationModel erased = run.anyConversation();
+    erase(run, run.anyConversation());
+  }
+
+  static void erase(Simulation run, ConversationModel erased) {
     String name = erased.name;
     run.transcript.add("erase", name);
     EraseRequest request =

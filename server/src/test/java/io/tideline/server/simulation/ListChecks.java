@@ -3,6 +3,7 @@ package io.tideline.server.simulation;
 import static io.tideline.server.simulation.SimulatedNode.CONVERSATIONS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.proto.v1.ComparisonOperator;
 import io.tideline.proto.v1.Conversation;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.ListConversationsResponse;
@@ -11,10 +12,13 @@ import io.tideline.proto.v1.TotalUnreadRequest;
 import io.tideline.proto.v1.TotalUnreadResponse;
 import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.service.Samples;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** A user's conversation list, and the badge, which is the sum of its rows. */
 final class ListChecks {
@@ -26,9 +30,10 @@ final class ListChecks {
       long unread,
       long cursor,
       boolean isMuted,
+      boolean isAdmin,
       boolean hasLeft) {
     Row withPreview(String other) {
-      return new Row(name, title, other, unread, cursor, isMuted, hasLeft);
+      return new Row(name, title, other, unread, cursor, isMuted, isAdmin, hasLeft);
     }
   }
 
@@ -106,6 +111,58 @@ final class ListChecks {
                 .build());
   }
 
+  /** List and badge count alike with a filter on messages, and with a count of other ones. */
+  static void counts(Simulation run, String user) {
+    String left = run.anyUser();
+    Filter.Builder ofLeft = Filter.newBuilder();
+    ofLeft
+        .getComparisonBuilder()
+        .setFieldName("sender")
+        .setOperator(ComparisonOperator.COMPARISON_OPERATOR_EQUAL)
+        .setValue(Samples.text(left));
+    Filter ofOthers = Filter.newBuilder().setNot(ofLeft).build();
+
+    Map<Boolean, Long> byLeft =
+        run.conversations.values().stream()
+            .flatMap(conversation -> conversation.unreadMessages(user).stream())
+            .collect(
+                Collectors.partitioningBy(
+                    message -> message.sender.equals(left), Collectors.counting()));
+    List<Long> expected = List.of(byLeft.get(false), byLeft.get(true));
+
+    UserServiceGrpc.UserServiceBlockingStub users =
+        UserServiceGrpc.newBlockingStub(run.node.as(user));
+    boolean asDelivered = run.oneIn(2);
+    TotalUnreadResponse badge =
+        users.totalUnread(
+            TotalUnreadRequest.newBuilder()
+                .setStore(CONVERSATIONS)
+                .setAsDelivered(asDelivered)
+                .setMessageFilter(ofOthers)
+                .putCounts("left", ofLeft.build())
+                .build());
+    List<Conversation> rows =
+        users
+            .listUserConversations(
+                ListUserConversationsRequest.newBuilder()
+                    .setStore(CONVERSATIONS)
+                    .setAsDelivered(asDelivered)
+                    .setMessageFilter(ofOthers)
+                    .putCounts("left", ofLeft.build())
+                    .build())
+            .getConversationsList();
+
+    assertThat(List.of(badge.getMessages(), badge.getCountsOrDefault("left", 0)))
+        .as("the badge without %s", left)
+        .isEqualTo(expected);
+    assertThat(
+            List.of(
+                rows.stream().mapToLong(Conversation::getUnreadCount).sum(),
+                rows.stream().mapToLong(row -> row.getCountsOrDefault("left", 0)).sum()))
+        .as("the list without %s", left)
+        .isEqualTo(expected);
+  }
+
   static Row shown(ConversationModel conversation, Conversation row) {
     assertThat(row.hasError()).as("%s", row).isFalse();
     return new Row(
@@ -117,6 +174,7 @@ final class ListChecks {
         row.getUnreadCount(),
         row.getCursorSequenceId(),
         row.getMembership().containsFields(MemberSteps.MUTED),
+        row.getMembership().containsFields(GuardedSteps.ROLE),
         row.getMembership().containsFields("through"));
   }
 
@@ -143,6 +201,7 @@ final class ListChecks {
         conversation.unread(user),
         conversation.cursors.getOrDefault(user, 0L),
         conversation.muted.contains(user),
+        conversation.admins.contains(user),
         !conversation.members.contains(user));
   }
 }

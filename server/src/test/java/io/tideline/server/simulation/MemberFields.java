@@ -21,7 +21,7 @@ import java.util.Set;
 /** The calls that write and read the fields of members. */
 final class MemberFields {
 
-  private record Row(String user, boolean isMuted, long cursor) {}
+  private record Row(String user, boolean isMuted, boolean isAdmin, long cursor) {}
 
   private MemberFields() {}
 
@@ -74,6 +74,7 @@ final class MemberFields {
             new Row(
                 member.getUser().getStringValue(),
                 member.getFields().containsFields(MemberSteps.MUTED),
+                member.getShared().containsFields(GuardedSteps.ROLE),
                 member.getCursorSequenceId()));
       }
       request.setPageToken(page.getNextPageToken());
@@ -87,7 +88,34 @@ final class MemberFields {
                         new Row(
                             user,
                             conversation.muted.contains(user),
+                            conversation.admins.contains(user),
                             conversation.cursors.getOrDefault(user, 0L)))
                 .toList());
+
+    if (id != 0) {
+      checkReadBy(run, conversation, conversation.message(id), request.clearLimit());
+    }
+  }
+
+  private static void checkReadBy(
+      Simulation run,
+      ConversationModel conversation,
+      MessageModel message,
+      QueryMembersRequest.Builder request) {
+    List<String> recipients =
+        message.receivers.stream()
+            .filter(user -> message.isRecalled() || !user.equals(message.sender))
+            .toList();
+    QueryMembersResponse counts =
+        MemberServiceGrpc.newBlockingStub(run.application.channel())
+            .queryMembers(request.setWithoutSender(true).setCountOnly(true).build());
+
+    assertThat(counts.getMemberCount()).as("recipients").isEqualTo(recipients.size());
+    assertThat(counts.getReadCount())
+        .as("read by")
+        .isEqualTo(
+            recipients.stream()
+                .filter(user -> conversation.cursors.getOrDefault(user, 0L) >= message.id)
+                .count());
   }
 }

@@ -46,13 +46,32 @@ final class MessageChecks {
             .setStore(CONVERSATIONS)
             .setTimeline(timeline(conversation.name))
             .setLimit(run.pageSize());
-    List<Entry> entries = new ArrayList<>();
-    do {
+    if (!conversation.messages.isEmpty() && run.oneIn(2)) {
+      MessageModel anchor = run.any(conversation.messages.values());
+      if (run.oneIn(2)) {
+        request.setAroundSequenceId(anchor.id);
+      } else {
+        request.setAroundTimeMs(anchor.timeMillis);
+      }
+    }
+
+    UserServiceGrpc.UserServiceBlockingStub users =
+        UserServiceGrpc.newBlockingStub(run.node.as(user));
+    ReadHistoryResponse first = users.readHistory(request.build());
+    List<Entry> entries = new ArrayList<>(first.getEntriesList());
+    for (long from = first.getNextFromSequenceId(); from != 0; ) {
+      ReadHistoryResponse page = users.readHistory(request.setFromSequenceId(from).build());
+      entries.addAll(0, page.getEntriesList());
+      from = page.getNextFromSequenceId();
+    }
+    for (long before = first.getNextBeforeSequenceId(); before != 0; ) {
       ReadHistoryResponse page =
-          UserServiceGrpc.newBlockingStub(run.node.as(user)).readHistory(request.build());
+          users.readHistory(request.clearStart().setBeforeSequenceId(before).build());
       entries.addAll(page.getEntriesList());
-      request.setBeforeSequenceId(page.getNextBeforeSequenceId());
-    } while (request.getBeforeSequenceId() != 0);
+      before = page.getNextBeforeSequenceId();
+    }
+
+    entries.forEach(entry -> ReactionSteps.checkOwn(run, conversation, entry, user));
     return entries.reversed();
   }
 

@@ -32,6 +32,9 @@ final class MessageModel {
   /** Who has forgotten the conversation since. Nothing records whether they could read it. */
   final Set<String> forgetters = new TreeSet<>();
 
+  /** Who has a reaction that is a record. */
+  final Set<String> stars = new TreeSet<>();
+
   /** Its own, or the timer's at the send; 0 for none. */
   long ttlMillis;
 
@@ -55,7 +58,7 @@ final class MessageModel {
     this.id = id;
     this.sender = sender;
     this.timeMillis = timeMillis;
-    versions.add(new Content(text, List.of()));
+    versions.add(new Content(text));
   }
 
   MessageModel(MessageModel other) {
@@ -68,6 +71,7 @@ final class MessageModel {
     this.isExpired = other.isExpired;
     this.mayKeepCopies = other.mayKeepCopies;
     hiders.addAll(other.hiders);
+    stars.addAll(other.stars);
     formerReaders.addAll(other.formerReaders);
     forgetters.addAll(other.forgetters);
     receivers.addAll(other.receivers);
@@ -87,7 +91,27 @@ final class MessageModel {
 
   /** No two edits have the same text. */
   void edit(String text) {
-    versions.add(new Content(text, content().likes()));
+    edit(text, 0);
+  }
+
+  /**
+   * @param keptMax how many earlier texts it then has at most; 0 leaves them alone
+   */
+  void edit(String text, int keptMax) {
+    List<String> earlier = new ArrayList<>(content().earlier());
+    if (keptMax > 0) {
+      earlier.add(content().text());
+      earlier = earlier.subList(Math.max(0, earlier.size() - keptMax), earlier.size());
+    }
+    versions.add(new Content(text, content().likes(), stars.size(), earlier));
+  }
+
+  void toggleStar(String user) {
+    if (!stars.remove(user)) {
+      stars.add(user);
+    }
+    versions.add(
+        new Content(content().text(), content().likes(), stars.size(), content().earlier()));
   }
 
   void toggleLike(String user) {
@@ -95,11 +119,12 @@ final class MessageModel {
     if (!likes.remove(user)) {
       likes.add(user);
     }
-    versions.add(new Content(content().text(), likes));
+    versions.add(new Content(content().text(), likes, stars.size(), content().earlier()));
   }
 
   void recall(long changeId) {
     versions.add(Content.RECALLED);
+    stars.clear();
     removalId = changeId;
   }
 

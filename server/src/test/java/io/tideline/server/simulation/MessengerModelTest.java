@@ -63,6 +63,7 @@ final class MessengerModelTest {
           case UNFINISHED_SEARCH_DROPPED, WITHDRAWAL_BEFORE_APPEND -> "INBOX of ";
           case LATER_EDIT_SHOWN -> Content.WITHHELD.text();
           case SWEPT_CHANGE_MISSED -> "SYNC of ";
+          case GUARD_SKIPPED -> "a step without the role";
           case NOTICE_LOST -> "the row of ";
           case ERASURE_KEEPS_REACTIONS -> "HISTORY of ";
           case RESUMED_CHANGES_SKIP_ONE -> "the change stream's copy";

@@ -15,6 +15,8 @@ final class Races {
         List.of(
             Step.SEND,
             Step.EDIT,
+            Step.STAR,
+            Step.GUARDED_STEP,
             Step.RECALL,
             Step.DELETE,
             Step.TRIM,

@@ -19,6 +19,13 @@ public enum Rare {
   /** A former member's device has missed an edit of their own time, whose CHANGE entry is swept. */
   SWEPT_EDIT,
   ERASED_REACTION,
+  ERASED_STAR,
+
+  /** Only a record could tell a reader whether they have reacted. */
+  STAR_BEYOND_THE_LATEST,
+  STEP_WITHOUT_THE_ROLE,
+  STEP_OF_AN_ADMIN,
+  COPIED_STAR,
   SKIPPED_MESSAGES,
   /** A GONE has taken a conversation from a device. */
   GONE_CONVERSATION,

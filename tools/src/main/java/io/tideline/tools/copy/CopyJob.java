@@ -4,6 +4,7 @@ import io.tideline.client.ConversationExpiry;
 import io.tideline.client.ConversationHistory;
 import io.tideline.client.Identifier;
 import io.tideline.client.LoadResult;
+import io.tideline.client.Reaction;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelinePiece;
@@ -17,11 +18,13 @@ import io.tideline.tools.dump.StoreSource;
 import io.tideline.tools.dump.TtlQueue;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a target equal to its source. Nothing is written before all of the target has been checked,
@@ -106,6 +109,7 @@ final class CopyJob {
     Optional<ConversationHistory> conversations = source.conversations();
     if (conversations.isPresent()) {
       writeWithExtras(rest, conversations.get(), batches);
+      copyReactions(conversations.get(), batches);
       copyTtls(conversations.get(), batches);
     } else {
       drain(rest, batches::add);
@@ -152,6 +156,36 @@ final class CopyJob {
     void addTo(PieceBatches batches) {
       batches.add(piece.withEntries(page.entries()), page.extras());
     }
+  }
+
+  private void copyReactions(ConversationHistory from, PieceBatches batches) {
+    ConversationHistory to = client.history().conversations(target.name());
+    for (Identifier conversation : from.withReactions(prefix)) {
+      Iterator<Reaction> present = to.reactions(conversation).iterator();
+      Reaction copied = nextOf(present);
+      for (Reaction wanted : from.reactions(conversation)) {
+        while (copied != null
+            && !copied.equals(wanted)
+            && Reaction.ORDER.compare(copied, wanted) <= 0) {
+          batches.changeReaction(conversation, copied, false);
+          copied = nextOf(present);
+        }
+
+        if (wanted.equals(copied)) {
+          copied = nextOf(present);
+        } else {
+          batches.changeReaction(conversation, wanted, true);
+        }
+      }
+
+      for (; copied != null; copied = nextOf(present)) {
+        batches.changeReaction(conversation, copied, false);
+      }
+    }
+  }
+
+  private static @Nullable Reaction nextOf(Iterator<Reaction> listing) {
+    return listing.hasNext() ? listing.next() : null;
   }
 
   private void copyTtls(ConversationHistory from, PieceBatches batches) {

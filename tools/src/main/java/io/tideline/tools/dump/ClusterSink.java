@@ -89,6 +89,8 @@ public final class ClusterSink implements StoreSink {
       case StoreItem.Metadata given -> batches.add(piece.withMeta(given.meta()));
       case StoreItem.Cursors page -> batches.add(piece.withCursors(page.cursors()));
       case StoreItem.Ttl given -> batches.changeTtl(StoreItem.Ttl.none(given.timeline()), given);
+      case StoreItem.Reactions page ->
+          page.reactions().forEach(one -> batches.changeReaction(page.timeline(), one, true));
     }
   }
 

@@ -63,6 +63,7 @@ final class ConversationSource implements StoreSource {
           page.entries().stream().mapToLong(one -> ITEM_BYTES + one.message().encodedBytes()).sum();
       case StoreItem.Metadata given -> given.meta().fields().encodedBytes();
       case StoreItem.Cursors page -> ITEM_BYTES * page.cursors().size();
+      case StoreItem.Reactions page -> ITEM_BYTES * page.reactions().size();
       case StoreItem.Head _, StoreItem.Ttl _ -> ITEM_BYTES;
     };
   }

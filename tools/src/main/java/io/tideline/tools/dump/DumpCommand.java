@@ -1,5 +1,6 @@
 package io.tideline.tools.dump;
 
+import io.tideline.client.ConversationHistory;
 import io.tideline.client.Identifier;
 import io.tideline.client.StoreDefinition;
 import io.tideline.client.StoreInfo;
@@ -239,9 +240,12 @@ public final class DumpCommand implements Callable<Integer> {
 
   private StoreSource open(TidelineClient client, DumpHeader header, @Nullable Identifier start) {
     StoreSource timelines = new ClusterSource(client, header.store(), header.prefix(), start);
+    ConversationHistory history = client.history().conversations(store);
     return header.source().annotations().hadDelivery()
-        ? new ConversationSource(
-            timelines, client.history().conversations(store), header.prefix(), start)
+        ? new ReactionSource(
+            new ConversationSource(timelines, history, header.prefix(), start),
+            history,
+            header.prefix())
         : timelines;
   }
 }

@@ -17,7 +17,7 @@ final class ItemCounts {
   /** Returns whether the item is the first of its timeline. */
   boolean add(StoreItem item) {
     switch (item) {
-      case StoreItem.Head _, StoreItem.Ttl _ -> {}
+      case StoreItem.Head _, StoreItem.Ttl _, StoreItem.Reactions _ -> {}
       case StoreItem.Entries page -> entries += page.entries().size();
       case StoreItem.Metadata _ -> metas++;
       case StoreItem.Cursors page -> cursors += page.cursors().size();

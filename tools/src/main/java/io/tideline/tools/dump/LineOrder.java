@@ -49,6 +49,7 @@ final class LineOrder {
         follow(Type.CURSOR, true);
         page.cursors().forEach(cursor -> requireWithinHead(cursor.sequenceId()));
       }
+      case StoreItem.Reactions _ -> follow(Type.REACTION, true);
       case StoreItem.Ttl given -> {
         follow(Type.TTL, false);
         if (given.timer().isNegative()) {
@@ -95,7 +96,7 @@ final class LineOrder {
               + JsonFields.word(next)
               + "' comes after '"
               + JsonFields.word(type)
-              + "'; a timeline has one head, entries, one meta, cursors and one ttl, in that order");
+              + "'; a timeline has one head, entries, one meta, cursors, one ttl and reactions, in that order");
     }
     type = next;
   }

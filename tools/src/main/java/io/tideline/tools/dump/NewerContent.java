@@ -6,7 +6,8 @@ import java.util.Map;
 
 /**
  * Recognizes what a program or cluster before 0.6 would take without obeying it, so that
- * disappearing or hidden messages would stay visible, and roles, closings or edit history be lost.
+ * disappearing or hidden messages would stay visible, and roles, closings, reactions or edit
+ * history be lost.
  */
 final class NewerContent {
 
@@ -20,6 +21,7 @@ final class NewerContent {
       case StoreItem.Entries page -> isIn(page.extras());
       case StoreItem.Metadata(Meta meta) -> isIn(meta);
       case StoreItem.Ttl given -> !given.timer().isZero() || given.isClosed();
+      case StoreItem.Reactions _ -> true;
       case StoreItem.Head _, StoreItem.Cursors _ -> false;
     };
   }

@@ -3,6 +3,7 @@ package io.tideline.tools.dump;
 import io.tideline.client.EntryExtras;
 import io.tideline.client.Identifier;
 import io.tideline.client.LoadResult;
+import io.tideline.client.Reaction;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelinePiece;
 import java.time.Duration;
@@ -29,6 +30,9 @@ public final class PieceBatches {
   private final Map<Identifier, Duration> ttls = new HashMap<>();
   private final Map<Identifier, Duration> timers = new HashMap<>();
   private final List<Identifier> closed = new ArrayList<>();
+  private final Map<Identifier, List<Reaction>> removedReactions = new HashMap<>();
+  private final Map<Identifier, List<Reaction>> addedReactions = new HashMap<>();
+  private int reactionCount;
   private int items;
   private long bytes;
   private boolean takesEditIds;
@@ -104,10 +108,27 @@ public final class PieceBatches {
     }
   }
 
+  /**
+   * It is written after the pieces so far. Of two changes of one reaction, give the removal first.
+   */
+  public void changeReaction(Identifier conversation, Reaction reaction, boolean adds) {
+    (adds ? addedReactions : removedReactions)
+        .computeIfAbsent(conversation, _ -> new ArrayList<>())
+        .add(reaction);
+    if (++reactionCount >= BATCH_ITEMS) {
+      var _ = flush();
+    }
+  }
+
   /** Writes all pieces so far, and returns the sum since the start. */
   public LoadResult flush() {
     send();
     LoadResult sum = awaitSent();
+    client.history().conversations(store).loadReactions(removedReactions, addedReactions);
+    removedReactions.clear();
+    addedReactions.clear();
+    reactionCount = 0;
+
     client.history().conversations(store).loadTtls(ttls);
     client.history().conversations(store).loadTimers(timers);
     client.history().conversations(store).loadClosed(closed);

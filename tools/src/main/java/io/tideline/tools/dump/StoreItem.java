@@ -7,6 +7,7 @@ import io.tideline.client.Entry;
 import io.tideline.client.EntryExtras;
 import io.tideline.client.Identifier;
 import io.tideline.client.Meta;
+import io.tideline.client.Reaction;
 import io.tideline.client.TimelineHead;
 import java.time.Duration;
 import java.util.List;
@@ -16,8 +17,9 @@ import java.util.Map;
  * A piece of a store's content, small enough to hold in memory.
  *
  * <p>Timelines come in the order of their identifiers. The items of one timeline come together: its
- * head, its entries, its meta, its cursors, its TTL. Each may be absent. A timeline that never had
- * an entry has no head, entries or cursors. The store's name inside an item is the source's.
+ * head, its entries, its meta, its cursors, its TTL, its reactions. Each may be absent. A timeline
+ * that never had an entry has no head, entries or cursors. The store's name inside an item is the
+ * source's.
  */
 public sealed interface StoreItem {
 
@@ -86,6 +88,17 @@ public sealed interface StoreItem {
 
     public static Ttl none(Identifier timeline) {
       return new Ttl(timeline, Duration.ZERO, Duration.ZERO, false);
+    }
+  }
+
+  /**
+   * The next reactions to a conversation's messages.
+   *
+   * @param reactions 1 to 1,000, in {@link Reaction#ORDER}
+   */
+  record Reactions(Identifier timeline, List<Reaction> reactions) implements StoreItem {
+    public Reactions {
+      reactions = List.copyOf(reactions);
     }
   }
 }

@@ -10,9 +10,11 @@ import io.tideline.client.EntryExtras;
 import io.tideline.client.EntryKind;
 import io.tideline.client.Identifier;
 import io.tideline.client.Meta;
+import io.tideline.client.Reaction;
 import io.tideline.client.SkippedIds;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.Value;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolException;
@@ -23,7 +25,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The lines of a dump that belong to a timeline: one for each head, entry, meta, cursor and TTL.
+ * The lines of a dump that belong to a timeline: one for each head, entry, meta, cursor, TTL and
+ * reaction.
  */
 final class TimelineLines {
 
@@ -33,7 +36,8 @@ final class TimelineLines {
     ENTRY,
     META,
     CURSOR,
-    TTL
+    TTL,
+    REACTION
   }
 
   private static final ChangeType[] CHANGES = {
@@ -50,6 +54,8 @@ final class TimelineLines {
       case StoreItem.Metadata(Meta meta) -> List.of(write(meta));
       case StoreItem.Cursors page -> page.cursors().stream().map(TimelineLines::write).toList();
       case StoreItem.Ttl given -> List.of(write(given));
+      case StoreItem.Reactions page ->
+          page.reactions().stream().map(one -> write(page.timeline(), one)).toList();
     };
   }
 
@@ -150,6 +156,13 @@ final class TimelineLines {
     return given.timer().isZero() ? json : json.put("timer_ms", given.timer().toMillis());
   }
 
+  private static ObjectNode write(Identifier timeline, Reaction reaction) {
+    ObjectNode json = line(Type.REACTION, timeline);
+    json.put("sequence_id", Long.toString(reaction.sequenceId())).put("kind", reaction.kind());
+    json.set("user", DumpValues.write(List.of(reaction.userValue())));
+    return json.put("time_ms", reaction.time().toEpochMilli());
+  }
+
   /** The item of one line. */
   static StoreItem read(String store, JsonFields json) {
     Type type = json.choice("type", Type.values());
@@ -164,6 +177,7 @@ final class TimelineLines {
               Duration.ofMillis(json.number("ttl_ms")),
               durationOrZero(json, "timer_ms"),
               json.flag("closed"));
+      case REACTION -> new StoreItem.Reactions(identifier, List.of(readReaction(json)));
       case META ->
           new StoreItem.Metadata(
               new Meta(
@@ -181,6 +195,16 @@ final class TimelineLines {
                       json.digits("sequence_id"),
                       json.time("update_time_ms"))));
     };
+  }
+
+  private static Reaction readReaction(JsonFields json) {
+    List<Value> user = DumpValues.readArray(json, "user");
+    if (user.size() != 1) {
+      throw new IllegalArgumentException("'user' has " + user.size() + " values, but must have 1");
+    }
+
+    return new Reaction(
+        json.digits("sequence_id"), json.text("kind"), user.getFirst(), json.time("time_ms"));
   }
 
   private static TimelineHead readHead(TimelineKey timeline, JsonFields json) {

@@ -580,6 +580,7 @@ class DumpAndLoadTest {
       for (StoreItem item = items.next(); item != null; item = items.next()) {
         told.add(
             switch (item) {
+              case StoreItem.Reactions _ -> "reactions";
               case StoreItem.Head(TimelineHead head) ->
                   "last " + head.lastSequenceId() + ", epoch " + head.epoch();
               case StoreItem.Entries page ->

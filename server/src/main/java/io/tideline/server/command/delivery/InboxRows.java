@@ -41,9 +41,9 @@ public record InboxRows(List<String> identifierFields) {
   }
 
   /**
-   * The row for a message: a copy, or a reference if the message is large, has its own TTL, was
-   * edited or recalled, or has a field that a copy needs for itself. So a copy is right for former
-   * members too.
+   * The row for a message: a copy, or a reference if the message is large, has its own TTL or
+   * counted reactions, was edited or recalled, or has a field that a copy needs for itself. So a
+   * copy is right for former members too.
    *
    * @param stored the original's row value
    * @param origin whose kind is ignored
@@ -53,6 +53,7 @@ public record InboxRows(List<String> identifierFields) {
     if (stored.getRecalled()
         || stored.getEditSequenceId() != 0
         || stored.getTtlMs() != 0
+        || stored.getReactionsCount() > 0
         || stored.getSerializedSize() > COPY_BYTES_MAX
         || message.containsFields(SEQUENCE_ID_FIELD)
         || identifierFields.stream().anyMatch(message::containsFields)) {

@@ -1,5 +1,6 @@
 package io.tideline.server.command.delivery;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.tideline.lsm.ReadView;
@@ -10,6 +11,8 @@ import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.internal.v1.ReactionRange;
+import io.tideline.proto.v1.Reaction;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
@@ -36,6 +39,9 @@ public final class PendingRecords {
 
   /** Those that this log entry has written; empty if it has deleted them. */
   private final Map<ByteString, Optional<MemberState>> members = new HashMap<>();
+
+  /** By key, whether the reactions that this log entry has written exist. */
+  private final Map<ByteString, Boolean> reactions = new HashMap<>();
 
   private @Nullable ConversationState state;
   private @Nullable DueWork due;
@@ -180,6 +186,42 @@ public final class PendingRecords {
       out.deleteRecord(RecordTables.TAGGED, activeKey(user));
     }
     out.deleteRecord(RecordTables.DUE, key);
+  }
+
+  /** Whether its user has reacted so. Only for a message that is retained and not recalled. */
+  public boolean hasReaction(Reaction reaction) throws IOException {
+    byte[] key = keyOf(reaction);
+    Boolean written = reactions.get(ByteString.copyFrom(key));
+    return written != null ? written : view.record(RecordTables.TAGGED, key).isPresent();
+  }
+
+  /** The caller counts it in the message's row. */
+  public void putReaction(Reaction reaction) {
+    byte[] key = keyOf(reaction);
+    reactions.put(ByteString.copyFrom(key), true);
+    out.putRecord(
+        RecordTables.TAGGED, key, Longs.toByteArray(reaction.getTimeMs()), WriteBatch.NEVER);
+
+    long id = reaction.getSequenceId();
+    ReactionRange range = state().getReactions();
+    long first = state().hasReactions() ? Math.min(id, range.getFirstId()) : id;
+    if (first != range.getFirstId() || id > range.getLastId()) {
+      putState(
+          state().toBuilder()
+              .setReactions(
+                  range.toBuilder().setFirstId(first).setLastId(Math.max(id, range.getLastId()))));
+    }
+  }
+
+  public void deleteReaction(Reaction reaction) {
+    byte[] key = keyOf(reaction);
+    reactions.put(ByteString.copyFrom(key), false);
+    out.deleteRecord(RecordTables.TAGGED, key);
+  }
+
+  private byte[] keyOf(Reaction reaction) {
+    return ReactionRecords.key(
+        conversation, reaction.getSequenceId(), reaction.getKind(), reaction.getUser());
   }
 
   /** Takes the changes of members through a version as published; true if others are left. */

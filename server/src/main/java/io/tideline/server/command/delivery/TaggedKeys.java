@@ -24,6 +24,7 @@ import java.util.Arrays;
  *   conversation  0xF6  time i64, id i64 nothing: a message with a TTL of its own ends then
  *   conversation  0xF7  user             MemberState of an active member
  *   inbox         0xF8  …                the records of {@link UserIndex}
+ *   conversation  0xF9  …                the records of {@link ReactionRecords}
  *   0x00          name                   ConsumerState
  * </pre>
  *
@@ -42,6 +43,7 @@ public final class TaggedKeys {
   private static final int EXPIRY = 0xF6;
   private static final int ACTIVE_MEMBER = 0xF7;
   private static final int USER_INDEX = 0xF8;
+  private static final int REACTION = 0xF9;
   private static final int HASH_BYTES = 16;
   private static final byte[] NONE = {};
 
@@ -98,6 +100,10 @@ public final class TaggedKeys {
 
   static byte[] userIndex(byte[] inbox, byte[] rest) {
     return key(inbox, USER_INDEX, rest);
+  }
+
+  static byte[] reaction(byte[] conversation, byte[] rest) {
+    return key(conversation, REACTION, rest);
   }
 
   public static boolean isMark(byte[] inbox, byte[] key) {

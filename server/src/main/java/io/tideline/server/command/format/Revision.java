@@ -17,6 +17,7 @@ public final class Revision {
   private static final int TAG = 5 << 3;
   private static final int RECALLED_TAG = 6 << 3;
   private static final int TTL_TAG = 24 << 3;
+  private static final int REACTIONS_TAG = 27 << 3 | 2;
   private static final int VARINT_BYTES_MAX = 10;
 
   private final byte[] value;
@@ -39,6 +40,15 @@ public final class Revision {
   /** Whether the entry was recalled, and keeps no field. */
   public static boolean isWhollyRecalled(byte[] value) throws FormatException {
     return isRecalled(value) && new Revision(value).read(MESSAGE_TAG) == 0;
+  }
+
+  /** Whether the entry counts any reaction that is a record. */
+  public static boolean hasReactions(byte[] value) {
+    try {
+      return new Revision(value).read(REACTIONS_TAG) != 0;
+    } catch (FormatException _) {
+      return false; // Whoever reads the row reports the damage.
+    }
   }
 
   /** The entry's own TTL; 0 for none. */

@@ -8,6 +8,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
 import io.tideline.proto.v1.ListConversationsRequest;
+import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
@@ -125,6 +126,9 @@ public final class ConversationCalls {
       Function<StoreDescriptor, Selection> selection,
       CallContext context)
       throws Exception {
+    if (request.getCountsCount() > 0) {
+      versions.require(ClusterVersion.V0_6, "counts");
+    }
     // Until then, the next page may be asked of a node that cannot keep the order.
     OptionalLong begunMillis =
         versions.isActiveHere(ClusterVersion.V0_5)
@@ -141,7 +145,12 @@ public final class ConversationCalls {
       attempt.complete();
       Optional<Failure> momentary = attempt.page.momentaryFailure();
       if (momentary.isEmpty() || !context.waitsOut(momentary.get())) {
-        return attempt.page.toReply(attempt.read.getSessionToken(), begunMillis, context);
+        return attempt.page.toReply(
+            ListConversationsResponse.newBuilder()
+                .setSessionToken(attempt.read.getSessionToken())
+                .setIsFiltered(query.isFiltered()),
+            begunMillis,
+            context);
       }
     }
   }

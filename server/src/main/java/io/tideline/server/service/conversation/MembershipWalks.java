@@ -105,7 +105,8 @@ public final class MembershipWalks {
                 .setProjection(Projection.newBuilder().setIdsOnly(true))
                 .build(),
             all.conversations());
-    TotalUnreadResponse.Builder total = TotalUnreadResponse.newBuilder();
+    TotalUnreadResponse.Builder total =
+        TotalUnreadResponse.newBuilder().setIsFiltered(query.isFiltered());
     MembershipSelection every = selection(all, list.getMemberships());
     walk(
         indexes == null
@@ -149,6 +150,10 @@ public final class MembershipWalks {
           .setMessages(total.getMessages() + counts.getUnreadCount())
           .setConversations(total.getConversations() + Integer.signum(counts.getUnreadCount()))
           .setCapped(total.getCapped() || counts.getUnreadCapped());
+      counts
+          .getCountsMap()
+          .forEach(
+              (name, count) -> total.putCounts(name, total.getCountsOrDefault(name, 0) + count));
     }
   }
 
@@ -163,21 +168,26 @@ public final class MembershipWalks {
       try (CallContext.Part work = context.part()) {
         Selection.Part part = selection.part(token, LINEARIZABLE, work.context());
         examined += part.examined();
-        Check.countAtMost(
-            FieldPath.of("memberships"),
-            examined,
-            Limits.CONVERSATIONS_SELECTED_MAX,
-            "ask about the user's conversations one by one");
-        if (!part.malformed().isEmpty()) {
-          throw ConversationCalls.MALFORMED
-              .withTimeline(part.malformed().getFirst().timeline())
-              .toException();
-        }
+        requireUsable(part, examined);
         visitor.visit(part.candidates(), work.context());
         seen = token.isEmpty() ? part.sessionToken() : ByteString.EMPTY;
         token = part.nextToken();
       }
     } while (!token.isEmpty());
     return seen;
+  }
+
+  /** Refuses a malformed record, and a user with too many. */
+  static void requireUsable(Selection.Part part, int examined) {
+    Check.countAtMost(
+        FieldPath.of("memberships"),
+        examined,
+        Limits.CONVERSATIONS_SELECTED_MAX,
+        "ask about the user's conversations one by one");
+    if (!part.malformed().isEmpty()) {
+      throw ConversationCalls.MALFORMED
+          .withTimeline(part.malformed().getFirst().timeline())
+          .toException();
+    }
   }
 }

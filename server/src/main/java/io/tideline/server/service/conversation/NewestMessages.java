@@ -13,6 +13,8 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.read.TimelineFacts;
 import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +42,8 @@ final class NewestMessages {
   private final long cursor;
   private final FieldParser parser;
   private final Pace pace;
+
+  private final Map<String, Integer> counts = new TreeMap<>();
 
   private @Nullable Row last;
   private int unread;
@@ -236,6 +240,9 @@ final class NewestMessages {
 
   private void takeMessage(long id, long timeMillis, byte[] value)
       throws IOException, InterruptedException {
+    if (id > cursor && !query.counts().isEmpty()) {
+      countByName(value);
+    }
     if (!matches(query.messageFilter(), value)) {
       return;
     }
@@ -244,6 +251,16 @@ final class NewestMessages {
     }
     if (id > cursor && matches(query.unreadFilter(), value)) {
       countUnread();
+    }
+  }
+
+  private void countByName(byte[] value) throws IOException, InterruptedException {
+    if (matches(query.unreadFilter(), value)) {
+      for (Map.Entry<String, FieldFilter> count : query.counts().entrySet()) {
+        if (matches(count.getValue(), value)) {
+          counts.merge(count.getKey(), 1, Integer::sum);
+        }
+      }
     }
   }
 
@@ -296,6 +313,11 @@ final class NewestMessages {
 
   int unread() {
     return unread;
+  }
+
+  /** Those that are not 0. */
+  Map<String, Integer> counts() {
+    return counts;
   }
 
   boolean isUnreadCapped() {

@@ -2,7 +2,6 @@ package io.tideline.server.service.conversation;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.tideline.proto.internal.v1.TimelineSummary;
 import io.tideline.proto.v1.Coverage;
@@ -200,12 +199,12 @@ final class Page {
   /**
    * Of a page without incomplete rows.
    *
+   * @param end with the fields that are not the page's own
    * @param begunMillis as in {@link PageToken#next}
    */
-  Reply toReply(ByteString sessionToken, OptionalLong begunMillis, CallContext context)
+  Reply toReply(
+      ListConversationsResponse.Builder end, OptionalLong begunMillis, CallContext context)
       throws IOException {
-    ListConversationsResponse.Builder end =
-        ListConversationsResponse.newBuilder().setSessionToken(sessionToken);
     if (next != null) {
       List<Position> positions = rows.stream().map(Row::position).toList();
       end.setNextPageToken(token.next(positions, next, begunMillis).encode());

@@ -113,6 +113,7 @@ final class PartitionSummaries {
     Conversation counts =
         Conversation.newBuilder()
             .setUnreadCount(counted.unread())
+            .putAllCounts(counted.counts())
             .setUnreadCapped(counted.isUnreadCapped())
             .setCursorSequenceId(cursor == null ? 0 : cursor.sequenceId())
             .setCoverage(coverage(facts, messages, sight))
@@ -279,7 +280,8 @@ final class PartitionSummaries {
     for (WireFields entry = new WireFields(value); entry.next(); ) {
       if (entry.number() == Entry.MESSAGE_FIELD_NUMBER) {
         fields = query.projection().select(entry.inner());
-      } else if (entry.number() != Entry.EARLIER_FIELD_NUMBER) {
+      } else if (entry.number() != Entry.EARLIER_FIELD_NUMBER
+          && entry.number() != Entry.REACTIONS_FIELD_NUMBER) {
         others = others.concat(entry.field());
       }
     }

@@ -1,5 +1,6 @@
 package io.tideline.server.service.conversation;
 
+import com.google.common.collect.Maps;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.SequenceMode;
@@ -10,6 +11,7 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.FieldSelection;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,7 @@ record Query(
     @Nullable FieldFilter messageFilter,
     @Nullable FieldFilter unreadFilter,
     int unreadLimit,
+    Map<String, FieldFilter> counts,
     FieldSelection projection,
     @Nullable FieldSelection meta) {
 
@@ -54,13 +57,20 @@ record Query(
         request.hasMessageFilter() ? FieldFilter.of(request.getMessageFilter()) : null,
         request.hasUnreadFilter() ? FieldFilter.of(request.getUnreadFilter()) : null,
         request.hasUnreadLimit() ? request.getUnreadLimit() : Limits.UNREAD_DEFAULT,
+        Map.copyOf(Maps.transformValues(request.getCountsMap(), FieldFilter::of)),
         FieldSelection.of(request.getProjection()),
         request.hasMeta() ? FieldSelection.of(request.getMeta()) : null);
+  }
+
+  /** As {@code ListConversationsResponse.is_filtered}. */
+  boolean isFiltered() {
+    return !counts.isEmpty() || (messageFilter != null && request.hasMemberships());
   }
 
   /** The field of a {@link SenderColumn} that can answer its counts; null if none can. */
   @Nullable String senderField() {
     if (messageFilter != null
+        || !counts.isEmpty()
         || store.options().getSequenceMode() != SequenceMode.SEQUENCE_MODE_DENSE) {
       return null;
     }

@@ -27,8 +27,10 @@ import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberNotices;
+import io.tideline.server.command.delivery.ReactionRecords;
 import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.failpoint.SmallLimit;
+import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
@@ -88,6 +90,7 @@ final class MemberView {
 
   private final TimelineFacts facts;
   private final TimelineId conversation;
+  private final byte[] user;
   private final MemberState member;
   private final Sight sight;
 
@@ -102,9 +105,11 @@ final class MemberView {
   /** The messages whose present state is in the page. */
   private final Set<Long> told = new HashSet<>();
 
-  private MemberView(TimelineFacts facts, MemberState member, long nowMillis, Budget budget)
+  private MemberView(
+      TimelineFacts facts, byte[] user, MemberState member, long nowMillis, Budget budget)
       throws IOException {
     this.facts = facts;
+    this.user = user;
     this.conversation = Identifiers.decode(facts.timeline());
     this.member = member;
     this.state =
@@ -127,12 +132,12 @@ final class MemberView {
       throws IOException, InterruptedException {
     Optional<MemberState> member = ConversationRecords.member(facts.view(), facts.timeline(), user);
     if (member.isPresent() && !Sight.isForgotten(member.get())) {
-      MemberView view = new MemberView(facts, member.get(), nowMillis, budget);
+      MemberView view = new MemberView(facts, user, member.get(), nowMillis, budget);
       if (!read.hasState()) {
         return view.read(read).build();
       }
       if (!view.state.getClosed()) {
-        return view.readWithState(read, user, views);
+        return view.readWithState(read, views);
       }
     }
     // What the device has is from a membership that was lost, forgotten or erased.
@@ -161,7 +166,7 @@ final class MemberView {
     }
   }
 
-  private MemberPage readWithState(MemberRead read, byte[] user, ConversationViews views)
+  private MemberPage readWithState(MemberRead read, ConversationViews views)
       throws IOException, InterruptedException {
     if (read(read).getFollowed()) {
       var head = facts.head();
@@ -448,7 +453,12 @@ final class MemberView {
     Entry.Builder entry =
         StoredEntry.decode(value, sequenceId).toBuilder().setSequenceId(sequenceId);
     if (!sight.withholds(entry.getEditSequenceId())) {
-      return entry;
+      return entry.getReactionsCount() == 0
+          ? entry
+          : ReactionCounts.withOwn(
+              entry,
+              ReactionRecords.ownKinds(
+                  facts.view(), facts.timeline(), sequenceId, entry.getReactionsList(), user));
     }
     // Its memory is taken, but the room does not see it: a megabyte ends the page.
     budget.rowsLeft -= value.length / (Limits.PAGE_BYTES_DEFAULT / Budget.ROWS_MAX);

@@ -56,12 +56,16 @@ final class Contributions {
       for (Entry entry : page.getEntriesList()) {
         clean(entry);
       }
+      if (!SeededBug.ERASURE_KEEPS_REACTIONS.isPlanted()) {
+        conversation.removeReactions(request.getUser(), page.getEntriesList());
+      }
       conversation.awaitDelivery(); // For each page, so that the backlog leaves room for senders.
       // A copy keeps the reactions of its time, also those that were taken back since.
       copies.withdraw(page.getEntriesList().stream().filter(this::hasReactions).toList());
       covered = page.getCoverage();
     } while (covered.getHasMore());
     conversation.removeEnded();
+    conversation.sweepReactions();
     if (wasMember || hasFoundAny) {
       // A cap removes entries and leaves their copies, and nothing tells whose these are.
       copies.withdrawThrough(covered.getFirstRetainedSequenceId() - 1);

@@ -10,7 +10,13 @@ import io.tideline.proto.internal.v1.ListRostersResponse;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.ReadRosterRequest;
 import io.tideline.proto.internal.v1.ReadRosterResponse;
+import io.tideline.proto.internal.v1.StepOutcome;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.ReactionChange;
+import io.tideline.proto.v1.ReactionCount;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.Limits;
@@ -71,21 +77,68 @@ record ConversationSteps(Steps steps, ByteString key) {
 
   /** A closed conversation refuses a leave. That is no failure: it delivers nothing more. */
   void write(ConversationWrite.Builder write) throws Exception {
+    var _ = outcomeOf(write);
+  }
+
+  private ConversationOutcome outcomeOf(ConversationWrite.Builder write) throws Exception {
     Command.WriteConversation command =
         new Command.WriteConversation(write.setConversation(key).build());
-    steps.run(
+
+    return steps.ask(
         context -> {
           Partition partition = steps.handlers().stores().route(store(context), key.toByteArray());
           ConversationOutcome outcome =
-              context
-                  .awaitApplied(partition.writeAll(List.of(command)))
-                  .result()
-                  .getFirst()
-                  .outcome();
+              context.awaitApplied(partition.write(command)).result().outcome();
           if (outcome.getStatus() == ConversationOutcome.Status.NO_DELIVERY) {
             throw Stores.noDelivery(steps.store()).toException();
           }
+          return outcome;
         });
+  }
+
+  /** Takes back the user's reactions that these entries count. */
+  void removeReactions(IdentifierValue user, List<Entry> entries) throws Exception {
+    for (Entry entry :
+        steps.ask(
+            context ->
+                steps.handlers().reactions().withOwn(steps.store(), key, user, entries, context))) {
+      for (ReactionCount count : entry.getReactionsList()) {
+        if (count.getMine()) {
+          ConversationWrite.Builder write = ConversationWrite.newBuilder();
+          write
+              .getStepBuilder()
+              .getUpdateBuilder()
+              .setSequenceId(entry.getSequenceId())
+              .setReaction(
+                  ReactionChange.newBuilder()
+                      .setKind(count.getKind())
+                      .setUser(user)
+                      .setRemove(true));
+          writeWithRoom(write, entry.getSerializedSize());
+        }
+      }
+    }
+  }
+
+  /** A message that has gone meanwhile leaves its reactions to the sweep. */
+  private void writeWithRoom(ConversationWrite.Builder write, long rowBytes) throws Exception {
+    write.getStepBuilder().setRoomBytes(Math.toIntExact(2 * rowBytes));
+    StepOutcome outcome = outcomeOf(write).getStep();
+    switch (outcome.getFault()) {
+      case NONE, MESSAGE_MISSING -> {}
+      case NEEDS_ROOM -> writeWithRoom(write, outcome.getNumber());
+      default ->
+          throw new IllegalStateException("taking back a reaction has met " + outcome.getFault());
+    }
+  }
+
+  /** Deletes the reactions to messages that are gone. */
+  void sweepReactions() throws Exception {
+    if (state().hasReactions()) {
+      do {
+        write(ConversationWrite.newBuilder().setSweepReactions(true));
+      } while (ReactionSweep.isDue(state()));
+    }
   }
 
   /** Removes the messages that earlier reads have left out because they had ended. */

@@ -3,6 +3,7 @@ package io.tideline.server.service.erase;
 import io.tideline.server.service.admin.CompactCalls;
 import io.tideline.server.service.admin.ErasureCalls;
 import io.tideline.server.service.backlog.DeliveryWaits;
+import io.tideline.server.service.member.ReactionReads;
 import io.tideline.server.service.member.RosterListing;
 import io.tideline.server.service.member.Rosters;
 import io.tideline.server.service.read.TimelineListing;
@@ -19,6 +20,7 @@ public record Handlers(
     CompactCalls compactions,
     Rosters rosters,
     RosterListing rosterListing,
+    ReactionReads reactions,
     DeliveryWaits waits,
     MetaListing metas,
     TimelineListing timelines,

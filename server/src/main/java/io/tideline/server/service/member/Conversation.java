@@ -132,12 +132,7 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
                       ERROR_REASON_CONDITION_FAILED,
                       "the conversation is being erased; wait for the erasure, or repeat it if it has failed")
                   .withField("timeline"));
-      case NOT_A_MEMBER ->
-          throw refuse(
-              Failure.of(
-                      ERROR_REASON_NOT_A_MEMBER,
-                      "the user has never been a member of the conversation, or has forgotten it")
-                  .withField("user"));
+      case NOT_A_MEMBER -> throw stranger();
       case STILL_A_MEMBER ->
           throw refuse(
               Failure.of(
@@ -158,6 +153,14 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
           throw new IllegalStateException(
               "a conversation answers status " + outcome.getStatusValue());
     };
+  }
+
+  FailureException stranger() {
+    return refuse(
+        Failure.of(
+                ERROR_REASON_NOT_A_MEMBER,
+                "the user has never been a member of the conversation, or has forgotten it")
+            .withField("user"));
   }
 
   private FailureException beyondLast(Hiding hiding, long last) {

@@ -6,10 +6,12 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.ReadRosterRequest;
 import io.tideline.proto.internal.v1.ReadRosterResponse;
+import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.QueryMembersRequest;
 import io.tideline.proto.v1.QueryMembersResponse;
 import io.tideline.proto.v1.RosterMember;
+import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.delivery.SharedFields;
@@ -21,10 +23,12 @@ import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.records.MetaBatches;
+import io.tideline.server.service.routing.PageTokens;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.MemberValidator;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -34,7 +38,7 @@ import java.util.List;
 public record MemberQueries(
     Stores stores, VersionGate versions, Rosters rosters, MetaBatches metas) {
 
-  private record Candidate(ByteString user, RosterMember.Builder row) {}
+  private record Candidate(ByteString user, RosterMember.Builder row, boolean hasRead) {}
 
   public Reply query(QueryMembersRequest request, CallContext context) throws Exception {
     MemberValidator.validate(request);
@@ -53,6 +57,7 @@ public record MemberQueries(
                 .setFromUser(tokens.start(request.getPageToken()))
                 .setLimit(request.getLimit())
                 .setWithCursors(true)
+                .setSenderOf(request.getWithoutSender() ? request.getAtSequenceId() : 0)
                 .build(),
             context);
     Check.range(
@@ -62,13 +67,22 @@ public record MemberQueries(
         roster.getLastSequenceId(),
         "name an entry of the conversation, or 0 for the present members");
     List<Candidate> candidates = candidates(request, roster);
-    List<Message> fields = fields(conversation, candidates, context);
+    List<Message> fields =
+        request.getCountOnly() && !request.hasFilter()
+            ? Collections.nCopies(candidates.size(), Message.getDefaultInstance())
+            : fields(conversation, candidates, context);
     QueryMembersResponse.Builder reply = QueryMembersResponse.newBuilder();
     try (Pace pace = new Pace(context)) {
       for (int i = 0; i < fields.size(); i++) {
         RosterMember.Builder row = candidates.get(i).row();
         Message all = fields.get(i).toBuilder().mergeFrom(row.getShared()).build();
-        if (!request.hasFilter() || FilterEvaluator.matches(request.getFilter(), all, pace)) {
+        if (request.hasFilter() && !FilterEvaluator.matches(request.getFilter(), all, pace)) {
+          continue;
+        }
+        if (request.getCountOnly()) {
+          reply.setMemberCount(reply.getMemberCount() + 1);
+          reply.setReadCount(reply.getReadCount() + (candidates.get(i).hasRead() ? 1 : 0));
+        } else {
           reply.addMembers(row.setFields(all));
         }
       }
@@ -90,16 +104,19 @@ public record MemberQueries(
       boolean isPresent = MemberIds.isPresent(member.getState());
       boolean hasReceived = MemberIds.receives(member.getState(), message);
       long cursor = roster.getCursors(i);
+      IdentifierValue user = IdentifierCodec.decode(member.getUser().toByteArray()).getFirst();
       if ((at == 0 ? isPresent : hasReceived)
+          && !InboxRows.valueOf(user).equals(roster.getSender())
           && (!request.getUnreadOnly() || (hasReceived && cursor < message))) {
         candidates.add(
             new Candidate(
                 member.getUser(),
                 RosterMember.newBuilder()
-                    .setUser(IdentifierCodec.decode(member.getUser().toByteArray()).getFirst())
+                    .setUser(user)
                     .setCursorSequenceId(cursor)
                     .setShared(SharedFields.of(member.getState()))
-                    .setPresent(isPresent)));
+                    .setPresent(isPresent),
+                hasReceived && cursor >= message));
       }
     }
     return candidates;

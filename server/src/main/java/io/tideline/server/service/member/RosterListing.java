@@ -21,6 +21,7 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.PageTokens;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
@@ -68,13 +69,16 @@ public final class RosterListing {
     for (int i = 0; i < page.getConversationsCount(); i++) {
       long timerMillis = i < page.getTimersMsCount() ? page.getTimersMs(i) : 0;
       boolean isClosed = i < page.getEndedCount() && page.getEnded(i);
-      if (page.getTtlsMs(i) != 0 || (request.getWithTimers() && (timerMillis != 0 || isClosed))) {
+      boolean hasReactions = i < page.getHasReactionsCount() && page.getHasReactions(i);
+      if (page.getTtlsMs(i) != 0
+          || (request.getWithTimers() && (timerMillis != 0 || isClosed || hasReactions))) {
         reply
             .addTtlsBuilder()
             .setTimeline(Identifiers.decode(page.getConversations(i).toByteArray()))
             .setTtlMs(page.getTtlsMs(i))
             .setTimerMs(timerMillis)
-            .setClosed(isClosed);
+            .setClosed(isClosed)
+            .setMayHaveReactions(hasReactions);
       }
     }
     return Reply.of(reply.build(), context);
@@ -107,7 +111,8 @@ public final class RosterListing {
           page.addConversations(ByteString.copyFrom(next))
               .addTtlsMs(state.get().getTtlMs())
               .addTimersMs(state.get().getTimerMs())
-              .addEnded(state.get().hasEnded());
+              .addEnded(state.get().hasEnded())
+              .addHasReactions(state.get().hasReactions());
         }
         next = firstAt(view, Objects.requireNonNull(IdentifierCodec.prefixEnd(next)), request);
       }

@@ -1,5 +1,6 @@
 package io.tideline.server.service.member;
 
+import com.google.common.math.LongMath;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
@@ -12,9 +13,11 @@ import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
 import io.tideline.proto.internal.v1.ReadRosterRequest;
 import io.tideline.proto.internal.v1.ReadRosterResponse;
+import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMembersResponse;
 import io.tideline.proto.v1.ReadOptions;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.delivery.ConversationRecords;
@@ -29,12 +32,17 @@ import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.FieldSelection;
 import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.PageTokens;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.MemberValidator;
 import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
 
 /** Reads the members of conversations, linearizably and from any node. */
 public final class Rosters {
@@ -120,7 +128,26 @@ public final class Rosters {
       if (request.getWithCursors()) {
         addCursors(view, conversation, page, context);
       }
+      if (request.getSenderOf() != 0) {
+        senderOf(view, store, conversation, request.getSenderOf(), context)
+            .ifPresent(page::setSender);
+      }
       return page.build();
+    }
+  }
+
+  private static Optional<Value> senderOf(
+      ReadView view, StoreDescriptor store, byte[] conversation, long id, CallContext context)
+      throws IOException {
+    try (RowCursor row =
+        view.scan(conversation, id, LongMath.saturatedAdd(id, 1), Direction.FORWARD)) {
+      if (!row.next()) {
+        return Optional.empty();
+      }
+      context.reserve(row.valueSize());
+      String field = store.options().getDelivery().getSenderField();
+      WireFields message = new WireFields(row.value()).find(Entry.MESSAGE_FIELD_NUMBER).inner();
+      return Optional.ofNullable(FieldSelection.of(List.of(field)).parse(message).get(field));
     }
   }
 

@@ -18,9 +18,11 @@ import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.MessageChange;
 import io.tideline.proto.v1.Need;
+import io.tideline.proto.v1.ReactionChange;
 import io.tideline.proto.v1.SharedChange;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.format.Revision;
+import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.backlog.DeliveryWaits;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -106,9 +108,13 @@ public record StepCalls(
             .setChangedCount(outcome.getChangedCount())
             .setMemberCount(outcome.getMemberCount())
             .setDuplicate(done.getDuplicate())
+            .setReactionChanged(done.getReactionChanged())
             .setSessionToken(written.sessionToken());
     if (OperationWrites.maySeeValues(request.getStore(), context)) {
-      reply.setUpdateSums(done.getUpdateSums()).setMetaSums(done.getMetaSums());
+      reply
+          .setUpdateSums(done.getUpdateSums())
+          .setMetaSums(done.getMetaSums())
+          .setReactionCount(done.getReactionCount());
     }
     return Reply.of(reply.build());
   }
@@ -137,6 +143,14 @@ public record StepCalls(
       MessageChange update = request.getUpdate();
       step.setUpdate(
           update.toBuilder().putAllOperations(OperationWrites.stored(update.getOperationsMap())));
+    }
+    if (request.getUpdate().hasReaction()) {
+      ReactionChange.Builder reaction = step.getUpdateBuilder().getReactionBuilder();
+      FieldPath path = FieldPath.of("update").field("reaction").field("user");
+      ByteString who =
+          conversation.user(
+              path, reaction.hasUser() ? reaction.getUser() : request.getGuard().getUser(), user);
+      reaction.setUser(IdentifierCodec.decode(who.toByteArray()).getFirst());
     }
     if (request.hasUpdate() || request.getMetaCount() > 0 || request.getGuard().hasMetaFilter()) {
       step.setRoomBytes(OperationWrites.FIRST_ROOM_BYTES + step.build().getSerializedSize());

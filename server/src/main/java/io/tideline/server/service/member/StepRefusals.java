@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ENTRY_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_TYPE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StepOutcome;
@@ -14,6 +15,7 @@ import io.tideline.proto.v1.ErrorReason;
 import io.tideline.server.command.delivery.DeliveryDefaults;
 import io.tideline.server.command.delivery.StepChecks;
 import io.tideline.server.fields.EarlierVersions;
+import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.write.OperationRefusals;
@@ -81,6 +83,14 @@ final class StepRefusals {
                   "update.keep_fields",
                   "names a path into a JSON value; keep the whole field")
               .withValue(refused.getRefusal().getFieldName());
+      case REACTION_KINDS ->
+          failure(
+                  ERROR_REASON_TOO_MANY,
+                  "update.reaction.kind",
+                  "would be kind %d on message %s; choose one that it has"
+                      .formatted(ReactionCounts.KINDS_MAX + 1, id))
+              .withValue(request.getUpdate().getReaction().getKind())
+              .withLimit(ReactionCounts.KINDS_MAX + " kinds");
       case BACKLOG ->
           TimelineWrites.backlogged(
               number, DeliveryDefaults.backlogEntriesMax(store.options().getDelivery()));

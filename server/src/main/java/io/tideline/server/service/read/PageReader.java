@@ -237,8 +237,8 @@ public final class PageReader {
    * none. Ids rise with time in DENSE and MONOTONIC stores, so this is a binary search over ids
    * whose every step reads the first row at or after the middle.
    */
-  static long firstAtOrAfter(ReadView view, byte[] timeline, TimelineFacts facts, long timeMillis)
-      throws IOException {
+  public static long firstAtOrAfter(
+      ReadView view, byte[] timeline, TimelineFacts facts, long timeMillis) throws IOException {
     long low = facts.firstRetained();
     long high = facts.lastSequenceId() + 1;
     while (low < high) {

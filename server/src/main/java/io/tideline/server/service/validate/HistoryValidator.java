@@ -7,8 +7,11 @@ import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.EarlierVersion;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
+import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.Reaction;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SkippedIds;
 import io.tideline.proto.v1.StoreOptions;
@@ -19,6 +22,7 @@ import io.tideline.server.fields.EarlierVersions;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
+import java.util.List;
 
 /**
  * Rules for the pieces of one load. They admit only what a store can have answered, and leave every
@@ -70,9 +74,13 @@ public final class HistoryValidator {
         PIECES, items, ITEMS_MAX, "load their entries, deleted ids and cursors in several calls");
   }
 
-  /** How many entries, deleted ids and cursors a piece has. */
+  /** How many entries, deleted ids, cursors and reactions a piece has. */
   public static int items(TimelinePiece piece) {
-    return piece.getEntriesCount() + piece.getDeletedSequenceIdsCount() + piece.getCursorsCount();
+    return piece.getEntriesCount()
+        + piece.getDeletedSequenceIdsCount()
+        + piece.getCursorsCount()
+        + piece.getReactionsCount()
+        + piece.getRemovedReactionsCount();
   }
 
   public void validate(FieldPath path, TimelinePiece piece) {
@@ -102,6 +110,8 @@ public final class HistoryValidator {
     for (int i = 0; i < piece.getCursorsCount(); i++) {
       cursor(path.field("cursors").index(i), piece.getCursors(i));
     }
+    reactions(path.field("removed_reactions"), piece.getRemovedReactionsList());
+    reactions(path.field("reactions"), piece.getReactionsList());
     MemberValidator.validateTtl(path.field("conversation_ttl_ms"), piece.getConversationTtlMs());
     MemberValidator.validateTtl(path.field("message_timer_ms"), piece.getMessageTimerMs());
   }
@@ -155,6 +165,32 @@ public final class HistoryValidator {
       EarlierVersion version = entry.getEarlier(i);
       time(path.index(i).field("edit_time_ms"), version.getEditTimeMs());
       messages.validate(path.index(i).field("fields"), version.hasFields(), version.getFields());
+    }
+  }
+
+  private void reactions(FieldPath list, List<Reaction> reactions) {
+    unset(
+        list,
+        !reactions.isEmpty() && mode != SequenceMode.SEQUENCE_MODE_DENSE,
+        "a " + mode + " store");
+    for (int i = 0; i < reactions.size(); i++) {
+      Reaction reaction = reactions.get(i);
+      FieldPath path = list.index(i);
+      id(path.field("sequence_id"), reaction.getSequenceId());
+      StepValidator.validateKind(path.field("kind"), reaction.getKind());
+      time(path.field("time_ms"), reaction.getTimeMs());
+
+      IdentifierType type =
+          switch (reaction.getUser().getKindCase()) {
+            case STRING_VALUE, KIND_NOT_SET -> IdentifierType.IDENTIFIER_TYPE_STRING;
+            case INT64_VALUE -> IdentifierType.IDENTIFIER_TYPE_INT64;
+            case BYTES_VALUE -> IdentifierType.IDENTIFIER_TYPE_BYTES;
+          };
+      var _ =
+          Identifiers.encodeField(
+              path.field("user"),
+              reaction.getUser(),
+              IdentifierField.newBuilder().setName("user").setType(type).build());
     }
   }
 

@@ -93,6 +93,10 @@ public final class MemberValidator {
         0,
         Long.MAX_VALUE,
         "give 0 for the present members");
+    Check.required(
+        request.getAtSequenceId() != 0 || !request.getWithoutSender(),
+        FieldPath.of("at_sequence_id"),
+        "without_sender needs the message's id");
     FilterValidator.validate(FieldPath.of("filter"), request.hasFilter(), request.getFilter());
     validateLimit(request.hasLimit(), request.getLimit());
   }

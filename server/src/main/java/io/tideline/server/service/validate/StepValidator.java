@@ -1,7 +1,9 @@
 package io.tideline.server.service.validate;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 
+import com.google.common.base.Utf8;
 import com.google.common.primitives.Booleans;
 import io.tideline.proto.v1.ChangeConversationRequest;
 import io.tideline.proto.v1.Ending;
@@ -123,13 +125,21 @@ public final class StepValidator {
         GUARD.field("user"),
         "name the member whose own message it must be");
     boolean edits = change.getOperationsCount() > 0;
-    int effects = Booleans.countTrue(edits, change.getRecall(), change.getDelete());
-    Check.required(effects > 0, UPDATE.field("operations"), "or set recall or delete");
+    int effects =
+        Booleans.countTrue(edits, change.getRecall(), change.getDelete(), change.hasReaction());
+    Check.required(effects > 0, UPDATE.field("operations"), "or set recall, delete or reaction");
     refuseIf(
         effects > 1,
         UPDATE,
-        "one of operations, recall and delete",
-        "has more than one of operations, recall and delete; give one");
+        "one of operations, recall, delete and reaction",
+        "has more than one of operations, recall, delete and reaction; give one");
+    if (change.hasReaction()) {
+      validateKind(UPDATE.field("reaction").field("kind"), change.getReaction().getKind());
+      Check.required(
+          guard.hasUser() || change.getReaction().hasUser(),
+          UPDATE.field("reaction").field("user"),
+          "name who reacts, here or in guard.user");
+    }
     OperationValidator.validate(messages, UPDATE.field("operations"), change.getOperationsMap());
     Check.range(
         UPDATE.field("keep_earlier"),
@@ -145,6 +155,16 @@ public final class StepValidator {
         change.getRecall() ? "keep fewer fields" : "only a recall keeps fields");
     for (int i = 0; i < change.getKeepFieldsCount(); i++) {
       Check.fieldName(kept.index(i), change.getKeepFields(i));
+    }
+  }
+
+  /** Of a reaction. */
+  static void validateKind(FieldPath path, String kind) {
+    Check.required(!kind.isEmpty(), path, "give a word or an emoji, such as \"like\"");
+    Check.bytes(path, Utf8.encodedLength(kind), Limits.FIELD_NAME_BYTES_MAX, "use a shorter one");
+    if (kind.indexOf(0) >= 0) {
+      throw Check.refuse(
+          ERROR_REASON_INVALID_NAME, path, kind, "no NUL", "has a NUL character; leave it out");
     }
   }
 

@@ -1,11 +1,14 @@
 package io.tideline.server.service.validate;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_UTF8;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 
 import io.tideline.proto.v1.EraseUserRequest;
 import io.tideline.proto.v1.HideMessagesRequest;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.ListReactionsRequest;
 import io.tideline.proto.v1.ListUserConversationsRequest;
+import io.tideline.proto.v1.ReadFeedRequest;
 import io.tideline.proto.v1.ReadHistoryRequest;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.TotalUnreadRequest;
@@ -19,6 +22,7 @@ import io.tideline.server.service.error.Limits;
 public final class UserValidator {
   private static final FieldPath USER = FieldPath.of("user");
   private static final FieldPath FILTER = FieldPath.of("membership_filter");
+  private static final FieldPath MESSAGE_FILTER = FieldPath.of("message_filter");
   private static final FieldPath REQUEST_ID = FieldPath.of("request_id");
 
   /** It leaves room for a suffix in the id of an erasure. */
@@ -33,15 +37,66 @@ public final class UserValidator {
         0,
         Long.MAX_VALUE,
         "give 0 for the newest messages");
+    switch (request.getStartCase()) {
+      case FROM_SEQUENCE_ID ->
+          validateStart("from_sequence_id", request.getFromSequenceId(), 1, request);
+      case AROUND_SEQUENCE_ID ->
+          validateStart("around_sequence_id", request.getAroundSequenceId(), 1, request);
+      case AROUND_TIME_MS -> validateStart("around_time_ms", request.getAroundTimeMs(), 0, request);
+      case START_NOT_SET -> {}
+    }
+    FilterValidator.validate(FieldPath.of("filter"), request.hasFilter(), request.getFilter());
+    validateLimit(request.hasLimit(), request.getLimit());
+  }
+
+  private static void validateStart(
+      String field, long value, long min, ReadHistoryRequest request) {
+    Check.range(
+        FieldPath.of(field), value, min, Sight.OPEN, "leave it unset for the newest messages");
+    if (request.getBeforeSequenceId() != 0) {
+      throw Check.refuse(
+          ERROR_REASON_MALFORMED_REQUEST,
+          FieldPath.of(field),
+          value,
+          "not beside before_sequence_id",
+          "is set beside before_sequence_id; give one of them");
+    }
+  }
+
+  public static void validate(ReadFeedRequest request) {
+    FilterValidator.validate(FILTER, request.hasMembershipFilter(), request.getMembershipFilter());
+    FilterValidator.validate(FieldPath.of("filter"), request.hasFilter(), request.getFilter());
+    validateLimit(request.hasLimit(), request.getLimit());
+  }
+
+  /**
+   * @param hasUser also for an end user who names nobody
+   */
+  public static void validate(ListReactionsRequest request, boolean hasUser) {
+    Check.range(
+        FieldPath.of("sequence_id"),
+        request.getSequenceId(),
+        hasUser || !request.getKind().isEmpty() ? 1 : 0,
+        Sight.OPEN,
+        "name a message");
+    if (!request.getKind().isEmpty()) {
+      StepValidator.validateKind(FieldPath.of("kind"), request.getKind());
+    }
     validateLimit(request.hasLimit(), request.getLimit());
   }
 
   public static void validate(ListUserConversationsRequest request) {
+    FilterValidator.validate(
+        MESSAGE_FILTER, request.hasMessageFilter(), request.getMessageFilter());
+    ConversationValidator.validateCounts(request.getCountsMap());
     FilterValidator.validate(FILTER, request.hasMembershipFilter(), request.getMembershipFilter());
     validateLimit(request.hasLimit(), request.getLimit());
   }
 
   public static void validate(TotalUnreadRequest request) {
+    FilterValidator.validate(
+        MESSAGE_FILTER, request.hasMessageFilter(), request.getMessageFilter());
+    ConversationValidator.validateCounts(request.getCountsMap());
     FilterValidator.validate(FILTER, request.hasMembershipFilter(), request.getMembershipFilter());
   }
 

@@ -1,28 +1,35 @@
 package io.tideline.server.service.write;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 import static io.tideline.server.service.validate.HistoryValidator.PIECES;
 
 import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationWrite;
+import io.tideline.proto.internal.v1.LoadedReactions;
+import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.EarlierVersion;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.LoadTimelinesResponse;
 import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.Reaction;
 import io.tideline.proto.v1.TimelineHead;
 import io.tideline.proto.v1.TimelinePiece;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.LoadedPiece;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.result.LoadResult;
+import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.json.JsonValues;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
@@ -78,6 +85,7 @@ public final class HistoryWrites {
             context);
     LoadTimelinesResponse.Builder reply =
         answer(load.write(store, pieces, request.getSerializedSize()));
+    loadReactions(store, keys, request, context);
     setTtls(store, keys, request, context);
     for (TimelinePiece piece : request.getPiecesList()) {
       reply
@@ -88,11 +96,76 @@ public final class HistoryWrites {
   }
 
   private static int timerCount(TimelinePiece piece) {
-    return (piece.hasMessageTimerMs() || piece.getClosed() ? 1 : 0)
+    return (piece.hasMessageTimerMs() || piece.getClosed() || hasReactions(piece) ? 1 : 0)
         + (int)
             piece.getEntriesList().stream()
                 .filter(entry -> entry.getTtlMs() != 0 || entry.getEarlierCount() > 0)
                 .count();
+  }
+
+  private static boolean hasReactions(TimelinePiece piece) {
+    return piece.getReactionsCount() + piece.getRemovedReactionsCount() > 0;
+  }
+
+  /** A log entry rewrites only so many rows, so this may take several rounds. */
+  private void loadReactions(
+      StoreDescriptor store, List<byte[]> keys, LoadTimelinesRequest request, CallContext context)
+      throws Exception {
+    List<Command.WriteConversation> waiting = new ArrayList<>();
+    for (int i = 0; i < keys.size(); i++) {
+      TimelinePiece piece = request.getPieces(i);
+      if (hasReactions(piece)) {
+        waiting.add(loadOf(keys.get(i), piece.getRemovedReactionsList(), piece.getReactionsList()));
+      }
+    }
+
+    while (!waiting.isEmpty()) {
+      var written =
+          new CompleteWrite<>(
+                  stores, Command.WriteConversation::timeline, Partition::writeAll, context)
+              .write(store, waiting, request.getSerializedSize());
+
+      waiting = new ArrayList<>();
+      for (var entry : written) {
+        for (int i = 0; i < entry.items().size(); i++) {
+          Command.WriteConversation sent = entry.items().get(i);
+          List<Reaction> removed = sent.write().getLoadReactions().getRemovedList();
+          List<Reaction> added = sent.write().getLoadReactions().getAddedList();
+          int taken = takenCount(entry.result().get(i).outcome(), sent);
+          if (taken < removed.size() + added.size()) {
+            waiting.add(
+                loadOf(
+                    sent.timeline(),
+                    removed.subList(Math.min(taken, removed.size()), removed.size()),
+                    added.subList(Math.max(0, taken - removed.size()), added.size())));
+          }
+        }
+      }
+    }
+  }
+
+  private static int takenCount(ConversationOutcome outcome, Command.WriteConversation sent) {
+    if (outcome.getStep().getFault() == StepOutcome.Fault.REACTION_KINDS) {
+      throw Failure.of(
+              ERROR_REASON_TOO_MANY,
+              "reactions would give message %d more than %d kinds; those were left out. Remove other kinds first"
+                  .formatted(outcome.getStep().getNumber(), ReactionCounts.KINDS_MAX))
+          .withField("reactions")
+          .withTimeline(Identifiers.decode(sent.timeline()))
+          .withLimit(ReactionCounts.KINDS_MAX + " kinds")
+          .toException();
+    }
+    return outcome.getChangedCount();
+  }
+
+  private static Command.WriteConversation loadOf(
+      byte[] key, List<Reaction> removed, List<Reaction> added) {
+    return new Command.WriteConversation(
+        ConversationWrite.newBuilder()
+            .setConversation(ByteString.copyFrom(key))
+            .setLoadReactions(
+                LoadedReactions.newBuilder().addAllRemoved(removed).addAllAdded(added))
+            .build());
   }
 
   /** Sets TTLs and timers after the entries, which so count as delivered. */

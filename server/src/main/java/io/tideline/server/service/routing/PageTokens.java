@@ -1,4 +1,4 @@
-package io.tideline.server.service.member;
+package io.tideline.server.service.routing;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 
@@ -14,10 +14,14 @@ import io.tideline.server.service.error.Limits;
  * @param scope the encoded conversation or prefix
  * @param subject what is listed, for errors
  */
-record PageTokens(long storeId, ByteString scope, String subject) {
+public record PageTokens(long storeId, ByteString scope, String subject) {
+
+  /** An identifier, a name and two numbers. */
+  private static final int START_BYTES_MAX =
+      Limits.IDENTIFIER_BYTES_MAX + Limits.FIELD_NAME_BYTES_MAX + 2 * Long.BYTES;
 
   /** Empty for no key. */
-  ByteString of(ByteString start) {
+  public ByteString of(ByteString start) {
     byte[] checksum =
         Hashing.crc32c()
             .newHasher()
@@ -30,9 +34,9 @@ record PageTokens(long storeId, ByteString scope, String subject) {
   }
 
   /** Empty for no token. Refuses one of another listing. */
-  ByteString start(ByteString token) {
+  public ByteString start(ByteString token) {
     ByteString start = token.substring(Math.min(Integer.BYTES, token.size()));
-    if (start.size() > Limits.IDENTIFIER_BYTES_MAX || !token.equals(of(start))) {
+    if (start.size() > START_BYTES_MAX || !token.equals(of(start))) {
       throw Check.refuse(
           ERROR_REASON_INVALID_TOKEN,
           FieldPath.of("page_token"),

@@ -1,0 +1,97 @@
+package io.tideline.client;
+
+/**
+ * Authors, their followers, and home feeds. Needs cluster version 0.6. Thread-safe.
+ *
+ * <pre>{@code
+ * Feed feed = client.feed("social").createStores();
+ * feed.follow("bob", "ana");
+ * feed.post("ana", Message.of("text", "hello"));
+ * FeedPage home = feed.home("bob", FeedSpec.newest().withLimit(20));
+ * }</pre>
+ *
+ * <p>Each author is a conversation of its {@link #messenger}, whose members are the followers and
+ * the author. Use the messenger for edits, recalls, search and live updates.
+ */
+public final class Feed {
+
+  private final Messenger messenger;
+
+  Feed(Messenger messenger) {
+    this.messenger = messenger;
+  }
+
+  /** As {@link Messenger#createStores()}. */
+  public Feed createStores() {
+    return createStores(MessengerSettings.defaults());
+  }
+
+  /**
+   * An author with more followers than {@link MessengerSettings#withFanOutMembersMax} is merged at
+   * each read.
+   */
+  public Feed createStores(MessengerSettings settings) {
+    var unused = messenger.createStores(settings);
+    return this;
+  }
+
+  public Messenger messenger() {
+    return messenger;
+  }
+
+  /** Adds the author's posts to the user's home feed, the earlier ones too. It may be repeated. */
+  public void follow(String user, String author) {
+    messenger.change(author, ConversationChange.builder().join(user).withHistory().build());
+    messenger.awaitDelivery(author);
+  }
+
+  /** Takes the author's posts out of the user's home feed. It may be repeated. */
+  public void unfollow(String user, String author) {
+    messenger.leave(author, user);
+    messenger.forget(author, user);
+  }
+
+  /** Adds a post, which gets the field "sender". It reaches the author's own home feed too. */
+  public ConversationChangeResult post(String author, Message post) {
+    return post(author, ConversationChange.by(author).message(post));
+  }
+
+  /** Posts once, however often it is repeated with this key within the dedup window. */
+  public ConversationChangeResult post(String author, Message post, String key) {
+    return post(author, ConversationChange.by(author).message(post).requestId(key));
+  }
+
+  private ConversationChangeResult post(String author, ConversationChange.Builder post) {
+    try {
+      return messenger.change(author, post.build());
+    } catch (TidelineException refused) {
+      if (refused.code() != ErrorCode.NOT_A_MEMBER) {
+        throw refused;
+      }
+    }
+    messenger.change(author, ConversationChange.builder().join(author).withHistory().build());
+    return messenger.change(author, post.build());
+  }
+
+  /**
+   * A page of the posts of all whom the user follows, newest first. A new post can take a moment to
+   * arrive; {@link Messenger#awaitDelivery(String)} waits for that.
+   *
+   * @throws TidelineException INVALID_TOKEN for a page token of another user or feed
+   */
+  public FeedPage home(String user, FeedSpec spec) {
+    return messenger.feed(user, spec);
+  }
+
+  /** As {@link Messenger#addReaction}, but the user need not follow the author. */
+  public ConversationChangeResult addReaction(
+      String author, long sequenceId, String user, String kind) {
+    return messenger.change(
+        author, ConversationChange.builder().addReaction(sequenceId, user, kind).build());
+  }
+
+  public ConversationChangeResult removeReaction(
+      String author, long sequenceId, String user, String kind) {
+    return messenger.removeReaction(author, sequenceId, user, kind);
+  }
+}

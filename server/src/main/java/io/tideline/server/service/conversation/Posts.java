@@ -1,0 +1,241 @@
+package io.tideline.server.service.conversation;
+
+import com.google.common.collect.Lists;
+import com.google.protobuf.UnsafeByteOperations;
+import io.tideline.lsm.Direction;
+import io.tideline.lsm.MemoryOnly;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RowCursor;
+import io.tideline.lsm.TimelineHead;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
+import io.tideline.proto.internal.v1.Post;
+import io.tideline.proto.internal.v1.PostList;
+import io.tideline.proto.internal.v1.PostScope;
+import io.tideline.proto.internal.v1.ReadPostsRequest;
+import io.tideline.proto.internal.v1.ReadPostsResponse;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.ReactionCount;
+import io.tideline.proto.v1.ReadOptions;
+import io.tideline.server.command.MessageRows;
+import io.tideline.server.command.delivery.MemberStatus;
+import io.tideline.server.command.delivery.ReactionRecords;
+import io.tideline.server.messenger.Sight;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.call.WireFields;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.PageReader;
+import io.tideline.server.service.read.StoredEntry;
+import io.tideline.server.service.read.TimelineFacts;
+import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.ManyTimelines;
+import io.tideline.server.service.routing.RemoteRead;
+import io.tideline.server.service.routing.Stores;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the newest messages of many conversations for a feed, wherever their replicas are. */
+public record Posts(Stores stores, Forwarding forwarding) {
+
+  /** Heap of a post, but for its row. */
+  private static final int POST_BYTES = 96;
+
+  private static final ReadOptions LINEARIZABLE = ReadOptions.getDefaultInstance();
+
+  /** NodeConversationService.ReadPosts. */
+  public Reply readForNode(ReadPostsRequest request, CallContext context) throws Exception {
+    Check.count(
+        FieldPath.of("scopes"),
+        request.getScopesCount(),
+        Limits.PAGE_ENTRIES_MAX,
+        "ask for less at once");
+    return Reply.of(read(request, stores.require(request.getStore(), context), context), context);
+  }
+
+  /** A list for each scope, in their order. */
+  ReadPostsResponse read(ReadPostsRequest request, StoreDescriptor store, CallContext context)
+      throws Exception {
+    List<byte[]> keys =
+        request.getScopesList().stream()
+            .map(scope -> scope.getConversation().toByteArray())
+            .toList();
+    if (Pace.TIMELINE_BYTES * keys.size() > CallContext.AT_ONCE_BYTES_MAX) {
+      MemoryOnly.beforeWaiting(); // An attempt would give up half way.
+    }
+    FieldFilter filter = request.hasFilter() ? FieldFilter.of(request.getFilter()) : null;
+    Map<ReadView, Reader> readers = new ConcurrentHashMap<>();
+    try (ManyTimelines many =
+        ManyTimelines.open(stores, forwarding, store, keys, LINEARIZABLE, context)) {
+      List<PostList> lists =
+          many.answers(
+              new RemoteRead<>(
+                  NodeConversationServiceGrpc.getReadPostsMethod(),
+                  ReadPostsResponse.parser(),
+                  places ->
+                      request.toBuilder()
+                          .clearScopes()
+                          .addAllScopes(Lists.transform(places, request::getScopes))
+                          .build(),
+                  there -> {
+                    many.note(there.getSessionToken());
+                    return there.getListsList();
+                  },
+                  PostList::hasError),
+              (view, place) -> {
+                try (CallContext.Part part = context.smallPart();
+                    Pace pace = new Pace(part.context())) {
+                  var _ =
+                      new Reader(request, store, filter, view, part.context())
+                          .list(request.getScopes(place), pace);
+                }
+              },
+              (view, place, pace) ->
+                  readers
+                      .computeIfAbsent(view, _ -> new Reader(request, store, filter, view, context))
+                      .list(request.getScopes(place), pace),
+              failure -> PostList.newBuilder().setError(ErrorMapper.toItemError(failure)).build());
+      return ReadPostsResponse.newBuilder()
+          .addAllLists(lists)
+          .setSessionToken(many.token())
+          .build();
+    }
+  }
+
+  /** Threading: confined to one thread. Lifetime: that of the view. */
+  private static final class Reader {
+    private final ReadPostsRequest request;
+    private final StoreDescriptor store;
+    private final @Nullable FieldFilter filter;
+    private final ReadView view;
+    private final FieldParser parser;
+    private final SmallReservations memory;
+
+    // Of the present conversation.
+    private long lookedAtBytes;
+    private int lookedAtRows;
+    private int rowBytesLeft;
+
+    Reader(
+        ReadPostsRequest request,
+        StoreDescriptor store,
+        @Nullable FieldFilter filter,
+        ReadView view,
+        CallContext context) {
+      this.request = request;
+      this.store = store;
+      this.filter = filter;
+      this.view = view;
+      this.parser = new FieldParser(context);
+      this.memory = new SmallReservations(context);
+    }
+
+    PostList list(PostScope scope, Pace pace) throws IOException, InterruptedException {
+      byte[] key = scope.getConversation().toByteArray();
+      PostList.Builder list = PostList.newBuilder();
+      TimelineHead head = view.head(key).orElse(null);
+      if (head == null || head.lastAppendMillis() < request.getSinceMs()) {
+        return list.build();
+      }
+      Sight sight =
+          MemberStatus.read(view, key, request.getMember().toByteArray())
+              .sight(Sight.NONE)
+              .orElse(Sight.NONE);
+      if (!sight.isMember()) {
+        return list.build();
+      }
+      long end = end(scope, key, head);
+      lookedAtBytes = 0;
+      lookedAtRows = 0;
+      rowBytesLeft = scope.getBytesMax();
+      for (Sight.Range range : sight.ranges().reversed()) {
+        long high = Math.min(end, range.end());
+        if (range.start() < high && !addAll(key, range.start(), high, list, pace)) {
+          break;
+        }
+      }
+      return list.build();
+    }
+
+    /** The id after the scope's highest. Times rise with the ids. */
+    private long end(PostScope scope, byte[] key, TimelineHead head) throws IOException {
+      long untilMillis = scope.getUntilMs();
+      if (scope.getThroughSequenceId() != Sight.OPEN) {
+        return scope.getThroughSequenceId() + 1;
+      }
+      return head.lastAppendMillis() <= untilMillis
+          ? head.lastSequenceId() + 1
+          : PageReader.firstAtOrAfter(
+              view, key, TimelineFacts.read(view, key, store), untilMillis + 1);
+    }
+
+    /** Returns whether older rows are still wanted. */
+    private boolean addAll(byte[] key, long low, long high, PostList.Builder list, Pace pace)
+        throws IOException, InterruptedException {
+      try (RowCursor rows =
+          MessageRows.scan(view, key, low, high, Direction.BACKWARD).pacedBy(pace::passRow)) {
+        while (rows.next()) {
+          if (rows.timestampMillis() < request.getSinceMs() || !add(key, rows, list, pace)) {
+            return false;
+          }
+        }
+      }
+      return true;
+    }
+
+    private boolean add(byte[] key, RowCursor row, PostList.Builder list, Pace pace)
+        throws IOException, InterruptedException {
+      Post.Builder post =
+          Post.newBuilder().setSequenceId(row.sequenceId()).setTimeMs(row.timestampMillis());
+      if (lookedAtRows++ == Limits.CONVERSATION_ROWS_MAX
+          || lookedAtBytes > Limits.CONVERSATION_FILTERED_BYTES_MAX) {
+        list.addPosts(post.setIsFrontier(true));
+        return false;
+      }
+      pace.work(row.valueSize());
+      parser.makeRoomFor(row.valueSize());
+      byte[] value = row.value();
+      lookedAtBytes += value.length;
+      if (StoredEntry.isRecalled(value, row.sequenceId()) || !matches(value, pace)) {
+        return true;
+      }
+      boolean fits = value.length <= rowBytesLeft;
+      memory.take(POST_BYTES + (fits ? value.length : 0));
+      if (fits) {
+        rowBytesLeft -= value.length;
+        post.setRow(UnsafeByteOperations.unsafeWrap(value))
+            .addAllOwnKinds(ownKinds(key, row.sequenceId(), value, pace));
+      }
+      return list.addPosts(post.setSize(value.length)).getPostsCount() < request.getLimit();
+    }
+
+    private List<String> ownKinds(byte[] key, long id, byte[] value, Pace pace)
+        throws IOException, InterruptedException {
+      List<ReactionCount> counts = new ArrayList<>();
+      for (WireFields entry = new WireFields(value); entry.next(); ) {
+        if (entry.number() == Entry.REACTIONS_FIELD_NUMBER) {
+          pace.work(Pace.TIMELINE_BYTES);
+          counts.addAll(Entry.parseFrom(entry.field()).getReactionsList());
+        }
+      }
+
+      return counts.isEmpty()
+          ? List.of()
+          : ReactionRecords.ownKinds(view, key, id, counts, request.getMember().toByteArray());
+    }
+
+    private boolean matches(byte[] value, Pace pace) throws IOException, InterruptedException {
+      return filter == null
+          || filter.matches(
+              new WireFields(value).find(Entry.MESSAGE_FIELD_NUMBER).inner(), parser, pace);
+    }
+  }
+}

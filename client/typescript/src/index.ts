@@ -28,7 +28,7 @@ export type { ChangeOptions, ChangeReadOptions } from "./changes/reads.js";
 export type { ChangeStream, ConsumerStatus } from "./changes/stream.js";
 export type { ChangeHandler, ChangeWorker } from "./changes/worker.js";
 export type { Changes } from "./data/changes.js";
-export type { Coverage, Entry, Gap, Head } from "./data/entries.js";
+export type { Coverage, EarlierVersion, Entry, Gap, Head, ReactionCount } from "./data/entries.js";
 export type { Filter } from "./data/filters.js";
 export type { Query } from "./data/queries.js";
 export type { Int64 } from "./data/scalars.js";
@@ -38,12 +38,22 @@ export type { Reason } from "./errors.js";
 export type { InboxBatch, InboxEvent, InboxOptions, InboxReference, Membership } from "./inbox/events.js";
 export type { InboxSync } from "./inbox/sync.js";
 export type { DeviceEvent, DeviceOptions, DevicePage, StateOptions, StatePage } from "./messenger/devices.js";
+export type { Feed, Posted, PostOptions } from "./messenger/feed.js";
+export type {
+  AroundOptions,
+  FeedOptions,
+  HistoryOptions,
+  HistoryWindow,
+  Reaction,
+  ReactionOptions,
+} from "./messenger/history.js";
 export type {
   ConversationInfo,
   MemberChange,
   MemberOptions,
   MembersChanged,
   MemberUpdateOptions,
+  ReadBy,
   RosterMember,
   RosterOptions,
 } from "./messenger/members.js";
@@ -51,10 +61,10 @@ export type { Messenger } from "./messenger/messenger.js";
 export type { PartitionBacklog, SendOptions, Sent } from "./messenger/sends.js";
 export type { MessengerOptions } from "./messenger/setup.js";
 export type { ConversationView, StateEvent } from "./messenger/state-events.js";
+export type { ConversationChange, ConversationChanged, MessageTarget } from "./messenger/steps.js";
 export type {
   EraseUserOptions,
   ErasureReport,
-  HistoryOptions,
   MembershipFilter,
   UnreadTotal,
   UserListOptions,

@@ -29,5 +29,9 @@ export const NOT_OF_MEMBER_UPDATE = Object.keys(UPDATE);
 export const ROSTER = { ...FILTERED, at: ["atSequenceId"], unread: ["unreadOnly"] };
 export const DEVICE_SYNC = { position: [], fromNow: [] };
 export const HISTORY = { before: [] };
+export const FEED = { ...FILTERED, whereMember: ["membershipFilter"] };
+export const REACTIONS = { kind: [], seenBy: [] };
+/** They belong to the step, and beside it a guard would be lost. */
+export const NOT_OF_STEP_OPTIONS = ["by", "ifMember", "ifMeta", "ifNew", "onlyIf", "onlyOwn"];
 export const ERASE_USER = { withMessages: [] };
 export const CHANGES = { position: [] };

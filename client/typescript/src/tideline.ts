@@ -4,6 +4,7 @@ import { checkOptions } from "./data/options.js";
 import type { Fields } from "./data/values.js";
 import type { InboxOptions } from "./inbox/events.js";
 import { InboxSync } from "./inbox/sync.js";
+import { Feed } from "./messenger/feed.js";
 import { Messenger } from "./messenger/messenger.js";
 import * as names from "./option-names.js";
 import { Caller, type CallOptions, type ClientOptions } from "./rpc/caller.js";
@@ -38,6 +39,11 @@ export class Tideline {
   /** The messenger on the stores `PREFIX_conversations`, `PREFIX_inboxes` and `PREFIX_memberships`. Makes no call. */
   messenger<M extends object = Fields>(prefix: string): Messenger<M> {
     return new Messenger(this.#caller, prefix);
+  }
+
+  /** Authors and followers, on the stores of `messenger(prefix)`. Makes no call. */
+  feed<M extends object = Fields>(prefix: string): Feed<M> {
+    return new Feed(this.messenger<M>(prefix));
   }
 
   /** The change stream of a store. Makes no call. */

@@ -19,6 +19,7 @@ from tideline._model import (
     Cursor,
     CursorsReset,
     Damaged,
+    EarlierVersion,
     Entry,
     FannedOut,
     Gap,
@@ -27,6 +28,7 @@ from tideline._model import (
     Hit,
     Meta,
     Page,
+    ReactionCount,
     Removed,
     Synced,
     Updated,
@@ -36,6 +38,7 @@ from tideline._sync.change_stream import ChangeStream
 from tideline._sync.change_worker import ChangeWorker
 from tideline._sync.client import Client
 from tideline._sync.devices import DeviceTail, StateTail
+from tideline._sync.feed import Feed
 from tideline._sync.inbox import InboxSync
 from tideline._sync.messenger import Messenger
 from tideline._sync.pages import Listing, Scan
@@ -59,8 +62,10 @@ __all__ = [
     "CursorsReset",
     "Damaged",
     "DeviceTail",
+    "EarlierVersion",
     "Entry",
     "FannedOut",
+    "Feed",
     "Field",
     "Filter",
     "Gap",
@@ -77,6 +82,7 @@ __all__ = [
     "Meta",
     "NotFoundError",
     "Page",
+    "ReactionCount",
     "Remove",
     "RemoveFromSet",
     "Removed",

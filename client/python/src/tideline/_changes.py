@@ -60,9 +60,17 @@ def add_plain(request: UpdateRequest | UpdateMetaRequest, changes: Mapping[str, 
 def add_operations(
     request: UpdateRequest | UpdateMetaRequest | UpdateMemberRequest, changes: Mapping[str, object]
 ) -> None:
-    for name, change in changes.items():
-        operation = _operation(change, f'operations["{name}"]')
-        request.operations[encode_text(name, "each name in operations")].CopyFrom(operation)
+    for name, operation in encode_operations(changes).items():
+        request.operations[name].CopyFrom(operation)
+
+
+def encode_operations(
+    changes: Mapping[str, object], field: str = "operations"
+) -> dict[str, FieldOperation]:
+    return {
+        encode_text(name, f"each name in {field}"): _operation(change, f'{field}["{name}"]')
+        for name, change in changes.items()
+    }
 
 
 def _operation(change: object, field: str) -> FieldOperation:

@@ -11,6 +11,24 @@ T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
+class EarlierVersion:
+    revision: int
+    """The entry's revision before the edit."""
+    edit_time: datetime
+    message: dict[str, Any]
+    """The fields that the edit has replaced or removed."""
+
+
+@dataclass(frozen=True, slots=True)
+class ReactionCount:
+    count: int
+    latest: list[str]
+    """Up to three users, the newest first. One who takes theirs back is replaced by the next."""
+    mine: bool | None
+    """Whether the reading user has reacted so. Only a history, a feed and a device tell that."""
+
+
+@dataclass(frozen=True, slots=True)
 class Entry:
     """A message, or a CHANGE entry that announces an edit of the entry `target_id`."""
 
@@ -29,6 +47,10 @@ class Entry:
     """The message disappears so long after `time`, by its own TTL or the timer at its send."""
     target_expired: bool = field(default=False, kw_only=True, repr=False)
     """Whether the entry `target_id` was deleted by its `ttl`."""
+    earlier: list[EarlierVersion] = field(default_factory=list, kw_only=True, repr=False)
+    """What edits have replaced and kept, the oldest first. A read with `fields` has none."""
+    reactions: dict[str, ReactionCount] = field(default_factory=dict, kw_only=True, repr=False)
+    """By kind, what `add_reaction` has added. A read with `fields` has none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,6 +161,8 @@ class Conversation:
     membership: dict[str, Any]
     coverage: Coverage
     error: TidelineError | None
+    counts: dict[str, int] = field(default_factory=dict, kw_only=True, repr=False)
+    """As `counts` has asked for them."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,7 +5,19 @@ from typing import Literal, TypeVar
 
 from tideline import _errors
 from tideline._errors import Kind, TidelineError
-from tideline._model import Appended, Conversation, Coverage, Cursor, Entry, Head, Hit, Meta, Synced
+from tideline._model import (
+    Appended,
+    Conversation,
+    Coverage,
+    Cursor,
+    EarlierVersion,
+    Entry,
+    Head,
+    Hit,
+    Meta,
+    ReactionCount,
+    Synced,
+)
 from tideline._values import TimelineId, decode_id, decode_message, decode_retention, decode_time
 from tideline.v1 import conversation_pb2, cursor_pb2, meta_pb2, search_pb2, timeline_pb2, types_pb2
 
@@ -31,7 +43,19 @@ def entry(timeline: TimelineId, wire: types_pb2.Entry) -> Entry:
         withheld=wire.withheld,
         ttl=decode_retention(wire.ttl_ms),
         target_expired=wire.target_expired,
+        earlier=[
+            EarlierVersion(
+                each.revision, decode_time(each.edit_time_ms), decode_message(each.fields)
+            )
+            for each in wire.earlier
+        ],
+        reactions={each.kind: _reaction_count(each) for each in wire.reactions},
     )
+
+
+def _reaction_count(wire: types_pb2.ReactionCount) -> ReactionCount:
+    latest = [each.user.string_value for each in wire.latest]
+    return ReactionCount(wire.count, latest, wire.mine if wire.HasField("mine") else None)
 
 
 def coverage(wire: types_pb2.Coverage) -> Coverage:
@@ -84,7 +108,7 @@ def cursor(timeline: TimelineId, wire: cursor_pb2.Cursor) -> Cursor:
     return Cursor(timeline, wire.reader, wire.sequence_id)
 
 
-def conversation(wire: conversation_pb2.Conversation) -> Conversation:
+def conversation(wire: conversation_pb2.Conversation, counts: Iterable[str] = ()) -> Conversation:
     timeline = decode_id(wire.timeline)
     return Conversation(
         timeline=timeline,
@@ -94,6 +118,7 @@ def conversation(wire: conversation_pb2.Conversation) -> Conversation:
         cursor=wire.cursor_sequence_id,
         meta=decode_message(wire.meta),
         membership=decode_message(wire.membership),
+        counts={name: wire.counts.get(name, 0) for name in counts},
         coverage=coverage(wire.coverage),
         error=_errors.of_item(wire.error, Kind.READ) if wire.HasField("error") else None,
     )

@@ -4,6 +4,7 @@ from tideline._async.change_stream import ChangeStream
 from tideline._async.change_worker import ChangeWorker
 from tideline._async.client import Client
 from tideline._async.devices import DeviceTail, StateTail
+from tideline._async.feed import Feed
 from tideline._async.inbox import InboxSync
 from tideline._async.messenger import Messenger
 from tideline._async.pages import Listing, Scan
@@ -16,6 +17,7 @@ __all__ = [
     "Client",
     "CursorTail",
     "DeviceTail",
+    "Feed",
     "InboxSync",
     "Listing",
     "Messenger",

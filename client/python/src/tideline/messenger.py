@@ -1,11 +1,14 @@
 """What the calls of a `Messenger` take and return."""
 
+from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from datetime import datetime, timedelta
 from typing import Any, Literal, TypeAlias
 
 from tideline._errors import TidelineError
+from tideline._filters import Where
 from tideline._model import Appended, Conversation, Entry
+from tideline._values import Name
 
 DeviceEventKind: TypeAlias = Literal["message", "changed", "deleted", "rewound", "direct", "other"]
 StateEventKind: TypeAlias = Literal["state", "skipped", "gone", "list_started", "list_ended"]
@@ -40,6 +43,96 @@ class MembersChanged:
 
 
 @dataclass(frozen=True, slots=True)
+class MessageChange:
+    """What `change` does to the earlier message `id`. Use one of its four subclasses."""
+
+    id: int
+    _: KW_ONLY
+    where: Where | None = None
+    """The message must match; else CONDITION_FAILED."""
+    only_own: bool = False
+    """The user `by` must have sent it; else CONDITION_FAILED."""
+
+
+@dataclass(frozen=True, slots=True)
+class Edit(MessageChange):
+    changes: Mapping[str, object]
+    keep_earlier: int = field(default=0, kw_only=True)
+    """Keeps what it replaces in the entry's `earlier`, up to so many versions."""
+
+
+@dataclass(frozen=True, slots=True)
+class Recall(MessageChange):
+    keep: Sequence[str] = field(default=(), kw_only=True)
+
+
+@dataclass(frozen=True, slots=True)
+class Delete(MessageChange):
+    """Removes the message without a trace."""
+
+
+@dataclass(frozen=True, slots=True)
+class React(MessageChange):
+    """As `add_reaction`, or with `remove` as `remove_reaction`."""
+
+    user: Name
+    kind: str
+    remove: bool = field(default=False, kw_only=True)
+
+
+@dataclass(frozen=True, slots=True)
+class ConversationChanged:
+    id: int | None
+    """Of the message, as `time`."""
+    time: datetime | None
+    changed_count: int
+    """How many users have joined, left, gained history or got other shared fields."""
+    member_count: int
+    edit_sums: dict[str, Any]
+    """The results of the increments in the edit."""
+    meta_sums: dict[str, Any]
+    reaction_changed: bool
+    reaction_count: int
+    """How many of that kind the message now has."""
+    duplicate: bool
+    """Whether the key was used before, so that this call has written nothing."""
+
+
+@dataclass(frozen=True, slots=True)
+class Posted:
+    id: int
+    """Among the author's posts."""
+    time: datetime
+    duplicate: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Reaction:
+    kind: str
+    user: str
+    time: datetime
+
+
+@dataclass(frozen=True, slots=True)
+class HistoryWindow:
+    """A page in the middle of a history."""
+
+    entries: list[Entry]
+    """Newest first."""
+    before: int | None
+    """For `history`, as `start` is; None where the history ends."""
+    start: int | None
+
+
+@dataclass(frozen=True, slots=True)
+class ReadBy:
+    read: int
+    """The recipients who have read through the message."""
+    recipients: int
+    """The members when it was sent, without its sender."""
+
+
+@dataclass(frozen=True, slots=True)
 class RosterMember:
     user: str
     fields: dict[str, Any]
@@ -48,6 +141,8 @@ class RosterMember:
     """The id through which they have read; 0 without a cursor."""
     present: bool
     """False if they have left since the message `at`."""
+    shared: dict[str, Any] = field(default_factory=dict, kw_only=True, repr=False)
+    """Those of `fields` that `change` has shared, such as a role."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,6 +152,7 @@ class ConversationInfo:
     """Whether devices read it directly, instead of copies in their inboxes."""
     ttl: timedelta | None
     timer: timedelta | None = field(default=None, kw_only=True, repr=False)
+    closed: bool = field(default=False, kw_only=True, repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -138,6 +234,8 @@ class UnreadTotal:
     """Those with unread messages."""
     capped: bool
     """Whether there may be more: counting stops at 1,000 in each conversation."""
+    counts: dict[str, int] = field(default_factory=dict, kw_only=True, repr=False, hash=False)
+    """As `counts` has asked for them."""
 
 
 @dataclass(frozen=True, slots=True)

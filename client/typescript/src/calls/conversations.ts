@@ -36,6 +36,8 @@ export interface Conversation<M = Fields> {
   unread: number;
   /** Whether counting stopped early: show "100+". */
   unreadCapped: boolean;
+  /** Set if `counts` were asked for. */
+  counts?: Record<string, number>;
   cursor: bigint;
   meta: Fields;
   membership: Fields;
@@ -81,10 +83,15 @@ export async function conversationPage<M>(
   caller: Caller,
   options: CallOptions,
   call: (options: CallOptions) => Promise<wire.ListConversationsResponse>,
+  counts?: object,
 ) {
   const fetchPage = async (timeoutMs: number) => {
     const reply = await call({ ...options, timeoutMs });
-    return { items: reply.conversations.map(decodeConversation<M>), next: decodePageToken(reply.nextPageToken) };
+    const items = reply.conversations.map((row) => ({
+      ...decodeConversation<M>(row),
+      ...decodeCounts(counts, row.counts),
+    }));
+    return { items, next: decodePageToken(reply.nextPageToken) };
   };
   const timeoutMs = caller.timeoutOf(options);
   const start = performance.now();
@@ -135,4 +142,14 @@ export function decodeConversation<M>(conversation: wire.Conversation): Conversa
     coverage: decodeCoverage(conversation.coverage),
     error: conversation.error && ofItem(conversation.error, "read"),
   };
+}
+
+/**
+ * A node leaves out the counts that are 0.
+ *
+ * @internal
+ */
+export function decodeCounts(asked: object | undefined, told: readonly { key: string; value: number | bigint }[]) {
+  const countOf = (name: string) => Number(told.find(({ key }) => key === name)?.value ?? 0);
+  return asked && { counts: Object.fromEntries(Object.keys(asked).map((name) => [name, countOf(name)])) };
 }

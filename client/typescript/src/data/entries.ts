@@ -16,8 +16,28 @@ export interface Entry<M = Fields> {
   withheld?: true;
   /** Set if the message disappears so long after `time`, by its own TTL or the timer at its send. */
   ttlMs?: number;
+  /** Set if edits have kept what they replaced; the oldest first. A read with `fields` lacks it, as the next. */
+  earlier?: EarlierVersion<M>[];
+  /** By kind, what `addReaction` has added. Set if there is any. */
+  reactions?: Record<string, ReactionCount>;
   /** Set if this entry announces that another one has changed. `expired` marks a deletion by its `ttlMs`. */
   change?: { type: "updated" | "recalled" | "deleted"; target: bigint; expired?: true };
+}
+
+export interface EarlierVersion<M = Fields> {
+  /** The entry's revision before the edit. */
+  revision: number;
+  editTime: Date;
+  /** The fields that the edit has replaced or removed. */
+  message: Partial<Stored<M>>;
+}
+
+export interface ReactionCount {
+  count: number;
+  /** Up to three users, the newest first. One who takes theirs back is replaced by the next who reacts. */
+  latest: string[];
+  /** Whether the reading user has reacted so. Only a history, a feed and a device's events tell that. */
+  mine?: boolean;
 }
 
 /** What a read covers of one timeline. */
@@ -70,8 +90,19 @@ export function decodeEntry<M>(timeline: Timeline, entry: wire.Entry): Entry<M> 
     recalled: entry.recalled,
     ...(entry.withheld && { withheld: true }),
     ...(entry.ttlMs > 0n && { ttlMs: Number(entry.ttlMs) }),
+    ...(entry.earlier.length > 0 && { earlier: entry.earlier.map(decodeEarlier<M>) }),
+    ...(entry.reactions.length > 0 && { reactions: Object.fromEntries(entry.reactions.map(decodeCount)) }),
     ...(type && { change: { type, target: entry.targetSequenceId, ...(entry.targetExpired && { expired: true }) } }),
   };
+}
+
+function decodeEarlier<M>({ revision, editTimeMs, fields }: wire.EarlierVersion): EarlierVersion<M> {
+  return { revision, editTime: decodeTime(editTimeMs), message: decodeMessage(fields) as Partial<Stored<M>> };
+}
+
+function decodeCount({ kind, count, latest, mine }: wire.ReactionCount): [string, ReactionCount] {
+  const users = latest.map(({ user }) => String(user?.kind.value));
+  return [kind, { count: Number(count), latest: users, ...(mine !== undefined && { mine }) }];
 }
 
 export function decodeCoverage(given: wire.Coverage | undefined): Coverage {

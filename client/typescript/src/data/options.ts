@@ -30,6 +30,13 @@ export function refuseOptions(options: object, names: readonly string[]): void {
   if (name) throw invalid("INVALID_NAME", "options", name, "left out, because this call cannot obey it");
 }
 
+/** For calls whose members are all conditions or effects, so that none may be lost to a typo. */
+export function refuseUnknown(options: object, names: readonly string[], field: string): void {
+  const members = membersOf(options, field);
+  const unknown = Object.keys(members).find((name) => members[name] !== undefined && !names.includes(name));
+  if (unknown !== undefined) throw invalid("INVALID_NAME", field, unknown, `one of ${names.join(", ")}`);
+}
+
 function membersOf(options: unknown, field: string): Record<string, unknown> {
   if (options === undefined || options === null || typeof options === "string" || Array.isArray(options)) {
     throw invalid("MALFORMED_REQUEST", field, describe(options), "an object of options");

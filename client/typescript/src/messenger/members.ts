@@ -44,6 +44,8 @@ export interface RosterOptions extends PageOptions {
   where?: Filter;
   /** Only members who got the message `at`, or else the newest, and have not read it. */
   unread?: boolean;
+  /** Leaves out who has sent the message `at`, which gives its recipients. */
+  withoutSender?: boolean;
 }
 
 export interface RosterMember {
@@ -54,6 +56,15 @@ export interface RosterMember {
   cursor: bigint;
   /** False if they have left since the message `at`. */
   present: boolean;
+  /** Those of `fields` that `change` has shared, such as a role. Set if there are any. */
+  shared?: Fields;
+}
+
+export interface ReadBy {
+  /** The recipients who have read through the message. */
+  read: number;
+  /** The members when it was sent, without its sender. */
+  recipients: number;
 }
 
 export interface ConversationInfo {
@@ -64,6 +75,8 @@ export interface ConversationInfo {
   ttlMs: number;
   /** Set while the conversation has a timer. */
   timerMs?: number;
+  /** Set once it is closed or dissolved. */
+  closed?: true;
 }
 
 const { method } = MemberService;
@@ -144,19 +157,40 @@ export function roster({ caller, store }: Target, conversation: string, options:
     atSequenceId: encodeOptionalInt64(options.at, "at"),
     filter: options.where,
     unreadOnly: options.unread,
+    withoutSender: options.withoutSender,
     limit: options.pageSize,
   };
   return new Pages(async (token) => {
     const page = { ...request, pageToken: encodePageToken(token) };
     const reply = await caller.call("read", method.queryMembers, page, options);
-    const items = reply.members.map(({ user, fields, cursorSequenceId, present }) => ({
+    const items = reply.members.map(({ user, fields, cursorSequenceId, present, shared }) => ({
       user: String(user?.kind.value),
       fields: decodeMessage(fields),
       cursor: cursorSequenceId,
       present,
+      ...(shared && shared.fields.length > 0 && { shared: decodeMessage(shared) }),
     }));
     return { items, next: decodePageToken(reply.nextPageToken) };
   });
+}
+
+export async function readBy(
+  { caller, store }: Target,
+  conversation: string,
+  id: Int64,
+  options: CallOptions,
+): Promise<ReadBy> {
+  const atSequenceId = encodeInt64(id, "at_sequence_id");
+  const request = { store, timeline: encodeTimeline(conversation), atSequenceId, withoutSender: true, countOnly: true };
+  const sum = { read: 0, recipients: 0 };
+  let pageToken = encodePageToken();
+  do {
+    const reply = await caller.call("read", method.queryMembers, { ...request, pageToken }, options);
+    sum.read += reply.readCount;
+    sum.recipients += reply.memberCount;
+    pageToken = reply.nextPageToken;
+  } while (pageToken.length > 0);
+  return sum;
 }
 
 export async function describe(
@@ -165,12 +199,18 @@ export async function describe(
   options: CallOptions,
 ): Promise<ConversationInfo> {
   const request = { store, timeline: encodeTimeline(conversation), limit: 1 };
-  const { memberCount, large, ttlMs, timerMs } = await caller.call("read", method.listMembers, request, options);
+  const { memberCount, large, ttlMs, timerMs, closed } = await caller.call(
+    "read",
+    method.listMembers,
+    request,
+    options,
+  );
   return {
     memberCount: Number(memberCount),
     large,
     ttlMs: Number(ttlMs),
     ...(timerMs > 0n && { timerMs: Number(timerMs) }),
+    ...(closed && { closed }),
   };
 }
 

@@ -16,9 +16,11 @@ import type { Caller, CallOptions } from "../rpc/caller.js";
 import { interruptible } from "../rpc/waits.js";
 import { Store } from "../store.js";
 import * as devices from "./devices.js";
+import * as history from "./history.js";
 import * as members from "./members.js";
 import * as sends from "./sends.js";
 import { conversationStoreOf, type MessengerOptions, Setup } from "./setup.js";
+import * as steps from "./steps.js";
 import * as users from "./users.js";
 
 type EditOptions = Omit<UpdateOptions, "announce">;
@@ -74,6 +76,19 @@ export class Messenger<M extends object = Fields> {
     return members.change(this.#target, conversation, change);
   }
 
+  /**
+   * Checks conditions and changes members, roles, meta and messages, all in one atomic step. A step that is refused
+   * changes nothing, and the error's `field` names the condition. Needs cluster version 0.6; an older node refuses it.
+   */
+  async change(
+    conversation: string,
+    change: steps.ConversationChange<Partial<M>>,
+    options: CallOptions = {},
+  ): Promise<steps.ConversationChanged> {
+    refuseOptions(options, names.NOT_OF_STEP_OPTIONS);
+    return steps.change(this.#target, conversation, change, options);
+  }
+
   /** The present members, by name. */
   members(conversation: string, options: PageOptions = {}): Pages<string> {
     return members.list(this.#target, conversation, options);
@@ -97,6 +112,11 @@ export class Messenger<M extends object = Fields> {
   roster(conversation: string, options: members.RosterOptions = {}): Pages<members.RosterMember> {
     checkOptions(options, names.ROSTER);
     return members.roster(this.#target, conversation, options);
+  }
+
+  /** Counts a message's recipients, and those who have read it. Needs cluster version 0.6. */
+  async readBy(conversation: string, id: Int64, options: CallOptions = {}): Promise<members.ReadBy> {
+    return members.readBy(this.#target, conversation, id, options);
   }
 
   async describe(conversation: string, options: CallOptions = {}): Promise<members.ConversationInfo> {
@@ -132,7 +152,7 @@ export class Messenger<M extends object = Fields> {
     return sends.awaitDelivery(this.#target, conversation, id, options);
   }
 
-  /** Sets these fields of a message. Who may edit, recall or react is for the application to decide. */
+  /** Sets these fields of a message, whoever has sent it. `change` can check that. */
   async edit(conversation: string, id: Int64, fields: Partial<M>, options: EditOptions = {}): Promise<Updated> {
     return this.store.update(conversation, id, { set: fields }, { ...options, announce: true });
   }
@@ -146,7 +166,41 @@ export class Messenger<M extends object = Fields> {
     return this.store.tryRecall(conversation, id, { ...options, announce: true });
   }
 
-  /** Adds the user to the set in the message's field "reaction:REACTION". */
+  /**
+   * Adds a member's reaction, such as "like" or an emoji. A message takes any number, of up to 64 kinds, and its entry's
+   * `reactions` count them. Needs cluster version 0.6, as the next two do.
+   */
+  addReaction(
+    conversation: string,
+    id: Int64,
+    user: string,
+    kind: string,
+    options: CallOptions = {},
+  ): Promise<steps.ConversationChanged> {
+    return this.change(conversation, { by: user, reaction: { id, kind } }, options);
+  }
+
+  /** Also after the user has left. */
+  removeReaction(
+    conversation: string,
+    id: Int64,
+    user: string,
+    kind: string,
+    options: CallOptions = {},
+  ): Promise<steps.ConversationChanged> {
+    return this.change(conversation, { reaction: { id, user, kind, remove: true } }, options);
+  }
+
+  /** What `addReaction` has added to a message, by kind and user. */
+  reactions(conversation: string, id: Int64, options: history.ReactionOptions = {}): Pages<history.Reaction> {
+    checkOptions(options, names.REACTIONS);
+    return history.reactions(this.#target, conversation, id, options);
+  }
+
+  /**
+   * Adds the user to the set in the message's field "reaction:REACTION". That takes 10,000 users, and each read carries
+   * them, so prefer `addReaction`.
+   */
   async react(
     conversation: string,
     id: Int64,
@@ -211,9 +265,26 @@ export class Messenger<M extends object = Fields> {
   }
 
   /** The messages that the user may see in a conversation, newest first. NOT_A_MEMBER if the user never was one. */
-  history(user: string, conversation: string, options: users.HistoryOptions = {}): Pages<Entry<M>> {
+  history(user: string, conversation: string, options: history.HistoryOptions = {}): Pages<Entry<M>> {
     checkOptions(options, names.HISTORY);
-    return users.history<M>(this.#target, user, conversation, options);
+    return history.history<M>(this.#target, user, conversation, options);
+  }
+
+  /** One page of the history around a message or a date, as for a search hit. Needs nodes of 0.6. */
+  async around(
+    user: string,
+    conversation: string,
+    place: Int64 | Date,
+    options: history.AroundOptions = {},
+  ): Promise<history.HistoryWindow<M>> {
+    checkOptions(options, names.FILTERED);
+    return history.around<M>(this.#target, user, conversation, place, options);
+  }
+
+  /** The delivered messages of all conversations that the user is in, newest first. Needs cluster version 0.6. */
+  feed(user: string, options: history.FeedOptions = {}): Pages<Entry<M>> {
+    checkOptions(options, names.FEED);
+    return history.feed<M>(this.#target, user, options);
   }
 
   /** The conversations that the user is or was in, newest first. */

@@ -1,20 +1,15 @@
-import { type Conversation, conversationPage } from "../calls/conversations.js";
+import { type Conversation, conversationPage, decodeCounts } from "../calls/conversations.js";
 import type { Target } from "../calls/target.js";
-import { decodeEntry, type Entry } from "../data/entries.js";
 import type { Filter } from "../data/filters.js";
 import { decodeTime, encodeInt64, encodeOptionalInt64, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
-import { promised, unless } from "../errors.js";
+import { encodeMap } from "../data/values.js";
+import { ofOlderNode, promised, unless } from "../errors.js";
 import type { EraseResponse } from "../gen/tideline/v1/erasure_pb.js";
 import { UserService } from "../gen/tideline/v1/inbox_pb.js";
-import { encodePageToken, invalidPageToken, type PageOptions, Pages } from "../pages.js";
+import { encodePageToken, type PageOptions, Pages } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { withKey } from "../rpc/keys.js";
-
-export interface HistoryOptions extends PageOptions {
-  /** Only smaller ids. */
-  before?: Int64;
-}
 
 export interface MembershipFilter {
   /** Only conversations whose membership record matches, such as those without the field "muted". */
@@ -24,6 +19,10 @@ export interface MembershipFilter {
 export interface UserListOptions extends MembershipFilter {
   /** Lets the answer lack what is not yet delivered. It then costs by its size, not by the user's conversations. */
   asDelivered?: boolean;
+  /** Only entries that match are messages, and can be the last or unread. Needs nodes of 0.6, as the next. */
+  whereMessage?: Filter;
+  /** Up to four further counts of unread messages by name, such as of mentions. `whereMessage` does not limit them. */
+  counts?: Record<string, Filter>;
 }
 
 export interface UnreadTotal {
@@ -32,6 +31,8 @@ export interface UnreadTotal {
   conversations: number;
   /** Whether there may be more: counting stops at 1,000 in each conversation. */
   capped: boolean;
+  /** Set if `counts` were asked for. */
+  counts?: Record<string, number>;
 }
 
 export interface EraseUserOptions extends CallOptions {
@@ -54,22 +55,6 @@ export interface ErasureReport {
 
 const { method } = UserService;
 
-export function history<M>(
-  { caller, store }: Target,
-  user: string,
-  conversation: string,
-  options: HistoryOptions,
-): Pages<Entry<M>> {
-  const request = { store, user: encodeUser(user), timeline: encodeTimeline(conversation), limit: options.pageSize };
-  return new Pages(async (token) => {
-    if (token !== undefined && !/^\d{1,19}$/.test(token)) throw invalidPageToken(token);
-    const beforeSequenceId = encodeOptionalInt64(token === undefined ? options.before : BigInt(token), "before");
-    const reply = await caller.call("read", method.readHistory, { ...request, beforeSequenceId }, options);
-    const items = reply.entries.map((entry) => decodeEntry<M>(conversation, entry));
-    return { items, next: reply.nextBeforeSequenceId === 0n ? undefined : String(reply.nextBeforeSequenceId) };
-  });
-}
-
 export function conversations<M>(
   { caller, store }: Target,
   user: string,
@@ -78,9 +63,9 @@ export function conversations<M>(
   const request = { store, ...encodeSelection(user, options), limit: options.pageSize ?? 1000 };
   return new Pages(async (token) => {
     const page = { ...request, pageToken: encodePageToken(token) };
-    return conversationPage<M>(caller, options, (rest) =>
-      caller.call("read", method.listUserConversations, page, rest),
-    );
+    const call = async (rest: CallOptions) =>
+      obeyed(options, await caller.call("read", method.listUserConversations, page, rest));
+    return conversationPage<M>(caller, options, call, options.counts);
   });
 }
 
@@ -90,12 +75,19 @@ export async function unread(
   options: UserListOptions & CallOptions,
 ): Promise<UnreadTotal> {
   const request = { store, ...encodeSelection(user, options) };
-  const reply = await caller.call("read", method.totalUnread, request, options);
-  return { messages: Number(reply.messages), conversations: reply.conversations, capped: reply.capped };
+  const reply = obeyed(options, await caller.call("read", method.totalUnread, request, options));
+  const { conversations, capped } = reply;
+  return { messages: Number(reply.messages), conversations, capped, ...decodeCounts(options.counts, reply.counts) };
 }
 
-function encodeSelection(user: string, { where, asDelivered }: UserListOptions) {
-  return { user: encodeUser(user), membershipFilter: where, asDelivered };
+function encodeSelection(user: string, { where, asDelivered, whereMessage, counts = {} }: UserListOptions) {
+  const named = encodeMap(counts, "counts", (filter) => filter as Filter);
+  return { user: encodeUser(user), membershipFilter: where, asDelivered, messageFilter: whereMessage, counts: named };
+}
+
+function obeyed<R extends { isFiltered: boolean }>({ whereMessage, counts = {} }: UserListOptions, reply: R): R {
+  if (reply.isFiltered || (!whereMessage && Object.keys(counts).length === 0)) return reply;
+  throw ofOlderNode("whereMessage or counts", undefined, "0.6");
 }
 
 export async function hide(

@@ -8,6 +8,7 @@ from uuid import UUID
 from tideline._async.caller import Caller, Token
 from tideline._async.change_stream import ChangeStream
 from tideline._async.connections import Transport
+from tideline._async.feed import Feed
 from tideline._async.messenger import Messenger
 from tideline._async.store import Store
 from tideline._async.store_setup import create_store
@@ -70,6 +71,10 @@ class Client:
     def messenger(self, prefix: str) -> Messenger:
         """On PREFIX_conversations, PREFIX_inboxes and PREFIX_memberships. It makes no call."""
         return Messenger(self._caller, prefix)
+
+    def feed(self, prefix: str) -> Feed:
+        """Authors and followers, on the stores of `messenger(prefix)`. It makes no call."""
+        return Feed(self.messenger(prefix))
 
     def changes(self, store: str) -> ChangeStream:
         """The change stream of a store. It makes no call."""

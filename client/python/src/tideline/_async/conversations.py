@@ -9,7 +9,7 @@ from tideline import _replies
 from tideline._async.caller import Caller
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
-from tideline._errors import TidelineError
+from tideline._errors import TidelineError, older_node
 from tideline._filters import Where, encode_filter
 from tideline._io_async import sleep
 from tideline._model import Conversation, Page
@@ -33,13 +33,20 @@ _BRIEF_SECONDS = 1
 class ConversationListing(Listing[Conversation]):
     """Repeats a page while some of its rows are unavailable, as during a hand-over or a split."""
 
-    def __init__(self, caller: Caller, request: Callable[[bytes], Message | None]) -> None:
-        super().__init__(
-            caller,
-            request,
-            wire.ListConversationsResponse,
-            lambda reply: map(_replies.conversation, reply.conversations),
-        )
+    def __init__(
+        self,
+        caller: Caller,
+        request: Callable[[bytes], Message | None],
+        counts: Sequence[str] | None = None,
+    ) -> None:
+        """`counts` has their names if the request has any or a filter that older nodes ignore."""
+
+        def rows(reply: wire.ListConversationsResponse) -> list[Conversation]:
+            if counts is not None and not reply.is_filtered:
+                raise older_node("message_where or counts", "0.6")
+            return [_replies.conversation(row, counts or ()) for row in reply.conversations]
+
+        super().__init__(caller, request, wire.ListConversationsResponse, rows)
 
     async def page(self, token: bytes = b"") -> Page[Conversation]:
         start = time.monotonic()

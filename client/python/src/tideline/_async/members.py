@@ -19,7 +19,7 @@ from tideline._values import (
     encode_text,
     encode_user,
 )
-from tideline.messenger import ConversationInfo, MembersChanged, RosterMember
+from tideline.messenger import ConversationInfo, MembersChanged, ReadBy, RosterMember
 from tideline.v1 import members_pb2 as wire
 
 # What a node takes in one call.
@@ -74,7 +74,7 @@ class Members(StoreCalls):
         common = wire.ChangeMembersRequest(
             store=self._store, timeline=encode_id(conversation), with_history=with_history
         )
-        steps = _steps(_names(join), _names(leave), key)
+        steps = _steps(names_of(join), names_of(leave), key)
         if message is not None:
             if len(steps) > 1:
                 count = sum(len(step.join) + len(step.remove) for step in steps)
@@ -138,11 +138,13 @@ class Members(StoreCalls):
         where: Where | None = None,
         unread: bool = False,
         page_size: int = PAGE_SIZE_MAX,
+        without_sender: bool = False,
     ) -> Listing[RosterMember]:
         """The present members with their fields and cursors, by name. Needs cluster version 0.6.
 
         `at` lists those who were members when that message was sent. `where` tests their fields.
         `unread` keeps those who got that message, or else the newest, and have not read it.
+        `without_sender` leaves out who has sent the message `at`, which gives its recipients.
         """
         condition = encode_filter(where)
         return Listing(
@@ -153,6 +155,7 @@ class Members(StoreCalls):
                 at_sequence_id=at,
                 filter=condition,
                 unread_only=unread,
+                without_sender=without_sender,
                 limit=page_size,
                 page_token=token,
             ),
@@ -160,13 +163,32 @@ class Members(StoreCalls):
             lambda reply: map(_decode_member, reply.members),
         )
 
+    async def read_by(self, conversation: Name, entry_id: int) -> ReadBy:
+        """Counts a message's recipients, and those who have read it. Needs cluster version 0.6."""
+        request = wire.QueryMembersRequest(
+            store=self._store,
+            timeline=encode_id(conversation),
+            at_sequence_id=entry_id,
+            without_sender=True,
+            count_only=True,
+        )
+        read = recipients = 0
+        while True:
+            reply = await self._caller.call(request, wire.QueryMembersResponse)
+            read, recipients = read + reply.read_count, recipients + reply.member_count
+            if not reply.next_page_token:
+                return ReadBy(read, recipients)
+            request.page_token = reply.next_page_token
+
     async def describe(self, conversation: Name) -> ConversationInfo:
         request = wire.ListMembersRequest(
             store=self._store, timeline=encode_id(conversation), limit=1
         )
         reply = await self._caller.call(request, wire.ListMembersResponse)
         ttl, timer = decode_retention(reply.ttl_ms), decode_retention(reply.timer_ms)
-        return ConversationInfo(reply.member_count, reply.large, ttl, timer=timer)
+        return ConversationInfo(
+            reply.member_count, reply.large, ttl, timer=timer, closed=reply.closed
+        )
 
     async def set_ttl(
         self, conversation: Name, ttl: timedelta | None, *, remove_older: bool = False
@@ -195,10 +217,16 @@ class Members(StoreCalls):
 
 def _decode_member(member: wire.RosterMember) -> RosterMember:
     fields = decode_message(member.fields)
-    return RosterMember(member.user.string_value, fields, member.cursor_sequence_id, member.present)
+    return RosterMember(
+        member.user.string_value,
+        fields,
+        member.cursor_sequence_id,
+        member.present,
+        shared=decode_message(member.shared),
+    )
 
 
-def _names(users: Iterable[Name]) -> set[str]:
+def names_of(users: Iterable[Name]) -> set[str]:
     if isinstance(users, Name):
         raise TypeError(f"users must be a list, such as [{users!r}]")
     return {encode_text(user, "user") for user in users}

@@ -7,9 +7,11 @@ from typing import Self
 
 from tideline._async.caller import Caller
 from tideline._async.devices import Devices
+from tideline._async.history import History
 from tideline._async.members import Members
 from tideline._async.pages import Listing
 from tideline._async.sends import Sends
+from tideline._async.steps import Steps
 from tideline._async.store import Store
 from tideline._async.store_setup import MessengerSetup
 from tideline._async.users import Users
@@ -21,11 +23,11 @@ from tideline._values import Name, encode_retention, encode_text
 from tideline.query import Query, search_box
 from tideline.v1.store_pb2 import DeliveryOptions, StoreOptions
 
-_INDEX: Index = MappingProxyType({"sender": "keyword", "text": "text"})
+INDEX: Index = MappingProxyType({"sender": "keyword", "text": "text"})
 _REACTION_PREFIX = "reaction:"
 
 
-class Messenger(Members, Sends, Devices, Users):
+class Messenger(Members, Steps, Sends, Devices, History, Users):
     """Conversations that the cluster delivers to their members' devices, once and in order.
 
     Get it from `Client.messenger`. It keeps no state, and needs cluster version 0.5.
@@ -41,7 +43,7 @@ class Messenger(Members, Sends, Devices, Users):
         self,
         *,
         inbox_ttl: timedelta | None = timedelta(days=14),
-        index: Index | None = _INDEX,
+        index: Index | None = INDEX,
         language: str | None = None,
         fan_out_members_max: int | None = None,
         backlog_entries_max: int | None = None,
@@ -75,7 +77,7 @@ class Messenger(Members, Sends, Devices, Users):
         where: Where | None = None,
         key: Name | None = None,
     ) -> Updated:
-        """As `Store.update`. Who may edit, recall or react is for the application to decide."""
+        """As `Store.update`, whoever has sent the message. `change` can check that."""
         return await self.store.update(
             conversation, entry_id, changes, where=where, announce=True, key=key
         )
@@ -94,7 +96,10 @@ class Messenger(Members, Sends, Devices, Users):
         )
 
     async def react(self, conversation: Name, entry_id: int, user: Name, reaction: str) -> Updated:
-        """Adds the user to the set in the message's field "reaction:REACTION"."""
+        """Adds the user to the set in the message's field "reaction:REACTION".
+
+        That takes 10,000 users, and each read carries them, so prefer `add_reaction`.
+        """
         changes = {_REACTION_PREFIX + reaction: AddToSet(user)}
         return await self.edit(conversation, entry_id, changes)
 

@@ -1,49 +1,21 @@
 """What one user of a messenger sees, and that user's erasure."""
 
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import Iterable, Mapping
 
-from tideline import _replies
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.conversations import ConversationListing
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
-from tideline._errors import Kind, TidelineError
+from tideline._errors import Kind, TidelineError, older_node
 from tideline._filters import Where, encode_filter
-from tideline._model import Conversation, Entry
-from tideline._values import Name, canonical, decode_time, encode_id, encode_user
+from tideline._model import Conversation
+from tideline._values import Name, decode_time, encode_id, encode_text, encode_user
 from tideline.messenger import ErasureReport, UnreadTotal
-from tideline.v1 import erasure_pb2
+from tideline.v1 import erasure_pb2, types_pb2
 from tideline.v1 import inbox_pb2 as wire
 
 
 class Users(StoreCalls):
-    async def history(
-        self,
-        user: Name,
-        conversation: Name,
-        *,
-        before: int | None = None,
-        limit: int | None = None,
-        page_size: int = 100,
-    ) -> AsyncIterator[Entry]:
-        """The messages that the user may see, newest first. A stranger gets NOT_A_MEMBER."""
-        request = wire.ReadHistoryRequest(
-            store=self._store,
-            user=encode_user(user),
-            timeline=encode_id(conversation),
-            before_sequence_id=before,
-        )
-        count = 0
-        while count != limit:
-            request.limit = page_size if limit is None else min(page_size, limit - count)
-            reply = await self._caller.call(request, wire.ReadHistoryResponse)
-            for entry in reply.entries:
-                yield _replies.entry(canonical(conversation), entry)
-            if not reply.next_before_sequence_id:
-                return
-            count += len(reply.entries)
-            request.before_sequence_id = reply.next_before_sequence_id
-
     def conversations(
         self,
         user: Name,
@@ -51,12 +23,18 @@ class Users(StoreCalls):
         where: Where | None = None,
         page_size: int = PAGE_SIZE_MAX,
         as_delivered: bool = False,
+        message_where: Where | None = None,
+        counts: Mapping[str, Where] | None = None,
     ) -> Listing[Conversation]:
         """Those that the user is or was in, newest first. `where` tests the membership record.
 
         `as_delivered` lets the answer lack what is not yet delivered. It then costs by its size,
         not by the user's conversations.
+
+        Only entries that match `message_where` can be the last or unread. `counts` names up to four
+        further counts of unread messages, such as of mentions. Both need nodes of 0.6.
         """
+        messages, counted = encode_filter(message_where), _encode_counts(counts)
         return ConversationListing(
             self._caller,
             lambda token: wire.ListUserConversationsRequest(
@@ -66,11 +44,20 @@ class Users(StoreCalls):
                 limit=page_size,
                 page_token=token,
                 as_delivered=as_delivered,
+                message_filter=messages,
+                counts=counted,
             ),
+            list(counted) if counted or messages else None,
         )
 
     async def unread(
-        self, user: Name, *, where: Where | None = None, as_delivered: bool = False
+        self,
+        user: Name,
+        *,
+        where: Where | None = None,
+        as_delivered: bool = False,
+        message_where: Where | None = None,
+        counts: Mapping[str, Where] | None = None,
     ) -> UnreadTotal:
         """The number for a badge, without own messages. The options are as in `conversations`."""
         request = wire.TotalUnreadRequest(
@@ -78,9 +65,14 @@ class Users(StoreCalls):
             user=encode_user(user),
             membership_filter=encode_filter(where),
             as_delivered=as_delivered,
+            message_filter=encode_filter(message_where),
+            counts=_encode_counts(counts),
         )
         reply = await self._caller.call(request, wire.TotalUnreadResponse)
-        return UnreadTotal(reply.messages, reply.conversations, reply.capped)
+        if (request.counts or request.HasField("message_filter")) and not reply.is_filtered:
+            raise older_node("message_where or counts", "0.6")
+        sums = {name: reply.counts.get(name, 0) for name in counts or ()}
+        return UnreadTotal(reply.messages, reply.conversations, reply.capped, counts=sums)
 
     async def hide(self, conversation: Name, user: Name, ids: Iterable[int]) -> None:
         """Deletes up to 1,000 messages for this user alone.
@@ -130,6 +122,13 @@ class Users(StoreCalls):
             except TidelineError as error:
                 if error.reason != "ERASURE_RUNNING":  # The node waits before it answers so.
                     raise
+
+
+def _encode_counts(counts: Mapping[str, Where] | None) -> dict[str, types_pb2.Filter]:
+    return {
+        encode_text(name, "each name in counts"): encode_filter(where) or types_pb2.Filter()
+        for name, where in (counts or {}).items()
+    }
 
 
 def _report(erasure: erasure_pb2.EraseResponse) -> ErasureReport:

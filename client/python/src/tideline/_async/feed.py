@@ -1,0 +1,88 @@
+"""Authors, their followers, and home feeds."""
+
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+from typing import Self, cast
+
+from tideline._async.appends import key_or_new
+from tideline._async.messenger import INDEX, Messenger
+from tideline._async.pages import Listing
+from tideline._errors import TidelineError
+from tideline._filters import Where
+from tideline._model import Entry
+from tideline._schemas import Index
+from tideline._values import Name
+from tideline.messenger import ConversationChanged, Posted, React
+
+
+class Feed:
+    """Get it from `Client.feed`. It keeps no state, and needs cluster version 0.6."""
+
+    def __init__(self, messenger: Messenger) -> None:
+        self.messenger = messenger
+        """Each author is a conversation of it. Use it for edits, recalls, search and devices."""
+
+    async def create_stores(
+        self,
+        *,
+        inbox_ttl: timedelta | None = timedelta(days=14),
+        index: Index | None = INDEX,
+        language: str | None = None,
+        fan_out_members_max: int | None = None,
+    ) -> Self:
+        """As the messenger's. An author with more than `fan_out_members_max` is merged at reads."""
+        await self.messenger.create_stores(
+            inbox_ttl=inbox_ttl,
+            index=index,
+            language=language,
+            fan_out_members_max=fan_out_members_max,
+        )
+        return self
+
+    async def follow(self, user: Name, author: Name) -> None:
+        """Adds the author's posts to the user's home feed, the earlier ones too."""
+        await self.messenger.change(author, join=[user], with_history=True)
+        await self.messenger.await_delivery(author)
+
+    async def unfollow(self, user: Name, author: Name) -> None:
+        """Takes the author's posts out of the user's home feed. It may be repeated."""
+        await self.messenger.change(author, leave=[user])
+        await self.messenger.forget(author, user)
+
+    async def post(
+        self, author: Name, post: Mapping[str, object], *, key: Name | None = None
+    ) -> Posted:
+        """The post gets the field "sender". It reaches the author's own home feed too."""
+        key = key_or_new(key)
+        try:
+            done = await self.messenger.change(author, by=author, message=post, key=key)
+        except TidelineError as error:
+            if error.reason != "NOT_A_MEMBER":
+                raise
+            await self.messenger.change(author, join=[author], with_history=True)
+            done = await self.messenger.change(author, by=author, message=post, key=key)
+        return Posted(cast(int, done.id), cast(datetime, done.time), done.duplicate)
+
+    def home(
+        self,
+        user: Name,
+        *,
+        where: Where | None = None,
+        member_where: Where | None = None,
+        page_size: int = 100,
+    ) -> Listing[Entry]:
+        """As `Messenger.feed`: the posts of all whom the user follows. `timeline` is the author."""
+        return self.messenger.feed(
+            user, where=where, member_where=member_where, page_size=page_size
+        )
+
+    async def add_reaction(
+        self, author: Name, entry_id: int, user: Name, kind: str
+    ) -> ConversationChanged:
+        """As the messenger's, but the user need not follow the author."""
+        return await self.messenger.change(author, update=React(entry_id, user, kind))
+
+    async def remove_reaction(
+        self, author: Name, entry_id: int, user: Name, kind: str
+    ) -> ConversationChanged:
+        return await self.messenger.remove_reaction(author, entry_id, user, kind)

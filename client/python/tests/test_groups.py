@@ -1,0 +1,109 @@
+import secrets
+from datetime import UTC, datetime
+
+import pytest
+
+import tideline
+from tideline import Field, Increment, ReactionCount
+from tideline.messenger import Delete, Edit, ReadBy, Recall
+
+IS_ADMIN = {"role": "admin"}
+
+
+@pytest.fixture(scope="module")
+def chat(client):
+    return client.messenger(f"groups-{secrets.token_hex(4)}").create_stores()
+
+
+def create(chat, group, *others):
+    members, hello = {"ana": IS_ADMIN}, {"text": "hello"}
+    return chat.change(
+        group, by="ana", if_new=True, join=["ana", *others], members=members, message=hello
+    )
+
+
+def ids(entries):
+    return [entry.id for entry in entries]
+
+
+def test_a_step_checks_its_guard_and_changes_all_or_nothing(chat):
+    assert create(chat, "team", "bob").member_count == 2
+    step = {"if_member": IS_ADMIN, "meta": {"renames": Increment()}, "leave": ["ana"], "key": "k"}
+    with pytest.raises(tideline.TidelineError, match=r"guard\.member_filter"):
+        chat.change("team", by="bob", **step)
+    with pytest.raises(tideline.TidelineError, match=r"update\.only_own"):
+        chat.change("team", by="bob", update=Delete(1, only_own=True))
+    assert [each.shared for each in chat.roster("team")] == [IS_ADMIN, {}]
+
+    assert chat.change("team", by="ana", **step).meta_sums == {"renames": 1}
+    assert chat.change("team", by="ana", **step).duplicate
+    chat.change("team", by="bob", end="close")
+    assert chat.describe("team").closed
+    with pytest.raises(tideline.TidelineError, match="CONVERSATION_CLOSED"):
+        chat.send("team", "bob", {"text": "hello?"})
+
+
+def test_a_recall_removes_edit_history_and_reactions(chat):
+    create(chat, "edits", "bob", "cy")
+    chat.change("edits", by="ana", update=Edit(1, {"text": "hi"}, keep_earlier=5))
+    chat.add_reaction("edits", 1, "cy", "👍")
+    assert chat.add_reaction("edits", 1, "bob", "👍").reaction_count == 2
+    assert [each.user for each in chat.reactions("edits", 1, page_size=1)] == ["bob", "cy"]
+    assert chat.remove_reaction("edits", 1, "cy", "👍").reaction_changed
+
+    [entry] = chat.history("bob", "edits")
+    assert [each.message for each in entry.earlier] == [{"text": "hello"}]
+    assert entry.reactions == {"👍": ReactionCount(1, ["bob"], mine=True)}
+
+    chat.change("edits", by="ana", update=Recall(1, keep=["sender"]))
+    [entry] = chat.history("bob", "edits")
+    assert (entry.message, entry.earlier, entry.reactions) == ({"sender": "ana"}, [], {})
+    assert list(chat.reactions("edits", 1, seen_by="bob")) == []
+
+
+def test_history_goes_both_ways_and_list_and_badge_count_mentions_alike(chat):
+    create(chat, "long", "dora", "eve")
+    for number in range(2, 10):
+        chat.send("long", "ana", {"text": "x"} if number % 4 else {"thread": 1, "for": "dora"})
+
+    middle = chat.around("dora", "long", 5, limit=4)
+    assert (ids(middle.entries), middle.before, middle.start) == ([6, 5, 4, 3], 3, 7)
+    assert ids(chat.history("dora", "long", start=middle.start, page_size=2)) == [7, 8, 9]
+    assert ids(chat.around("dora", "long", datetime(2000, 1, 1, tzinfo=UTC), limit=2).entries) == [
+        1
+    ]
+    assert ids(chat.history("dora", "long", where={"thread": 1})) == [8, 4]
+
+    counts = {"mentions": {"for": "dora"}, "polls": Field("poll").exists()}
+    options = {"message_where": ~Field("thread").exists(), "counts": counts}
+    [row] = chat.conversations("dora", **options)
+    badge = chat.unread("dora", **options)
+    assert (row.unread, row.counts) == (7, {"mentions": 2, "polls": 0})
+    assert (badge.messages, badge.counts) == (7, row.counts)
+
+    chat.mark_read("long", "eve", 9)
+    assert chat.read_by("long", 9) == ReadBy(read=1, recipients=2)
+    due = chat.roster("long", at=9, without_sender=True, unread=True)
+    assert [each.user for each in due] == ["dora"]
+
+
+def test_a_home_feed_merges_ordinary_authors_and_celebrities(client):
+    feed = client.feed(f"feed-{secrets.token_hex(4)}").create_stores(fan_out_members_max=2)
+    first = feed.post("ana", {"text": "a1"}, key="k")
+    assert feed.post("ana", {"text": "a1"}, key="k").duplicate
+    for user in ("bob", "cy", "dora"):
+        feed.follow(user, "star")
+    feed.follow("bob", "ana")
+    feed.post("star", {"text": "s1"})
+    feed.add_reaction("ana", first.id, "eve", "like")
+    feed.messenger.await_delivery("star")
+
+    page = feed.home("bob", page_size=1).page()
+    assert [post.timeline for post in page.items] == ["star"]
+    [post] = feed.home("bob").page(page.next_token).items
+    assert post.reactions == {"like": ReactionCount(1, ["eve"], mine=False)}
+    with pytest.raises(tideline.InvalidRequestError, match="INVALID_TOKEN"):
+        feed.home("cy").page(page.next_token)
+
+    feed.unfollow("bob", "ana")
+    assert feed.home("bob").page(page.next_token).items == []

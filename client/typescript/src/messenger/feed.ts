@@ -1,0 +1,92 @@
+import type { Entry } from "../data/entries.js";
+import type { Int64 } from "../data/scalars.js";
+import type { Fields } from "../data/values.js";
+import { promised, unless } from "../errors.js";
+import type { Pages } from "../pages.js";
+import type { CallOptions } from "../rpc/caller.js";
+import { chooseKey } from "../rpc/keys.js";
+import type { FeedOptions } from "./history.js";
+import type { Messenger } from "./messenger.js";
+import type { MessengerOptions } from "./setup.js";
+import type { ConversationChanged } from "./steps.js";
+
+export interface PostOptions extends CallOptions {
+  /** Posts once, however often the call is repeated with this key. By default a random one. */
+  key?: string;
+}
+
+export interface Posted {
+  /** Among the author's posts. */
+  id: bigint;
+  time: Date;
+  duplicate: boolean;
+}
+
+/**
+ * Authors, their followers, and home feeds. It keeps no state, and needs cluster version 0.6.
+ *
+ * @typeParam M the shape of its posts, which nothing checks at run time
+ */
+export class Feed<M extends object = Fields> {
+  /** Each author is a conversation of it. Use it for edits, recalls, search, reactions' pages and live updates. */
+  readonly messenger: Messenger<M>;
+
+  constructor(messenger: Messenger<M>) {
+    this.messenger = messenger;
+  }
+
+  /** As the messenger's. An author with more followers than `fanOutMembersMax` is merged at each read. */
+  async createStores(options: MessengerOptions = {}): Promise<this> {
+    await this.messenger.createStores(options);
+    return this;
+  }
+
+  /** Adds the author's posts to the user's home feed, the earlier ones too. It may be repeated. */
+  async follow(user: string, author: string, options: CallOptions = {}): Promise<void> {
+    await this.messenger.change(author, { join: [user], withHistory: true }, options);
+    await this.messenger.awaitDelivery(author, 0, options);
+  }
+
+  /** Takes the author's posts out of the user's home feed. It may be repeated. */
+  async unfollow(user: string, author: string, options: CallOptions = {}): Promise<void> {
+    await this.messenger.change(author, { leave: [user] }, options);
+    await this.messenger.forget(author, user, options);
+  }
+
+  /** The post gets the field "sender". It reaches the author's own home feed too. */
+  async post(author: string, post: M | Omit<M, "sender">, options: PostOptions = {}): Promise<Posted> {
+    const step = { by: author, message: post as Partial<M>, key: chooseKey(options.key, "request_id") };
+    let done = await unless("NOT_A_MEMBER", this.messenger.change(author, step, options));
+    if (!done) {
+      await this.messenger.change(author, { join: [author], withHistory: true }, options);
+      done = await this.messenger.change(author, step, options);
+    }
+    return { id: promised(done.id), time: promised(done.time), duplicate: done.duplicate };
+  }
+
+  /** The posts of all whom the user follows, newest first. An entry's `timeline` is its author. */
+  home(user: string, options: FeedOptions = {}): Pages<Entry<M>> {
+    return this.messenger.feed(user, options);
+  }
+
+  /** As the messenger's, but the user need not follow the author. */
+  addReaction(
+    author: string,
+    id: Int64,
+    user: string,
+    kind: string,
+    options: CallOptions = {},
+  ): Promise<ConversationChanged> {
+    return this.messenger.change(author, { reaction: { id, user, kind } }, options);
+  }
+
+  removeReaction(
+    author: string,
+    id: Int64,
+    user: string,
+    kind: string,
+    options: CallOptions = {},
+  ): Promise<ConversationChanged> {
+    return this.messenger.removeReaction(author, id, user, kind, options);
+  }
+}

@@ -1,0 +1,161 @@
+// One guarded, atomic step of a conversation.
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import type { Target } from "../calls/target.js";
+import { type Changes, encodeChanges } from "../data/changes.js";
+import type { Filter } from "../data/filters.js";
+import { refuseUnknown } from "../data/options.js";
+import { decodeTime, encodeInt64, encodeOptionalInt64, encodeText, encodeTexts, type Int64 } from "../data/scalars.js";
+import { encodeTimeline, encodeUser } from "../data/timelines.js";
+import { decodeMessage, encodeMessage, type Fields } from "../data/values.js";
+import { invalid } from "../errors.js";
+import { Ending, type MessageChangeSchema } from "../gen/tideline/v1/conversation_change_pb.js";
+import { MemberService } from "../gen/tideline/v1/members_pb.js";
+import type { CallOptions } from "../rpc/caller.js";
+import { withKey } from "../rpc/keys.js";
+
+/** An earlier message, and what must hold of it; else CONDITION_FAILED. */
+export interface MessageTarget {
+  id: Int64;
+  onlyIf?: Filter;
+  /** The user `by` must have sent it. */
+  onlyOwn?: boolean;
+}
+
+/** The parts take effect in the order in which they stand here. Give at most one of the four about a message. */
+export interface ConversationChange<M = Fields> {
+  /** Who acts, and sends `message`. They must be a member; else NOT_A_MEMBER. Leave it out for a step of the system. */
+  by?: string;
+  /** The shared fields of `by` must match; else CONDITION_FAILED. It does not see the fields of `updateMember`. */
+  ifMember?: Filter;
+  /** The conversation's meta must match. Absent meta has no fields. */
+  ifMeta?: Filter;
+  /** The conversation must not exist yet. `by` must then join. */
+  ifNew?: boolean;
+
+  join?: readonly string[];
+  /** Those who join may also read and search the earlier messages. */
+  withHistory?: boolean;
+  /** By member, changes of the shared fields that guards can check, such as a role. They end when the member leaves. */
+  members?: Record<string, Changes>;
+  meta?: Changes;
+  /** `keepEarlier` keeps what it replaces in the entry's `earlier`, up to so many versions. */
+  edit?: MessageTarget & Changes & { keepEarlier?: number };
+  recall?: MessageTarget & { keep?: readonly string[] };
+  delete?: MessageTarget;
+  /** As `addReaction`, or with `remove` as `removeReaction`. Its `user` is by default `by`. */
+  reaction?: MessageTarget & { kind: string; user?: string; remove?: boolean };
+  message?: M;
+  /** The message disappears at this age. */
+  ttlMs?: number;
+  leave?: readonly string[];
+  /** All members leave, and later joins and messages are CONVERSATION_CLOSED. "dissolve" also deletes all content. */
+  end?: "close" | "dissolve";
+
+  /** The request id, by default a random one. A repetition gets the first answer, whatever the guard would say now. */
+  key?: string;
+}
+
+export interface ConversationChanged {
+  /** Of the message, as the next. */
+  id: bigint | undefined;
+  time: Date | undefined;
+  /** How many users have joined, left, gained history or got other shared fields. */
+  changedCount: number;
+  memberCount: number;
+  /** The results of the increments in `edit` and in `meta`. */
+  editSums: Fields;
+  metaSums: Fields;
+  /** Whether `reaction` has changed anything, and how many of its kind the message now has. */
+  reactionChanged: boolean;
+  reactionCount: number;
+  /** Whether the key was used before, so that this call has written nothing. */
+  duplicate: boolean;
+}
+
+const OF_MESSAGE = ["edit", "recall", "delete", "reaction"] as const;
+const GUARDS = ["by", "ifMember", "ifMeta", "ifNew"];
+const PARTS = ["join", "withHistory", "members", "meta", ...OF_MESSAGE, "message", "ttlMs", "leave", "end", "key"];
+const ENDINGS = new Map([
+  [undefined, Ending.UNSPECIFIED],
+  ["close", Ending.CLOSE],
+  ["dissolve", Ending.DISSOLVE],
+]);
+
+export async function change(
+  { caller, store }: Target,
+  conversation: string,
+  given: ConversationChange<object>,
+  options: CallOptions,
+): Promise<ConversationChanged> {
+  const request = { store, timeline: encodeTimeline(conversation), ...encodeStep(given) };
+  const reply = await withKey(given.key, "request_id", (requestId) =>
+    caller.call("repeatable", MemberService.method.changeConversation, { ...request, requestId }, options),
+  );
+  return {
+    id: reply.sequenceId || undefined,
+    time: reply.sequenceId ? decodeTime(reply.appendTimeMs) : undefined,
+    changedCount: reply.changedCount,
+    memberCount: Number(reply.memberCount),
+    editSums: decodeMessage(reply.updateSums),
+    metaSums: decodeMessage(reply.metaSums),
+    reactionChanged: reply.reactionChanged,
+    reactionCount: Number(reply.reactionCount),
+    duplicate: reply.duplicate,
+  };
+}
+
+function encodeStep(given: ConversationChange<object>) {
+  refuseUnknown(given, [...GUARDS, ...PARTS], "change");
+  const ending = ENDINGS.get(given.end);
+  if (ending === undefined) throw invalid("OUT_OF_RANGE", "end", String(given.end), "close or dissolve");
+  const users = (names: readonly string[] = [], field: string) =>
+    [...new Set(encodeTexts(names, field))].map((user) => encodeUser(user));
+  return {
+    guard: {
+      // A user who is undefined by mistake must not act as the system.
+      user: "by" in given ? encodeUser(encodeText(given.by, "by")) : undefined,
+      memberFilter: given.ifMember,
+      metaFilter: given.ifMeta,
+      isNew: given.ifNew,
+    },
+    join: users(given.join, "join"),
+    remove: users(given.leave, "leave"),
+    withHistory: given.withHistory,
+    members: Object.entries(given.members ?? {}).map(([user, changes]) => ({
+      user: encodeUser(user),
+      operations: encodeChanges(changes, true).operations,
+    })),
+    meta: encodeChanges(given.meta ?? {}, true).operations,
+    update: encodeUpdate(given),
+    message: given.message && encodeMessage(given.message, "message"),
+    messageTtlMs: encodeOptionalInt64(given.ttlMs, "ttlMs"),
+    ending,
+  };
+}
+
+function encodeUpdate(given: ConversationChange<object>): MessageInitShape<typeof MessageChangeSchema> | undefined {
+  const named = OF_MESSAGE.filter((name) => given[name] !== undefined);
+  if (named.length > 1) throw invalid("MALFORMED_REQUEST", "change", named.join(" and "), "only one of these");
+
+  const { edit, recall, reaction } = given;
+  if (edit) {
+    const { id, onlyIf, onlyOwn, keepEarlier, ...changes } = edit;
+    const { operations } = encodeChanges(changes, true);
+    return { ...encodeTarget({ id, onlyIf, onlyOwn }, "edit"), operations, keepEarlier };
+  }
+  if (recall) {
+    const keepFields = encodeTexts(recall.keep ?? [], "recall.keep");
+    return { ...encodeTarget(recall, "recall", "keep"), recall: true, keepFields };
+  }
+  if (reaction) {
+    const user = "user" in reaction ? encodeUser(encodeText(reaction.user, "reaction.user")) : undefined;
+    const wanted = { kind: encodeText(reaction.kind, "reaction.kind"), user, remove: reaction.remove };
+    return { ...encodeTarget(reaction, "reaction", "kind", "user", "remove"), reaction: wanted };
+  }
+  return given.delete && { ...encodeTarget(given.delete, "delete"), delete: true };
+}
+
+function encodeTarget(target: MessageTarget, field: string, ...others: string[]) {
+  refuseUnknown(target, ["id", "onlyIf", "onlyOwn", ...others], field);
+  return { sequenceId: encodeInt64(target.id, `${field}.id`), condition: target.onlyIf, onlyOwn: target.onlyOwn };
+}

@@ -1,0 +1,132 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { DeviceState, filter } from "@tideline/client";
+import { UserService } from "../dist/gen/tideline/v1/inbox_pb.js";
+import { connect, fakeServices } from "./fake-node.js";
+import { tideline } from "./real-node.js";
+
+const chat = await tideline.messenger(`g${randomUUID()}`).createStores();
+const feed = await tideline.feed(`f${randomUUID()}`).createStores({ fanOutMembersMax: 2 });
+const isAdmin = filter.eq("role", "admin");
+const ids = (entries: { id: bigint }[]) => entries.map(({ id }) => Number(id));
+
+function create(group: string, ...others: string[]) {
+  const members = { ana: { set: { role: "admin" } } };
+  return chat.change(group, { by: "ana", ifNew: true, join: ["ana", ...others], members, message: { text: "hello" } });
+}
+
+test("a step checks its guard, and changes all or nothing", async () => {
+  assert.equal((await create("team", "bob")).memberCount, 2);
+  const step = { ifMember: isAdmin, meta: { increment: { renames: 1 } }, leave: ["ana"], key: "k" };
+  await assert.rejects(chat.change("team", { by: "bob", ...step }), { field: "guard.member_filter", key: "k" });
+  assert.deepEqual(
+    (await chat.roster("team").toArray()).map(({ shared }) => shared),
+    [{ role: "admin" }, undefined],
+  );
+
+  assert.deepEqual((await chat.change("team", { by: "ana", ...step })).metaSums, { renames: 1 });
+  assert.ok((await chat.change("team", { by: "ana", ...step })).duplicate);
+  await chat.change("team", { by: "bob", end: "close" });
+  assert.equal((await chat.describe("team")).closed, true);
+  await assert.rejects(chat.send("team", "bob", { text: "hello?" }), { reason: "CONVERSATION_CLOSED" });
+});
+
+test("a step that would lose a condition is refused", async () => {
+  const message = { text: "hello" };
+  const wrong: [object, string][] = [
+    [{ by: "ana", ifmember: isAdmin, message }, "change"],
+    [{ by: undefined, message }, "by"],
+    [{ by: "ana", recall: { id: 1, own: true } }, "recall"],
+    [{ by: "ana", edit: { id: 1, set: message, condition: isAdmin } }, "changes"],
+    [{ by: "ana", recall: { id: 1 }, delete: { id: 1 } }, "change"],
+    [{ by: "ana", end: "closed" }, "end"],
+  ];
+  for (const [step, field] of wrong) await assert.rejects(chat.change("none", step), { field });
+  await assert.rejects(chat.change("none", { message }, { by: "eve" } as object), { field: "options" });
+});
+
+test("edits and reactions reach history and a saved device", async () => {
+  await create("edits", "bob", "cy");
+  await chat.change("edits", { by: "ana", edit: { id: 1, set: { text: "hi" }, onlyOwn: true, keepEarlier: 5 } });
+  await chat.addReaction("edits", 1, "bob", "__proto__");
+  await chat.addReaction("edits", 1, "cy", "👍");
+  assert.equal((await chat.addReaction("edits", 1, "bob", "👍")).reactionCount, 2);
+  assert.ok((await chat.removeReaction("edits", 1, "cy", "👍")).reactionChanged);
+  await assert.rejects(chat.addReaction("edits", 1, "eve", "👍"), { reason: "NOT_A_MEMBER" });
+
+  const [entry] = await chat.history("bob", "edits").toArray();
+  const own = { count: 1, latest: ["bob"], mine: true };
+  assert.deepEqual(entry?.earlier?.[0]?.message, { text: "hello" });
+  assert.deepEqual(Object.entries(entry.reactions ?? {}), [
+    ["__proto__", own],
+    ["👍", own],
+  ]);
+  assert.equal((await chat.reactions("edits", 1, { pageSize: 1, seenBy: "cy" }).toArray()).length, 2);
+
+  await chat.awaitDelivery("edits");
+  const device = new DeviceState("cy");
+  device.apply(await chat.sync("cy", { state: true }));
+  assert.equal(new DeviceState("cy", device.save()).messages("edits")[0]?.reactions?.["👍"]?.mine, false);
+});
+
+test("history goes both ways from a message, and list and badge count mentions alike", async () => {
+  await create("long", "dora", "eve");
+  for (let id = 2; id <= 9; id++)
+    await chat.send("long", "ana", id % 4 ? { text: "x" } : { thread: 1, mentions: ["dora"] });
+
+  const middle = await chat.around("dora", "long", 5, { pageSize: 4 });
+  assert.deepEqual([ids(middle.items), middle.before, middle.from], [[6, 5, 4, 3], 3n, 7n]);
+  assert.deepEqual(ids(await chat.history("dora", "long", { from: middle.from, pageSize: 2 }).toArray()), [7, 8, 9]);
+  assert.deepEqual(ids((await chat.around("dora", "long", new Date(0), { pageSize: 2 })).items), [1]);
+  assert.deepEqual(ids(await chat.history("dora", "long", { where: filter.eq("thread", 1) }).toArray()), [8, 4]);
+
+  const counts = { mentions: filter.includes("mentions", "dora"), polls: filter.exists("poll") };
+  const options = { whereMessage: filter.not(filter.exists("thread")), counts };
+  const [row] = await chat.conversations("dora", options).toArray();
+  const badge = await chat.unread("dora", options);
+  assert.deepEqual([row?.unread, row?.counts], [7, { mentions: 2, polls: 0 }]);
+  assert.deepEqual([badge.messages, badge.counts], [7, row?.counts]);
+
+  await chat.markRead("long", "eve", 9);
+  assert.deepEqual(await chat.readBy("long", 9), { read: 1, recipients: 2 });
+  assert.equal((await chat.roster("long", { at: 9, withoutSender: true, unread: true }).toArray())[0]?.user, "dora");
+});
+
+test("a home feed merges ordinary authors and celebrities", async () => {
+  const first = await feed.post("ana", { text: "a1" }, { key: "k" });
+  assert.ok((await feed.post("ana", { text: "a1" }, { key: "k" })).duplicate);
+  for (const user of ["bob", "cy", "dora"]) await feed.follow(user, "star");
+  await feed.follow("bob", "ana");
+  await feed.post("star", { text: "s1" });
+  await feed.addReaction("ana", first.id, "eve", "like");
+  await feed.messenger.awaitDelivery("star");
+
+  const page = await feed.home("bob", { pageSize: 1 }).page();
+  assert.deepEqual(
+    page.items.map(({ timeline }) => timeline),
+    ["star"],
+  );
+  const { items } = await feed.home("bob").page(page.next);
+  assert.deepEqual(items[0]?.reactions, { like: { count: 1, latest: ["eve"], mine: false } });
+  await assert.rejects(feed.home("cy").page(page.next), { reason: "INVALID_TOKEN" });
+
+  await feed.unfollow("bob", "ana");
+  assert.deepEqual((await feed.home("bob").page(page.next)).items, []);
+});
+
+test("an older node, which ignores anchors and counts, is no answer", async (t) => {
+  const node = await fakeServices(t, (router) =>
+    router.service(UserService, {
+      readHistory: () => ({}),
+      totalUnread: () => ({}),
+      listUserConversations: () => ({}),
+    }),
+  );
+  const old = connect(t, node).messenger("chat");
+  const refusal = { reason: "FEATURE_NOT_ACTIVE" };
+  await assert.rejects(old.around("ana", "team", 5), refusal);
+  await assert.rejects(old.history("ana", "team", { where: isAdmin }).toArray(), refusal);
+  await assert.rejects(old.unread("ana", { counts: { admins: isAdmin } }), refusal);
+  await assert.rejects(old.conversations("ana", { whereMessage: isAdmin }).toArray(), refusal);
+});

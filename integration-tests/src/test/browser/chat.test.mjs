@@ -220,6 +220,23 @@ test("she searches as she types, whatever she types, and only in what she may re
   await page.getByRole("button", { name: "#team" }).waitFor();
 });
 
+test("a click on a hit opens that message, also one that is far back", async () => {
+  await page.reload();
+  await page.getByRole("searchbox").fill(`"news 0"`);
+  await page.locator("#hits").getByRole("button").first().click();
+  const found = page.locator("#messages [aria-current=true]");
+  await found.getByText("news 0", { exact: true }).waitFor();
+  assert.ok(await found.evaluate((item) => item.getBoundingClientRect().bottom < innerHeight));
+  assert.equal(await texts().getByText("news 51").count(), 0);
+
+  await page.getByRole("button", { name: "Newest messages" }).click();
+  await shown("news 51");
+  await page.getByRole("searchbox").fill(`onerror`);
+  await page.locator("#hits").getByRole("button", { name: "onerror" }).first().click();
+  await page.getByRole("button", { name: "Newest messages" }).click();
+  await page.getByRole("searchbox").fill("");
+});
+
 const TEAM = "group:team";
 const teamRow = (window) => window.locator(`[data-conversation="${TEAM}"]`);
 const message = (window, text) => window.locator("#messages li").filter({ hasText: text });

@@ -8,11 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
+import io.tideline.client.ConversationChange;
 import io.tideline.client.DeviceEvent;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
+import io.tideline.client.ReactionCount;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.proto.v1.AlterStoreRequest;
@@ -34,6 +36,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
@@ -157,6 +160,32 @@ final class MessengerErasureTest {
     assertThat(chat.search("zoe", "stays").hits()).hasSize(5);
     assertThat(chat.history("ana", "books").entries().get(1).toString())
         .contains("reaction:like", "zoe");
+  }
+
+  @Test
+  void noFileKeepsTheCountedReactionsOfAnErasedUser() {
+    String user = "e-ERASEDFAN";
+    for (String conversation : List.of("closed", "open", "recalled")) {
+      chat.join(conversation, "ana", "zoe");
+      send(conversation, "ana", "popular");
+      for (String fan : List.of(user, "f1", "f2", "f3", "f4")) {
+        chat.change(conversation, ConversationChange.builder().addReaction(1, fan, "like").build());
+      }
+      chat.change(conversation, ConversationChange.builder().addReaction(1, user, "star").build());
+    }
+    chat.change("closed", ConversationChange.builder().close().build());
+    chat.recall("recalled", 1);
+    assertInFiles("ERASEDFAN");
+
+    chat.eraseUser(user, false);
+
+    assertInNoFile("ERASEDFAN");
+    for (String conversation : List.of("closed", "open")) {
+      Map<String, ReactionCount> counts =
+          chat.history("ana", conversation).fullEntries().getFirst().reactions();
+      assertThat(counts).containsOnlyKeys("like");
+      assertThat(counts.get("like").count()).isEqualTo(4);
+    }
   }
 
   @Test

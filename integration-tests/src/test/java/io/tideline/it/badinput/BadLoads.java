@@ -13,6 +13,7 @@ import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.Reaction;
 import io.tideline.proto.v1.TimelineHead;
 import io.tideline.proto.v1.TimelinePiece;
 import java.util.Collections;
@@ -46,6 +47,10 @@ final class BadLoads {
             "pieces[1].conversation_ttl_ms",
             "999",
             "1000..3153600000000"),
+        missing(
+            "load of a reaction without a kind",
+            load(piece().addReactions(Reaction.newBuilder().setSequenceId(1))),
+            "pieces[1].reactions[0].kind"),
         invalid(
             "load of a timer below a second",
             load(piece().setMessageTimerMs(999)),

@@ -9,7 +9,9 @@ import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.EraseUserRequest;
 import io.tideline.proto.v1.ForgetConversationRequest;
 import io.tideline.proto.v1.HideMessagesRequest;
+import io.tideline.proto.v1.ListReactionsRequest;
 import io.tideline.proto.v1.ListUserConversationsRequest;
+import io.tideline.proto.v1.ReadFeedRequest;
 import io.tideline.proto.v1.ReadHistoryRequest;
 import io.tideline.proto.v1.TotalUnreadRequest;
 import io.tideline.proto.v1.UserServiceGrpc;
@@ -55,6 +57,32 @@ final class BadUserRequests {
             "limit",
             "1001",
             "1..1000"),
+        BadRequest.invalid(
+            "a feed of 1,001 posts",
+            wire ->
+                users(wire)
+                    .readFeed(
+                        ReadFeedRequest.newBuilder()
+                            .setStore(Samples.DENSE)
+                            .setLimit(1_001)
+                            .build()),
+            ERROR_REASON_OUT_OF_RANGE,
+            "limit",
+            "1001",
+            "1..1000"),
+        BadRequest.invalid(
+            "reactions of one kind to all messages",
+            wire ->
+                users(wire)
+                    .listReactions(
+                        ListReactionsRequest.newBuilder()
+                            .setStore(Samples.DENSE)
+                            .setKind("like")
+                            .build()),
+            ERROR_REASON_OUT_OF_RANGE,
+            "sequence_id",
+            "0",
+            "1.." + (Long.MAX_VALUE - 1)),
         BadRequest.invalid(
             "a user's list of no conversations",
             wire ->

@@ -9,12 +9,14 @@ import io.tideline.client.ConversationChange;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
+import io.tideline.client.HistorySpec;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.MetaListSpec;
+import io.tideline.client.ReactionSpec;
 import io.tideline.client.RosterMember;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.SendOptions;
@@ -196,6 +198,50 @@ final class MovedMessengerTest {
     assertThat(moved.history("bob", "closed").entries()).hasSize(1);
     assertThatThrownBy(() -> moved.join("closed", "eve"))
         .hasMessageContaining("CONVERSATION_CLOSED");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"load", "copy"})
+  void reactionsAreCarriedAndASecondCopyCatchesUp(String way) {
+    MessengerSettings settings = MessengerSettings.defaults().withoutIndex();
+    String prefix = "likes_" + way;
+    Messenger chat = client.messenger(prefix).createStores(settings);
+    for (String group : List.of("plain", "team")) {
+      chat.join(group, "ana", "bob");
+      // Together they are more than one log entry counts reactions in.
+      for (int i = 0; i < 4; i++) {
+        chat.send(group, "ana", Message.of("text", "x".repeat(600_000)));
+      }
+    }
+    for (int fan = 0; fan < 8; fan++) {
+      chat.change(
+          "team",
+          ConversationChange.builder().addReaction(1 + (fan % 4), "fan" + fan, "like").build());
+    }
+    chat.addReaction("team", 1, "bob", "👍");
+    chat.addReaction("team", 2, "bob", "👍");
+    if (way.equals("copy")) {
+      move(way, chat.store());
+    }
+    chat.removeReaction("team", 1, "fan0", "like");
+    chat.removeReaction("team", 2, "bob", "👍");
+    chat.addReaction("team", 2, "bob", "👍");
+    chat.addReaction("team", 3, "ana", "like");
+    chat.recall("team", 4);
+
+    move(way, chat.store());
+    move(way, prefix + "_memberships");
+    Messenger moved = client.messenger("new_" + prefix).createStores(settings);
+
+    for (long id = 1; id <= 4; id++) {
+      HistorySpec one = HistorySpec.from(id).withLimit(1);
+      assertThat(moved.history("bob", "team", one).fullEntries().getFirst().reactions())
+          .hasSize(id < 3 ? 2 : (int) (4 - id))
+          .isEqualTo(chat.history("bob", "team", one).fullEntries().getFirst().reactions());
+      assertThat(moved.reactions("team", ReactionSpec.to(id)).reactions())
+          .isEqualTo(chat.reactions("team", ReactionSpec.to(id)).reactions());
+    }
+    assertThat(moved.addReaction("team", 1, "bob", "👍").isReactionChanged()).isFalse();
   }
 
   @Test

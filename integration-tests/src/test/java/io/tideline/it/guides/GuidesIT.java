@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each file of a guide is written, each command is run, and it prints what the guide shows. */
 @Tag("slow")
@@ -79,20 +80,22 @@ class GuidesIT {
     follow("spring-boot.md", page -> onSpringBoot(page, boot, protobuf));
   }
 
-  @Test
-  void nodeJs(@TempDir Path outsideTheCheckout) throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"nodejs.md", "groups.md"})
+  void nodeJs(String guide, @TempDir Path outsideTheCheckout) throws IOException {
     try (Reader reader = new Reader(outsideTheCheckout, TALLY)) {
-      reader.follow("nodejs.md");
+      reader.follow(guide);
     }
   }
 
   /** It installs the packed wheel, and takes the dependencies from the tests' Python. */
-  @Test
-  void agentMemoryInPython(@TempDir Path outsideTheCheckout) throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"agent-memory.md", "feeds.md"})
+  void python(String guide, @TempDir Path outsideTheCheckout) throws IOException {
     String wheel = "--no-index '" + PythonPackage.wheel() + "'";
     try (Reader reader = new Reader(outsideTheCheckout, TALLY)) {
       reader.follow(
-          "agent-memory.md",
+          guide,
           page ->
               changed(
                   changed(page, "python3 -m venv", PythonPackage.newVenv()),

@@ -30,7 +30,13 @@ final class Snippets {
   private static final String BLOCKS = "// The blocks of the page.";
   private static final String ADDRESS = "\"(node-\\d|localhost):7420\"";
   private static final Map<String, String> OWN_FRAMES =
-      Map.of("README.md", "Readme", "docs/coding/im.md", "Recipes");
+      Map.of(
+          "README.md",
+          "Readme",
+          "docs/coding/im.md",
+          "Recipes",
+          "docs/coding/changes.md",
+          "Pushes");
 
   private Snippets() {}
 

@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.AdoptMembersRequest;
 import io.tideline.proto.v1.AwaitDeliveryRequest;
+import io.tideline.proto.v1.ChangeConversationRequest;
 import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.ChangeServiceGrpc;
 import io.tideline.proto.v1.ChangeStart;
@@ -15,10 +16,12 @@ import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.ListMembersRequest;
+import io.tideline.proto.v1.ListReactionsRequest;
 import io.tideline.proto.v1.ListUserConversationsRequest;
 import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.QueryMembersRequest;
 import io.tideline.proto.v1.ReadChangesRequest;
+import io.tideline.proto.v1.ReadFeedRequest;
 import io.tideline.proto.v1.ReadHistoryRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.SyncInboxRequest;
@@ -27,6 +30,7 @@ import io.tideline.proto.v1.TotalUnreadRequest;
 import io.tideline.proto.v1.UpdateMemberRequest;
 import io.tideline.proto.v1.UserServiceGrpc;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
@@ -71,6 +75,30 @@ final class LargestDeliveries {
         .setMessage(Wire.text(LARGE_TEXT));
   }
 
+  /** It changes half of the members, meta and a large message, and sends another. */
+  private static ChangeConversationRequest step(
+      List<IdentifierValue> members, FieldOperation large) {
+    ChangeConversationRequest.Builder step =
+        ChangeConversationRequest.newBuilder()
+            .setStore(STORE)
+            .setTimeline(GROUP)
+            .putMeta("note", large)
+            .setMessage(Wire.text(LARGE_TEXT));
+    step.getUpdateBuilder()
+        .setSequenceId(1)
+        .getReactionBuilder()
+        .setKind("like")
+        .setUser(members.getFirst());
+
+    FieldOperation.Builder role = FieldOperation.newBuilder();
+    role.getSetBuilder().setStringValue("r".repeat(500));
+    members
+        .subList(0, PAGE / 2)
+        .forEach(
+            user -> step.addMembersBuilder().setUser(user).putOperations("role", role.build()));
+    return step.build();
+  }
+
   /** In the order in which they are to be called. */
   static Map<MethodDescriptor<?, ?>, Message> requests() {
     ChangeMembersRequest.Builder join = change(GROUP);
@@ -100,6 +128,18 @@ final class LargestDeliveries {
     all.put(
         MemberServiceGrpc.getQueryMembersMethod(),
         QueryMembersRequest.newBuilder().setStore(STORE).setTimeline(GROUP).build());
+    all.put(
+        MemberServiceGrpc.getChangeConversationMethod(), step(join.getJoinList(), note.build()));
+    all.put(
+        UserServiceGrpc.getListReactionsMethod(),
+        ListReactionsRequest.newBuilder()
+            .setStore(STORE)
+            .setTimeline(GROUP)
+            .setLimit(PAGE)
+            .build());
+    all.put(
+        UserServiceGrpc.getReadFeedMethod(),
+        ReadFeedRequest.newBuilder().setStore(STORE).setUser(USER).setLimit(PAGE).build());
     all.put(
         MemberServiceGrpc.getAdoptMembersMethod(),
         AdoptMembersRequest.newBuilder().setStore(STORE).build());

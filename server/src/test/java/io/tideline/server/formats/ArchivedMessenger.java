@@ -17,6 +17,11 @@ final class ArchivedMessenger {
       "message { fields { key: 'text' value { string_value: 'hi' } } } ";
   private static final String RECORD =
       "store: 'chat_of' timeline { fields { string_value: '?' } fields { string_value: '?' } } ";
+  private static final String STEP =
+      AT
+          + "request_id: 'step' guard { user { string_value: 'ana' } meta_filter { exists: 'title' } }"
+          + " members { user { string_value: 'ana' } operations { key: 'role' value { set { bool_value: true } } } }"
+          + " update { sequence_id: 2 keep_earlier: 1 operations { key: 'text' value { set { string_value: 'again' } } } }";
   private static final String SYNC = "store: 'chat' user { string_value: '?' } position: '?'";
 
   /** Makes a call, with the values in the place of its question marks. */
@@ -82,6 +87,7 @@ final class ArchivedMessenger {
         "store: 'chat' cursors { timeline { fields { string_value: '?' } } reader: 'ana' sequence_id: 2 }",
         conversation);
     send(conversation, "second");
+    takeSteps(conversation);
     statePosition =
         ((SyncInboxResponse) node.call("SyncInbox", SYNC + " with_state: true limit: 2", "ana", ""))
             .getPosition();
@@ -89,6 +95,20 @@ final class ArchivedMessenger {
         "LeaseShares",
         "store: 'chat' consumer: '?' worker: 'w' start: CHANGE_START_NOW",
         conversation);
+  }
+
+  private void takeSteps(String conversation) throws IOException {
+    node.call("ChangeConversation", STEP, conversation);
+    for (String user : List.of("ana", "bob", "cy", "eve")) {
+      node.call(
+          "ChangeConversation",
+          AT + "update { sequence_id: 2 reaction { kind: 'like' user { string_value: '?' } } }",
+          conversation,
+          user);
+    }
+    node.call("ChangeMembers", AT + "join { string_value: 'dora' }", conversation + "-closed");
+    node.call("ChangeConversation", AT + "ending: ENDING_CLOSE", conversation + "-closed");
+    node.call("AwaitDelivery", AT, conversation);
   }
 
   void askAndWriteOn(List<String> conversations) throws IOException {
@@ -109,6 +129,11 @@ final class ArchivedMessenger {
     for (String conversation : conversations) {
       join(conversation);
       node.call("ListMembers", AT, conversation);
+      node.call("ListMembers", AT, conversation + "-closed");
+      node.call("ChangeConversation", STEP, conversation);
+      node.call("QueryMembers", AT, conversation);
+      node.call("ListReactions", AT, conversation);
+      node.call("ReadHistory", AT + "user { string_value: 'ana' }", conversation);
       node.call("DeleteConsumer", "store: 'chat' consumer: '?'", conversation);
       send(conversation, "third");
     }

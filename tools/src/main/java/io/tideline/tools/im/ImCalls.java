@@ -131,6 +131,7 @@ record ImCalls(Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl) 
       ArrayNode spans =
           hits.addObject()
               .put("conversation", hit.conversation())
+              .put("id", hit.message().id())
               .put("sender", hit.message().sender())
               .putArray("spans");
       hit.highlight()

@@ -83,7 +83,10 @@ public final class HistoryValidator {
         + piece.getRemovedReactionsCount();
   }
 
-  public void validate(FieldPath path, TimelinePiece piece) {
+  /**
+   * @param keyBytes of its encoded identifier
+   */
+  public void validate(FieldPath path, TimelinePiece piece, int keyBytes) {
     for (int i = 0; i < piece.getDeletedSequenceIdsCount(); i++) {
       id(path.field("deleted_sequence_ids").index(i), piece.getDeletedSequenceIds(i));
     }
@@ -110,8 +113,8 @@ public final class HistoryValidator {
     for (int i = 0; i < piece.getCursorsCount(); i++) {
       cursor(path.field("cursors").index(i), piece.getCursors(i));
     }
-    reactions(path.field("removed_reactions"), piece.getRemovedReactionsList());
-    reactions(path.field("reactions"), piece.getReactionsList());
+    reactions(path.field("removed_reactions"), piece.getRemovedReactionsList(), keyBytes);
+    reactions(path.field("reactions"), piece.getReactionsList(), keyBytes);
     MemberValidator.validateTtl(path.field("conversation_ttl_ms"), piece.getConversationTtlMs());
     MemberValidator.validateTtl(path.field("message_timer_ms"), piece.getMessageTimerMs());
   }
@@ -168,7 +171,7 @@ public final class HistoryValidator {
     }
   }
 
-  private void reactions(FieldPath list, List<Reaction> reactions) {
+  private void reactions(FieldPath list, List<Reaction> reactions, int keyBytes) {
     unset(
         list,
         !reactions.isEmpty() && mode != SequenceMode.SEQUENCE_MODE_DENSE,
@@ -186,11 +189,16 @@ public final class HistoryValidator {
             case INT64_VALUE -> IdentifierType.IDENTIFIER_TYPE_INT64;
             case BYTES_VALUE -> IdentifierType.IDENTIFIER_TYPE_BYTES;
           };
-      var _ =
+      byte[] user =
           Identifiers.encodeField(
               path.field("user"),
               reaction.getUser(),
               IdentifierField.newBuilder().setName("user").setType(type).build());
+      Check.bytes(
+          path.field("user"),
+          user.length,
+          (long) Limits.IDENTIFIER_BYTES_MAX - keyBytes,
+          "user and conversation together must fit one identifier");
     }
   }
 

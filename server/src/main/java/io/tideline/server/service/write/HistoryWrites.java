@@ -214,7 +214,7 @@ public final class HistoryWrites {
         versions.require(ClusterVersion.V0_6, "loading disappearing or hidden messages");
       }
       try {
-        validator.validate(path, piece);
+        validator.validate(path, piece, key.length);
       } catch (FailureException wrong) {
         // Clients cut pieces into calls, so the index alone tells their callers nothing.
         throw wrong

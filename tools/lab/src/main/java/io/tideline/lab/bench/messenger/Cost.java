@@ -16,7 +16,10 @@ enum Cost {
   LARGE_GROUP,
   SEARCH,
   POSITION,
-  EXPIRY;
+  EXPIRY,
+  GUARD,
+  LIKE,
+  FEED;
 
   void measure(CostStage stage, Chats chats, CostRounds rounds)
       throws IOException, InterruptedException {
@@ -30,6 +33,9 @@ enum Cost {
       case SEARCH -> new ReadCosts(stage, chats, rounds).search();
       case POSITION -> new PositionCost(stage, chats, rounds).measure();
       case EXPIRY -> new ExpiryCost(stage, chats, rounds).measure();
+      case GUARD -> new StepCosts(stage, rounds).guard();
+      case LIKE -> new StepCosts(stage, rounds).like();
+      case FEED -> new FeedCost(stage, rounds).measure();
     }
   }
 

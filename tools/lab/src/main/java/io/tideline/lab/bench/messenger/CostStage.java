@@ -19,13 +19,20 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The messenger on which all costs are measured.
  *
+ * @param peer null unless a cost is to be compared with it
  * @param scale at most 1
  */
-record CostStage(TidelineServer server, Callers loaders, double scale, Consumer<String> progress) {
+record CostStage(
+    TidelineServer server,
+    @Nullable PostgresServer peer,
+    Callers loaders,
+    double scale,
+    Consumer<String> progress) {
   /** Joins have no batch, so only many at once share log entries. */
   static final int LOADERS = 512;
 
@@ -47,15 +54,18 @@ record CostStage(TidelineServer server, Callers loaders, double scale, Consumer<
     return IntStream.range(0, count).mapToObj(number -> name(kind, number)).toList();
   }
 
-  void createStores(int partitions) {
+  void createStores() {
+    OneCallBackend.createStores(
+        client(), partitioning(), OneCallBackend.DELIVERY.withFanOutMembersMax(fanOutMembersMax()));
+  }
+
+  Partitioning partitioning() {
+    int partitions = server.partitions();
     List<String> points =
         LongStream.range(1, partitions)
             .mapToObj(i -> "%04x".formatted(i * PREFIXES / partitions))
             .toList();
-    OneCallBackend.createStores(
-        client(),
-        new Partitioning(points, points),
-        OneCallBackend.DELIVERY.withFanOutMembersMax(fanOutMembersMax()));
+    return new Partitioning(points, points);
   }
 
   TidelineClient client() {

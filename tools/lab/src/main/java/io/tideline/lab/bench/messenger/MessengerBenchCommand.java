@@ -40,6 +40,7 @@ import picocli.CommandLine.Option;
       "PostgreSQL's. Takes seven minutes. Linux only.",
       "With --costs, Tideline runs alone, and a small and a large case take turns of a quarter of",
       "--seconds. All --rounds count, after a warm-up. A --scale below 1 shrinks the cases.",
+      "Only the cost 'feed' has a peer, if --peers names it.",
       "",
       "Examples:",
       "  tideline bench messenger --peers postgres",
@@ -271,9 +272,13 @@ public final class MessengerBenchCommand extends LabCommand {
         require(!given(option), option + " does not go with --costs");
       }
       require(
-          !given("--peers") || peer.equals("none"),
-          "--peers " + peer + " does not go with --costs");
+          !comparesCosts() || costs.isEmpty() || costs.contains(Cost.FEED),
+          "--peers " + peer + " goes with no cost but " + Cost.FEED);
     }
+  }
+
+  private boolean comparesCosts() {
+    return given("--peers") && peer.equals(PostgresServer.NAME);
   }
 
   private ObjectNode measureCosts(Path where) throws IOException, InterruptedException {
@@ -284,10 +289,17 @@ public final class MessengerBenchCommand extends LabCommand {
     ArrayNode rows = json.putArray("costs");
     Duration turn = Duration.ofNanos(Math.round(seconds * 1e9 / 4));
     try (Callers loaders = new Callers(CostStage.LOADERS, context.nanoClock());
-        TidelineServer node = new TidelineServer(cluster(where), partitions)) {
+        TidelineServer node = new TidelineServer(cluster(where), partitions);
+        PostgresServer postgres =
+            comparesCosts()
+                ? new PostgresServer(findPostgres(), where, connections, node.replicas() - 1)
+                : null) {
       node.start();
-      CostStage stage = new CostStage(node, loaders, scale, this::tell);
-      stage.createStores(partitions);
+      if (postgres != null) {
+        postgres.start();
+      }
+      CostStage stage = new CostStage(node, postgres, loaders, scale, this::tell);
+      stage.createStores();
       Chats chats = new Chats(stage);
       for (Cost cost : costs.isEmpty() ? EnumSet.allOf(Cost.class) : EnumSet.copyOf(costs)) {
         tell("measuring " + cost + " ...");

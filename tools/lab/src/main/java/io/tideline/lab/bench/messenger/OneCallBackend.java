@@ -118,6 +118,10 @@ final class OneCallBackend implements Backend {
   @Override
   public void settle() throws InterruptedException {
     conversations.awaitIndex();
+    awaitDelivery(messenger);
+  }
+
+  static void awaitDelivery(Messenger messenger) throws InterruptedException {
     for (long polls = LAG_MAX.dividedBy(POLL); polls > 0; polls--) {
       if (messenger.backlog().stream().allMatch(PartitionBacklog::isDelivered)) {
         return;

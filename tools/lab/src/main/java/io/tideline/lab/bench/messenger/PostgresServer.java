@@ -146,6 +146,10 @@ final class PostgresServer implements Server {
     }
   }
 
+  Database database() {
+    return database;
+  }
+
   @Override
   public void halt() throws IOException {
     for (PostgresProcess server : running) {

@@ -40,6 +40,10 @@ final class TidelineServer implements Server {
     this.partitions = partitions;
   }
 
+  int partitions() {
+    return partitions;
+  }
+
   int replicas() {
     return cluster.size() < REPLICAS ? 1 : REPLICAS;
   }

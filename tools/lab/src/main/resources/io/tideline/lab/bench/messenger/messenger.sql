@@ -148,3 +148,55 @@ WHERE relkind = 'r' AND relnamespace = current_schema()::regnamespace
 
 -- name: quorum
 SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND sync_state = 'quorum'
+
+-- name: feed_schema
+-- Posts of ordinary authors are fanned out into homes, as references. Those of celebrities are merged at the read.
+CREATE TABLE follows (
+  author    integer,
+  follower  integer,
+  celebrity boolean NOT NULL,
+  PRIMARY KEY (author, follower) INCLUDE (celebrity)
+);
+CREATE INDEX ON follows (follower, author) WHERE celebrity;
+
+CREATE TABLE posts (
+  id     bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+  author integer NOT NULL,
+  body   text NOT NULL
+);
+CREATE INDEX ON posts (author, id);
+
+CREATE TABLE homes (
+  reader integer,
+  post   bigint,
+  PRIMARY KEY (reader, post)
+);
+
+-- name: feed_follow
+INSERT INTO follows
+SELECT author, follower, count(*) OVER (PARTITION BY author) > bound
+FROM unnest(?::integer[], ?::integer[]) AS given (author, follower), (SELECT ?::integer AS bound) AS setting
+
+-- name: feed_vacuum
+VACUUM ANALYZE follows, posts, homes
+
+-- name: feed_post
+WITH post AS (INSERT INTO posts (author, body) VALUES (?, ?) RETURNING id, author)
+INSERT INTO homes
+SELECT f.follower, post.id
+FROM post
+JOIN follows own ON (own.author, own.follower) = (post.author, post.author) AND NOT own.celebrity
+JOIN follows f ON f.author = own.author
+
+-- name: feed_home
+SELECT (SELECT body FROM posts WHERE posts.id = page.id)
+FROM (
+  (SELECT post AS id FROM homes WHERE reader = ? ORDER BY post DESC LIMIT 20)
+  UNION ALL
+  SELECT newest.id
+  FROM follows f, LATERAL (SELECT id FROM posts WHERE author = f.author ORDER BY id DESC LIMIT 20) newest
+  WHERE f.follower = ? AND f.celebrity
+  ORDER BY id DESC
+  LIMIT 20
+) page
+ORDER BY page.id DESC

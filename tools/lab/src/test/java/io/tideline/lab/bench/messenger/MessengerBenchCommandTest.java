@@ -26,9 +26,13 @@ class MessengerBenchCommandTest {
           + Stream.of(Workload.values()).map(Workload::toString).collect(Collectors.joining(","));
 
   @ParameterizedTest
-  @ValueSource(strings = {"", " --nodes 3 --partitions 4"})
+  @ValueSource(strings = {"", " --nodes 3 --partitions 4 --peers postgres"})
   void everyCostHasARatio(String cluster) {
-    TestSurroundings surroundings = new TestSurroundings(false, Map.of());
+    String path = System.getenv("PATH");
+    assumeTrue(
+        cluster.isEmpty() || PostgresPrograms.find(path).isPresent(),
+        "no postgres; " + PostgresPrograms.INSTALL);
+    TestSurroundings surroundings = new TestSurroundings(false, Map.of("PATH", path));
     String options =
         "--costs --scale 0.05 --seconds 0.1 --rounds 1 --jvm-option=-XX:TieredStopAtLevel=1";
 

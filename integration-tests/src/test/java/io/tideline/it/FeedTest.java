@@ -1,0 +1,219 @@
+package io.tideline.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.tideline.client.ConversationChange;
+import io.tideline.client.Feed;
+import io.tideline.client.FeedItem;
+import io.tideline.client.FeedPage;
+import io.tideline.client.FeedSpec;
+import io.tideline.client.Filter;
+import io.tideline.client.Identifier;
+import io.tideline.client.IdentifierType;
+import io.tideline.client.Message;
+import io.tideline.client.MessengerSettings;
+import io.tideline.client.ReactionCount;
+import io.tideline.client.ReactionPage;
+import io.tideline.client.ReactionSpec;
+import io.tideline.client.StoreSpec;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.Value;
+import io.tideline.server.node.TestCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Feeds and reactions through the Java client. With one replica, most reads ask another node. */
+@Tag("slow")
+final class FeedTest {
+  @TempDir private static Path directory;
+  private static TestCluster cluster;
+  private static TidelineClient client;
+  private static Feed feed;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = TestCluster.start(directory, 3).manual();
+    cluster.awaitNewestVersion();
+    client = TidelineClient.connect(cluster.grpcAddress(0)).withDeadline(Duration.ofMinutes(2));
+
+    client
+        .stores()
+        .create(
+            StoreSpec.builder("social_conversations")
+                .identifierField("conversation", IdentifierType.STRING)
+                .replicas(1)
+                .splitPoint(Identifier.of("author3"))
+                .splitPoint(Identifier.of("author6"))
+                .build());
+    feed = client.feed("social").createStores(MessengerSettings.defaults().withFanOutMembersMax(2));
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  @Test
+  void pagesHaveEachPostOfManyAuthorsOnceAndNewestFirst() {
+    // More authors than the first read of the user's index names, and one celebrity in ten.
+    List<String> authors = IntStream.range(0, 90).mapToObj(i -> "author" + i).toList();
+    authors.parallelStream().forEach(author -> feed.follow("bob", author));
+    authors.stream()
+        .filter(author -> author.endsWith("0"))
+        .forEach(star -> feed.follow("cy", star));
+
+    Random random = new Random(78);
+    List<Integer> posted = IntStream.range(0, 200).boxed().toList();
+    for (int number : posted) {
+      String text = number % 50 == 0 ? "x".repeat(600_000) : "hello";
+      feed.post(
+          authors.get(random.nextInt(authors.size())),
+          Message.builder().put("number", number).put("text", text).build());
+    }
+    authors.forEach(feed.messenger()::awaitDelivery);
+
+    List<FeedItem> all = readAll("bob", FeedSpec.newest().withLimit(7));
+    assertThat(all).map(FeedTest::numberOf).containsExactlyInAnyOrderElementsOf(posted);
+    assertThat(all)
+        .isSortedAccordingTo(
+            Comparator.comparing((FeedItem item) -> item.entry().appendTime()).reversed());
+    assertThat(readAll("bob", FeedSpec.newest().withLimit(1_000)))
+        .map(FeedTest::numberOf)
+        .isEqualTo(all.stream().map(FeedTest::numberOf).toList());
+    assertThat(readAll("bob", FeedSpec.newest().withLimit(2).withFilter(Filter.less("number", 5))))
+        .map(FeedTest::numberOf)
+        .containsExactlyInAnyOrder(0, 1, 2, 3, 4);
+  }
+
+  @Test
+  void aFollowBackfillsAndAnUnfollowOrAMuteTakesPostsOut() {
+    feed.post("ana", Message.of("text", "early"));
+    feed.follow("dora", "ana");
+    assertThat(feed.home("dora", FeedSpec.newest()).items())
+        .map(FeedItem::conversation)
+        .containsExactly("ana");
+
+    feed.messenger().updateMember("ana", "dora", Message.builder().put("muted", true).build());
+    assertThat(
+            feed.home(
+                    "dora",
+                    FeedSpec.newest().withMembershipFilter(Filter.not(Filter.exists("muted"))))
+                .items())
+        .isEmpty();
+
+    feed.unfollow("dora", "ana");
+    assertThat(feed.home("dora", FeedSpec.newest()).items()).isEmpty();
+    assertThat(feed.messenger().conversations("dora")).isEmpty();
+  }
+
+  @Test
+  void aPageTokenOfAnotherListIsRefused() {
+    List.of("one", "two").forEach(text -> feed.post("eve", Message.of("text", text)));
+    List.of("ana", "bob").forEach(fan -> feed.addReaction("eve", 1, fan, "like"));
+    feed.messenger().awaitDelivery("eve");
+    byte[] ofFeed = feed.home("eve", FeedSpec.newest().withLimit(1)).nextPageToken();
+    byte[] ofLikes =
+        feed.messenger().reactions("eve", ReactionSpec.to(1).withLimit(1)).nextPageToken();
+
+    assertThatThrownBy(() -> feed.home("bob", FeedSpec.newest().withPageToken(ofFeed)))
+        .hasMessageContaining("INVALID_TOKEN");
+    assertThatThrownBy(
+            () -> feed.messenger().reactions("eve", ReactionSpec.to(2).withPageToken(ofLikes)))
+        .hasMessageContaining("INVALID_TOKEN");
+    assertThatThrownBy(() -> feed.messenger().reactions("eve", ReactionSpec.to(1).seenBy("bob")))
+        .hasMessageContaining("NOT_A_MEMBER");
+  }
+
+  @Test
+  void aPostTakesMoreLikesThanASetAndStaysSmall() {
+    int likes = 10_050;
+    long id = feed.post("author1-star", Message.of("text", "news")).sequenceId();
+    feed.follow("fan0", "author1-star");
+    feed.follow("idle", "author1-star");
+    for (int first = 0; first < likes; first += 50) {
+      IntStream.range(first, first + 50)
+          .mapToObj(
+              fan ->
+                  feed.messenger()
+                      .changeAsync(
+                          "author1-star",
+                          ConversationChange.builder()
+                              .addReaction(id, "fan" + fan, "like")
+                              .build()))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
+
+    ReactionCount ofFan =
+        feed.home("fan0", FeedSpec.newest()).items().getFirst().fullEntry().reactions().get("like");
+    assertThat(List.of(ofFan.count(), ofFan.latest().size(), ofFan.isMine()))
+        .isEqualTo(List.of((long) likes, 3, true));
+    assertThat(
+            feed.messenger().history("fan0", "author1-star").fullEntries().getFirst().reactions())
+        .containsValue(ofFan);
+    assertThat(
+            feed.messenger()
+                .history("idle", "author1-star")
+                .fullEntries()
+                .getFirst()
+                .reactions()
+                .get("like")
+                .isMine())
+        .isFalse();
+
+    Set<String> fans = new HashSet<>();
+    ReactionSpec spec = ReactionSpec.to(id).withKind("like").withLimit(1_000).seenBy("idle");
+    ReactionPage page;
+    do {
+      page = feed.messenger().reactions("author1-star", spec);
+      page.reactions().forEach(like -> assertThat(fans.add(like.user())).isTrue());
+      spec = spec.withPageToken(page.nextPageToken());
+    } while (page.hasMore());
+    assertThat(fans).hasSize(likes);
+
+    // The courier sweeps them, in several parts.
+    client.trim(feed.messenger().conversation("author1-star"), id);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () ->
+                assertThat(
+                        client
+                            .history()
+                            .conversations(feed.messenger().store())
+                            .withReactions(List.of(Value.of("author1-star"))))
+                    .isEmpty());
+  }
+
+  private static List<FeedItem> readAll(String user, FeedSpec first) {
+    List<FeedItem> all = new ArrayList<>();
+    FeedSpec spec = first;
+    FeedPage page;
+    do {
+      page = feed.home(user, spec);
+      all.addAll(page.items());
+      spec = spec.withPageToken(page.nextPageToken());
+    } while (page.hasMore());
+    return all;
+  }
+
+  private static int numberOf(FeedItem item) {
+    return (int) item.entry().message().getLong("number").orElseThrow();
+  }
+}

@@ -1,0 +1,139 @@
+package io.tideline.lab.bench.messenger;
+
+import static io.tideline.lab.bench.messenger.WrongAnswerException.expect;
+
+import io.tideline.lab.bench.peers.Turn;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
+
+/** Posts and home pages on a {@link FollowGraph}, in Tideline and perhaps in a peer. */
+record FeedCost(CostStage stage, CostRounds rounds) {
+  private static final int USERS = 100_000;
+  private static final OptionalInt CALLERS = OptionalInt.of(Callers.COUNT);
+
+  /** A prime, so that its multiples reach every user. */
+  private static final long STRIDE = 7_919;
+
+  /**
+   * Before the first page, each of the most popular hundredth has so many posts, and every third
+   * user one.
+   */
+  private static final int POSTS_OF_POPULAR = 10;
+
+  /** About as long as a short post. */
+  private static final String TEXT =
+      "A morning walk by the river, and the first herons of the year are back. ".repeat(2);
+
+  void measure() throws IOException, InterruptedException {
+    FollowGraph graph = new FollowGraph(stage.scaled(USERS));
+    int few = graph.addReader(50);
+    int many = graph.addReader(stage.scaled(2_000));
+
+    FeedSystem tideline = new TidelineFeed(stage.client(), stage.partitioning());
+    List<FeedSystem> systems =
+        stage.peer() == null
+            ? List.of(tideline)
+            : List.of(new PostgresFeed(stage.peer().database()), tideline);
+    for (FeedSystem system : systems) {
+      stage.progress().accept("loading the feed into " + system.name() + " ...");
+      load(system, graph);
+    }
+    if (stage.peer() != null) {
+      stage.peer().database().execute("feed_vacuum");
+    }
+
+    List<CostRounds.Case> readers = new ArrayList<>();
+    Map<Integer, List<String>> newest = postInTurn(systems, graph, List.of(few, many));
+    for (int reader : List.of(few, many)) {
+      systems.forEach(
+          system ->
+              expect("the page in " + system.name(), newest.get(reader), system.home(reader)));
+      readers.add(
+          rounds.repeating(
+              graph.followedBy(reader).size() + " followed",
+              () -> expect("the page", newest.get(reader), tideline.home(reader))));
+    }
+    rounds.compare(readers);
+
+    rounds.compare(
+        systems.stream()
+            .map(
+                system ->
+                    rate(
+                        "pages_per_second",
+                        system,
+                        user -> expect("a page", false, system.home(user).isEmpty()),
+                        graph))
+            .toList());
+    rounds.compare(
+        systems.stream()
+            .map(system -> rate("posts_per_second", system, user -> system.post(user, TEXT), graph))
+            .toList());
+  }
+
+  private void load(FeedSystem system, FollowGraph graph) throws InterruptedException {
+    int popular = graph.users() / 100;
+    system.load(graph, stage.fanOutMembersMax(), stage.loaders());
+    var _ =
+        stage
+            .loaders()
+            .run(
+                CALLERS,
+                (long) popular * POSTS_OF_POPULAR,
+                Callers.UNTIL_DONE,
+                i -> system.post((int) (i % popular), TEXT));
+    stage.loaders().forEach(graph.users() / 3, i -> system.post(3 * i, TEXT));
+    system.settle();
+  }
+
+  /** Gives each reader a known page, of posts by their authors. Returns those pages. */
+  private static Map<Integer, List<String>> postInTurn(
+      List<FeedSystem> systems, FollowGraph graph, List<Integer> readers)
+      throws InterruptedException {
+    Map<Integer, List<String>> pages = new HashMap<>();
+    for (int place = 0; place < FeedSystem.PAGE; place++) {
+      for (int reader : readers) {
+        int author = graph.followedBy(reader).get(place);
+        String text = TEXT + reader + "/" + place;
+        systems.forEach(system -> system.post(author, text));
+        Thread.sleep(2); // Posts of one millisecond are ordered by author.
+        readers.stream()
+            .filter(one -> graph.followedBy(one).contains(author))
+            .forEach(one -> pages.computeIfAbsent(one, _ -> new ArrayList<>()).addFirst(text));
+      }
+    }
+
+    for (FeedSystem system : systems) {
+      system.settle();
+    }
+    pages.replaceAll((_, texts) -> texts.subList(0, FeedSystem.PAGE));
+    return pages;
+  }
+
+  /** Calls for one user after the other, in an order that mixes popular and other ones. */
+  private CostRounds.Case rate(
+      String figure, FeedSystem system, IntConsumer call, FollowGraph graph) {
+    AtomicLong calls = new AtomicLong();
+    return new CostRounds.Case(
+        system.name(),
+        () -> {
+          long start = rounds.nanoClock().getAsLong();
+          Turn.Result turn =
+              stage
+                  .loaders()
+                  .run(
+                      CALLERS,
+                      Long.MAX_VALUE,
+                      rounds.turn().multipliedBy(4),
+                      _ -> call.accept((int) (calls.incrementAndGet() * STRIDE % graph.users())));
+          system.settle();
+          return Map.of(figure, turn.operations() * 1e3 / rounds.millisSince(start));
+        });
+  }
+}

@@ -57,6 +57,18 @@ public final class Identifier implements Comparable<Identifier> {
     return values;
   }
 
+  /**
+   * The field at this place, from 0 on.
+   *
+   * @throws IllegalArgumentException if it is no string
+   */
+  public String getString(int index) {
+    if (values().get(index) instanceof Value.Text text) {
+      return text.value();
+    }
+    throw new IllegalArgumentException("field " + index + " of " + this + " is no string");
+  }
+
   @Override
   public int compareTo(Identifier other) {
     int common = Math.min(values.size(), other.values.size());

@@ -68,7 +68,7 @@ final class ReactionSource implements StoreSource {
     while ((awaited == null || awaited.compareTo(next) < 0) && conversations.hasNext()) {
       awaited = conversations.next();
     }
-    if (next.equals(awaited)) {
+    if (awaited != null && next.equals(awaited)) {
       reactions = history.reactions(next).iterator();
     }
   }

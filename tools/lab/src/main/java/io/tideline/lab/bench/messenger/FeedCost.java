@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
@@ -51,13 +52,12 @@ record FeedCost(CostStage stage, CostRounds rounds) {
     List<CostRounds.Case> readers = new ArrayList<>();
     Map<Integer, List<String>> newest = postInTurn(systems, graph, List.of(few, many));
     for (int reader : List.of(few, many)) {
-      systems.forEach(
-          system ->
-              expect("the page in " + system.name(), newest.get(reader), system.home(reader)));
+      List<String> page = Objects.requireNonNull(newest.get(reader));
+      systems.forEach(system -> expect("the page in " + system.name(), page, system.home(reader)));
       readers.add(
           rounds.repeating(
               graph.followedBy(reader).size() + " followed",
-              () -> expect("the page", newest.get(reader), tideline.home(reader))));
+              () -> expect("the page", page, tideline.home(reader))));
     }
     rounds.compare(readers);
 

@@ -29,9 +29,10 @@ export const NOT_OF_MEMBER_UPDATE = Object.keys(UPDATE);
 export const ROSTER = { ...FILTERED, at: ["atSequenceId"], unread: ["unreadOnly"] };
 export const DEVICE_SYNC = { position: [], fromNow: [] };
 export const HISTORY = { before: [] };
+export const AROUND = { whereMessage: ["where", "filter"] };
 export const FEED = { ...FILTERED, whereMember: ["membershipFilter"] };
 export const REACTIONS = { kind: [], seenBy: [] };
-/** They belong to the step, and beside it a guard would be lost. */
-export const NOT_OF_STEP_OPTIONS = ["by", "ifMember", "ifMeta", "ifNew", "onlyIf", "onlyOwn"];
+/** They belong to the step, and beside it they would be lost. */
+export const NOT_OF_STEP_OPTIONS = ["by", "ifMember", "ifMeta", "ifNew", "onlyIf", "onlyOwn", "key", "ttlMs"];
 export const ERASE_USER = { withMessages: [] };
 export const CHANGES = { position: [] };

@@ -43,7 +43,9 @@ test("a step that would lose a condition is refused", async () => {
     [{ by: "ana", end: "closed" }, "end"],
   ];
   for (const [step, field] of wrong) await assert.rejects(chat.change("none", step), { field });
-  await assert.rejects(chat.change("none", { message }, { by: "eve" } as object), { field: "options" });
+  for (const beside of [{ by: "eve" }, { key: "k" }, { ttlMs: 1000 }] as object[]) {
+    await assert.rejects(chat.change("none", { message }, beside), { field: "options" });
+  }
 });
 
 test("edits and reactions reach history and a saved device", async () => {
@@ -79,7 +81,7 @@ test("history goes both ways from a message, and list and badge count mentions a
   assert.deepEqual([ids(middle.items), middle.before, middle.from], [[6, 5, 4, 3], 3n, 7n]);
   assert.deepEqual(ids(await chat.history("dora", "long", { from: middle.from, pageSize: 2 }).toArray()), [7, 8, 9]);
   assert.deepEqual(ids((await chat.around("dora", "long", new Date(0), { pageSize: 2 })).items), [1]);
-  assert.deepEqual(ids(await chat.history("dora", "long", { where: filter.eq("thread", 1) }).toArray()), [8, 4]);
+  assert.deepEqual(ids(await chat.history("dora", "long", { whereMessage: filter.eq("thread", 1) }).toArray()), [8, 4]);
 
   const counts = { mentions: filter.includes("mentions", "dora"), polls: filter.exists("poll") };
   const options = { whereMessage: filter.not(filter.exists("thread")), counts };
@@ -126,7 +128,7 @@ test("an older node, which ignores anchors and counts, is no answer", async (t) 
   const old = connect(t, node).messenger("chat");
   const refusal = { reason: "FEATURE_NOT_ACTIVE" };
   await assert.rejects(old.around("ana", "team", 5), refusal);
-  await assert.rejects(old.history("ana", "team", { where: isAdmin }).toArray(), refusal);
+  await assert.rejects(old.history("ana", "team", { whereMessage: isAdmin }).toArray(), refusal);
   await assert.rejects(old.unread("ana", { counts: { admins: isAdmin } }), refusal);
   await assert.rejects(old.conversations("ana", { whereMessage: isAdmin }).toArray(), refusal);
 });

@@ -13,6 +13,8 @@ import type { ConversationChanged } from "./steps.js";
 export interface PostOptions extends CallOptions {
   /** Posts once, however often the call is repeated with this key. By default a random one. */
   key?: string;
+  /** The post disappears at this age. */
+  ttlMs?: number;
 }
 
 export interface Posted {
@@ -54,8 +56,9 @@ export class Feed<M extends object = Fields> {
   }
 
   /** The post gets the field "sender". It reaches the author's own home feed too. */
-  async post(author: string, post: M | Omit<M, "sender">, options: PostOptions = {}): Promise<Posted> {
-    const step = { by: author, message: post as Partial<M>, key: chooseKey(options.key, "request_id") };
+  async post(author: string, post: M | Omit<M, "sender">, given: PostOptions = {}): Promise<Posted> {
+    const { key, ttlMs, ...options } = given;
+    const step = { by: author, message: post as Partial<M>, ttlMs, key: chooseKey(key, "request_id") };
     let done = await unless("NOT_A_MEMBER", this.messenger.change(author, step, options));
     if (!done) {
       await this.messenger.change(author, { join: [author], withHistory: true }, options);

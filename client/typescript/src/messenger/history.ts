@@ -14,7 +14,7 @@ export interface HistoryOptions extends PageOptions {
   /** Goes the other way: the messages from this id on, oldest first. Needs nodes of 0.6, as the next. */
   from?: Int64;
   /** Only messages that match, such as a thread. A page may then be short, and not be the last. */
-  where?: Filter;
+  whereMessage?: Filter;
 }
 
 export type AroundOptions = Omit<HistoryOptions, "before" | "from">;
@@ -60,7 +60,7 @@ async function read<M>(
   place: { start?: Start; beforeSequenceId?: bigint },
   options: AroundOptions,
 ): Promise<HistoryWindow<M>> {
-  const { where: filter, pageSize: limit } = options;
+  const { whereMessage: filter, pageSize: limit } = options;
   const request = { store, user: encodeUser(user), timeline: encodeTimeline(conversation), limit, filter, ...place };
   const reply = await caller.call("read", method.readHistory, request, options);
   if ((place.start ?? filter) && !reply.isAnchored) {

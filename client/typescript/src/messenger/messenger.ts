@@ -277,7 +277,7 @@ export class Messenger<M extends object = Fields> {
     place: Int64 | Date,
     options: history.AroundOptions = {},
   ): Promise<history.HistoryWindow<M>> {
-    checkOptions(options, names.FILTERED);
+    checkOptions(options, names.AROUND);
     return history.around<M>(this.#target, user, conversation, place, options);
   }
 

@@ -229,11 +229,12 @@ test("a click on a hit opens that message, also one that is far back", async () 
   assert.ok(await found.evaluate((item) => item.getBoundingClientRect().bottom < innerHeight));
   assert.equal(await texts().getByText("news 51").count(), 0);
 
-  await page.getByRole("button", { name: "Newest messages" }).click();
+  await page.getByRole("button", { name: "Later messages" }).click();
   await shown("news 51");
+  assert.equal(await texts().count(), 53);
   await page.getByRole("searchbox").fill(`onerror`);
   await page.locator("#hits").getByRole("button", { name: "onerror" }).first().click();
-  await page.getByRole("button", { name: "Newest messages" }).click();
+  await found.getByText("onerror").waitFor();
   await page.getByRole("searchbox").fill("");
 });
 

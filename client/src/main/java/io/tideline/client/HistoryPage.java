@@ -42,7 +42,14 @@ public final class HistoryPage {
     return nextFromSequenceId;
   }
 
-  /** Whether there may be older messages. Always false after {@link HistorySpec#from}. */
+  /**
+   * Whether a page {@link HistorySpec#from} {@link #nextFromSequenceId} may have newer messages.
+   */
+  public boolean hasNewer() {
+    return nextFromSequenceId != 0;
+  }
+
+  /** Whether there may be older messages. After {@link HistorySpec#from}, ask {@link #hasNewer}. */
   public boolean hasMore() {
     return nextBeforeSequenceId != 0;
   }

@@ -10,6 +10,7 @@ import io.tideline.client.FeedItem;
 import io.tideline.client.FeedPage;
 import io.tideline.client.FeedSpec;
 import io.tideline.client.Filter;
+import io.tideline.client.FullEntry;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
@@ -29,8 +30,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -199,6 +207,37 @@ final class FeedTest {
                             .conversations(feed.messenger().store())
                             .withReactions(List.of(Value.of("author1-star"))))
                     .isEmpty());
+  }
+
+  @Test
+  void aStreamOfLikesLetsAnEditThrough() throws Exception {
+    long id = feed.post("edited", Message.of("text", "first")).sequenceId();
+    AtomicInteger fans = new AtomicInteger();
+    AtomicBoolean isEdited = new AtomicBoolean();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      Callable<?> like =
+          () -> {
+            while (!isEdited.get()) {
+              feed.addReaction("edited", id, "fan" + fans.incrementAndGet(), "like");
+            }
+            return null;
+          };
+      List<? extends Future<?>> likes =
+          Stream.generate(() -> threads.submit(like)).limit(16).toList();
+      try {
+        await().atMost(Duration.ofMinutes(1)).until(() -> fans.get() > 100);
+        feed.messenger().edit("edited", id, Message.of("text", "second"));
+      } finally {
+        isEdited.set(true);
+      }
+      for (Future<?> one : likes) {
+        one.get();
+      }
+    }
+
+    FullEntry post = feed.messenger().history("edited", "edited").fullEntries().getFirst();
+    assertThat(post.entry().message().getString("text")).hasValue("second");
+    assertThat(post.reactions().get("like").count()).isEqualTo(fans.get());
   }
 
   private static List<FeedItem> readAll(String user, FeedSpec first) {

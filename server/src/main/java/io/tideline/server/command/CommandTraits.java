@@ -110,9 +110,10 @@ public final class CommandTraits {
               ? EnumSet.of(REMOVES, CHANGES_ENTRIES)
               : EnumSet.of(CHANGES_ENTRIES);
       case STEP -> of(write.getStep());
-      case END -> EnumSet.of(REMOVES, HEAVY, CHANGES_ENTRIES);
+      case END, END_FURTHER -> EnumSet.of(REMOVES, HEAVY, CHANGES_ENTRIES);
       case SWEEP_REACTIONS -> EnumSet.of(REMOVES, HEAVY, READS_ROWS);
       case LOAD_REACTIONS -> EnumSet.of(READS_ROWS, CHANGES_ENTRIES);
+      case DOUBT_REACTIONS -> EnumSet.of(REMOVES);
       case HIDE, FORGET_FOR -> EnumSet.of(CHANGES_ENTRIES);
       case ADOPT, SET_TTL_MS, SET_TIMER_MS, RECHECK -> EnumSet.of(CHANGES_ENTRIES, CHANGES_STATE);
       case INDEX_MEMBERS -> EnumSet.of(HEAVY, CHANGES_ENTRIES, CHANGES_STATE);

@@ -57,16 +57,20 @@ final class ConversationWrites {
       case STEP -> {
         return new Steps(context, conversation, members, write.getStep()).applyOnce();
       }
-      case END -> {
-        members.end();
-        members.finish(context.head(conversation).lastSequenceId());
+      case END -> end(members);
+      case END_FURTHER -> {
+        // It makes no state: the conversation may have been erased since the courier has asked.
+        if (records.state().getEnded().hasNextUser()) {
+          end(members);
+        }
       }
       case LOAD_REACTIONS -> {
         return Loader.loadReactions(context, conversation, write.getLoadReactions());
       }
-      case SWEEP_REACTIONS -> {
-        new Expiries(context, conversation).scheduleReactions();
-        context.conversations().reactionSweep(conversation).deletePart();
+      case SWEEP_REACTIONS -> context.conversations().reactionSweep(conversation).deletePart();
+      case DOUBT_REACTIONS -> {
+        context.conversations().reactionSweep(conversation).doubtAll();
+        context.conversations().noteDue(conversation);
       }
       case SET_TIMER_MS -> setTimer(write.getSetTimerMs());
       case INDEX_MEMBERS -> indexMembers();
@@ -80,6 +84,11 @@ final class ConversationWrites {
       case KIND_NOT_SET -> throw new IllegalStateException("a write of no kind");
     }
     return members.outcome();
+  }
+
+  private void end(MemberChanges members) throws IOException {
+    members.end();
+    members.finish(context.head(conversation).lastSequenceId());
   }
 
   private static boolean isRefusedWhenClosed(ConversationWrite write) {
@@ -184,7 +193,11 @@ final class ConversationWrites {
   }
 
   private void close() throws IOException {
-    records.putState(records.state().toBuilder().setClosed(true));
+    ConversationState.Builder state = records.state().toBuilder().setClosed(true);
+    if (state.hasEnded()) {
+      state.getEndedBuilder().clearNextUser(); // The erasure removes the other members.
+    }
+    records.putState(state);
     var _ = Edits.deleteTimeline(context, new Command.DeleteTimeline(conversation));
     records.putDue(context.conversations().due(conversation).clearWithdrawFromTimeMs());
     recheck(); // No settlement that is under way may pass for this one's.

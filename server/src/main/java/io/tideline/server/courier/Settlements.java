@@ -1,9 +1,11 @@
 package io.tideline.server.courier;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.MemberList;
 import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.server.command.delivery.ReactionSweep;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -60,16 +62,21 @@ final class Settlements {
     isUrgent = true;
   }
 
+  /** Asks for the next part of all that a conversation does in parts. */
+  void goOn(ByteString conversation, ConversationState state) {
+    if (state.getActive().hasNextUser()) {
+      indexMembers(conversation);
+    }
+    if (state.getEnded().hasNextUser()) {
+      addPart(to(conversation).setEndFurther(true));
+    }
+    if (ReactionSweep.isDue(state)) {
+      addPart(to(conversation).setSweepReactions(true));
+    }
+  }
+
   void indexMembers(ByteString conversation) {
     addPart(to(conversation).setIndexMembers(true));
-  }
-
-  void endMembers(ByteString conversation) {
-    addPart(to(conversation).setEnd(true));
-  }
-
-  void sweepReactions(ByteString conversation) {
-    addPart(to(conversation).setSweepReactions(true));
   }
 
   private void addPart(ConversationWrite.Builder write) {

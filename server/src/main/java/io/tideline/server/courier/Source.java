@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.prefetch.Prefetch;
 import io.tideline.server.command.delivery.ExpiryRecords;
-import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.replica.Refusal;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -158,15 +157,7 @@ final class Source {
     if (route.polls(due)) {
       walk.keepPace();
     }
-    if (due.state().getActive().hasNextUser()) {
-      settlements.indexMembers(conversation.name);
-    }
-    if (due.state().getEnded().hasNextUser()) {
-      settlements.endMembers(conversation.name);
-    }
-    if (ReactionSweep.isDue(due.state())) {
-      settlements.sweepReactions(conversation.name);
-    }
+    settlements.goOn(conversation.name, due.state());
     if (conversation.advanceTo(due, step)) {
       step.changed(conversation);
     } else {

@@ -166,6 +166,7 @@ final class Walk {
     if (oldest.isPresent() && oldest.getAsLong() < step.expiredBefore(ttl)) {
       source.settlements.expire(name);
     }
+    source.settlements.goOn(name, due.state()); // A new leader or a failed write has lost the part.
     if (!due.hasWork()) {
       if (oldest.isEmpty()) {
         source.settlements.settle(name, due.goal(), false);

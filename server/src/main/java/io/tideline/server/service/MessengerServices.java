@@ -88,7 +88,13 @@ final class MessengerServices {
                 new MemberCalls(shared.stores, rosters, waits, shared.messages)::change)
             .onWrite(
                 MemberServiceGrpc.getChangeConversationMethod(),
-                new StepCalls(shared.stores, shared.versions, waits, shared.messages)::plan)
+                new StepCalls(
+                        shared.stores,
+                        shared.versions,
+                        waits,
+                        shared.messages,
+                        shared.edits.locks())
+                    ::plan)
             .onRead(MemberServiceGrpc.getListMembersMethod(), rosters::list)
             .on(
                 MemberServiceGrpc.getUpdateMemberMethod(),

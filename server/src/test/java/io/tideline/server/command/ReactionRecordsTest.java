@@ -12,6 +12,7 @@ import com.google.protobuf.TextFormat;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.testing.Golden;
+import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ConversationStep;
 import io.tideline.proto.internal.v1.LoadedReactions;
 import io.tideline.proto.internal.v1.StepOutcome;
@@ -121,6 +122,27 @@ final class ReactionRecordsTest {
 
     assertThat(reactedIds()).isEmpty();
     assertThat(team.state().hasReactions()).isFalse();
+  }
+
+  @Test
+  void anErasuresSweepFindsWhatATtlHasEndedThatIsSwitchedOffAgain() throws IOException {
+    team.apply(send("ana", ""), like(1, "ana"));
+    team.nowMillis += 2 * TTL_MILLIS;
+    team.alter(options().setTtlMs(TTL_MILLIS));
+    team.alter(options());
+
+    team.apply(write(w -> w.setDoubtReactions(true)), write(w -> w.setSweepReactions(true)));
+    assertThat(reactedIds()).isEmpty();
+  }
+
+  @Test
+  void aLatePartOfTheCourierBringsNoErasedConversationBack() throws IOException {
+    team.apply(send("ana", ""), like(1, "ana"), write(w -> w.setEnd(true)));
+    team.apply(new Command.Erase(team.nowMillis, MachineFixture.bytes("salt"), List.of(TEAM)));
+
+    team.apply(write(w -> w.setEndFurther(true)), write(w -> w.setSweepReactions(true)));
+    assertThat(team.state()).isEqualTo(ConversationState.getDefaultInstance());
+    assertThat(team.due()).isEmpty();
   }
 
   @Test

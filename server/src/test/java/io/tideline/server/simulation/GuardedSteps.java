@@ -143,7 +143,11 @@ final class GuardedSteps {
     Ending ending = run.oneIn(2) ? Ending.ENDING_CLOSE : Ending.ENDING_DISSOLVE;
     run.transcript.add("end", conversation, ending);
 
+    // Who takes over must go on with the parts that are left.
+    run.courier.skipWaits(true);
     var _ = change(run, conversation, ChangeConversationRequest.newBuilder().setEnding(ending));
+    run.courier.skipWaits(false);
+    ClusterSteps.changeLeader(run);
     List.copyOf(conversation.members).forEach(conversation::leave);
     if (ending == Ending.ENDING_DISSOLVE) {
       conversation.trimmedThrough = conversation.messages.isEmpty() ? 0 : Long.MAX_VALUE;

@@ -54,6 +54,14 @@ public record ReactionSweep(
     }
   }
 
+  /** Has the sweep look at every message with records. */
+  public void doubtAll() {
+    ReactionRange range = records.state().getReactions();
+    if (records.state().hasReactions() && range.getFirstId() <= range.getLastId()) {
+      put(including(range, range.getFirstId(), range.getLastId()));
+    }
+  }
+
   private static ReactionRange.Builder including(ReactionRange range, long fromId, long throughId) {
     ByteString from = ByteString.copyFrom(ReactionRecords.first(fromId));
     boolean isLower =

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
 
   /** A round to the index costs more than reading so many conversations. */
-  private static final int FIRST_CONVERSATIONS_MIN = 64;
+  private static final int FIRST_CONVERSATIONS_MIN = 128;
 
   /** Posts of one batch of conversations, of which all but a page are dropped. */
   private static final int BATCH_POSTS_MAX = 16_384;
@@ -115,8 +115,7 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
             int bytesMax = Limits.PAGE_BYTES_DEFAULT / batch.size();
             add(
                 Lists.transform(
-                    batch, one -> start.scopeOf(one.key()).setBytesMax(bytesMax).build()),
-                limit + 1);
+                    batch, one -> start.scopeOf(one.key()).setBytesMax(bytesMax).build()));
           }
           token = part.nextToken();
         }
@@ -136,14 +135,17 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
       if (request.hasMembershipFilter()) {
         asked.setFilter(request.getMembershipFilter());
       }
-      return new IndexedSelection(
-          indexes,
-          all,
-          new MembershipSelection(
-              stores, forwarding, all.conversations(), all.memberships(), asked.build()),
-          ReadUserIndexRequest.newBuilder()
-              .setNewest(true)
-              .setLimit(Math.clamp(limit + 1, FIRST_CONVERSATIONS_MIN, Limits.PAGE_ENTRIES_MAX)));
+      IndexedSelection indexed =
+          new IndexedSelection(
+              indexes,
+              all,
+              new MembershipSelection(
+                  stores, forwarding, all.conversations(), all.memberships(), asked.build()),
+              ReadUserIndexRequest.newBuilder()
+                  .setNewest(true)
+                  .setLimit(
+                      Math.clamp(limit + 1, FIRST_CONVERSATIONS_MIN, Limits.PAGE_ENTRIES_MAX)));
+      return request.hasMembershipFilter() ? indexed : indexed.withoutRecords();
     }
 
     /**
@@ -158,7 +160,7 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
         items.removeIf(item -> item.post().getRow().isEmpty());
         List<PostList> lists;
         try (CallContext.Part work = context.part()) {
-          lists = read(Lists.transform(lacking, Merge::scopeOf), 1, work.context());
+          lists = read(Lists.transform(lacking, Merge::scopeOf), false, work.context());
         }
         for (int i = 0; i < lacking.size(); i++) {
           FeedPlace place = lacking.get(i).place();
@@ -179,9 +181,9 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
           .build();
     }
 
-    private void add(List<PostScope> scopes, int postsMax) throws Exception {
+    private void add(List<PostScope> scopes) throws Exception {
       try (CallContext.Part work = context.part()) {
-        List<PostList> lists = read(scopes, postsMax, work.context());
+        List<PostList> lists = read(scopes, true, work.context());
         for (int i = 0; i < lists.size(); i++) {
           byte[] key = scopes.get(i).getConversation().toByteArray();
           for (Post post : lists.get(i).getPostsList()) {
@@ -195,14 +197,15 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
       }
     }
 
-    private List<PostList> read(List<PostScope> scopes, int postsMax, CallContext work)
+    private List<PostList> read(List<PostScope> scopes, boolean isMerged, CallContext work)
         throws Exception {
       context.refuseIfOver();
       ReadPostsRequest.Builder asked =
           ReadPostsRequest.newBuilder()
               .setStore(request.getStore())
               .setMember(user)
-              .setLimit(postsMax)
+              .setLimit(isMerged ? limit + 1 : 1)
+              .setIsMerged(isMerged)
               .setSinceMs(next == null ? Long.MIN_VALUE : next.conversation().timeMillis())
               .addAllScopes(scopes);
       if (request.hasFilter()) {

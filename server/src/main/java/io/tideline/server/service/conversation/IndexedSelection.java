@@ -7,6 +7,7 @@ import io.tideline.proto.internal.v1.UserIndexPage;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Listing;
@@ -38,6 +39,8 @@ final class IndexedSelection implements Selection {
   private final Set<ByteString> seen = new HashSet<>();
   private final List<ByteString> waiting = new ArrayList<>();
 
+  private boolean readsRecords = true;
+
   /** The index has named all through this position. */
   private Position bound = Position.FIRST;
 
@@ -61,6 +64,12 @@ final class IndexedSelection implements Selection {
     this.asked = asked;
   }
 
+  /** For a caller who filters no memberships, and takes what the user sees from the rosters. */
+  IndexedSelection withoutRecords() {
+    readsRecords = false;
+    return this;
+  }
+
   @Override
   public boolean hasOfferedAllBefore(Position position) {
     return walkToken == null && waiting.isEmpty() && position.compareTo(bound) <= 0;
@@ -68,7 +77,7 @@ final class IndexedSelection implements Selection {
 
   @Override
   public Part part(ByteString token, ReadOptions read, CallContext context) throws Exception {
-    if (token.isEmpty() && asked.hasNewest()) {
+    if (token.isEmpty() && asked.hasNewest() && readsRecords) {
       // Most users' conversations fit one page. The index would only cost them a round.
       Part few = memberships.part(token, asked.getLimit(), read, context);
       if (few.nextToken().isEmpty()) {
@@ -88,6 +97,20 @@ final class IndexedSelection implements Selection {
           part.nextToken(),
           part.sessionToken());
     }
+    if (!readsRecords) {
+      List<Candidate> named =
+          waiting.stream()
+              .map(name -> new Candidate(name.toByteArray(), null, Sight.NONE, null))
+              .toList();
+      waiting.clear();
+      return new Part(
+          named,
+          List.of(),
+          named.size(),
+          hasMore ? MORE : ByteString.EMPTY,
+          read.getSessionToken());
+    }
+
     List<Meta> records = indexes.memberships(all, user, waiting, context);
     List<MembershipSelection.Membership> found = new ArrayList<>(records.size());
     for (int i = 0; i < records.size(); i++) {

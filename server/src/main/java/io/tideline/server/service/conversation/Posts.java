@@ -40,6 +40,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +74,7 @@ public record Posts(Stores stores, Forwarding forwarding) {
     }
     FieldFilter filter = request.hasFilter() ? FieldFilter.of(request.getFilter()) : null;
     Map<ReadView, Reader> readers = new ConcurrentHashMap<>();
+    Cutoff cutoff = new Cutoff(request);
     try (ManyTimelines many =
         ManyTimelines.open(stores, forwarding, store, keys, LINEARIZABLE, context)) {
       List<PostList> lists =
@@ -94,13 +96,14 @@ public record Posts(Stores stores, Forwarding forwarding) {
                 try (CallContext.Part part = context.smallPart();
                     Pace pace = new Pace(part.context())) {
                   var _ =
-                      new Reader(request, store, filter, view, part.context())
+                      new Reader(request, store, filter, new Cutoff(request), view, part.context())
                           .list(request.getScopes(place), pace);
                 }
               },
               (view, place, pace) ->
                   readers
-                      .computeIfAbsent(view, _ -> new Reader(request, store, filter, view, context))
+                      .computeIfAbsent(
+                          view, _ -> new Reader(request, store, filter, cutoff, view, context))
                       .list(request.getScopes(place), pace),
               failure -> PostList.newBuilder().setError(ErrorMapper.toItemError(failure)).build());
       return ReadPostsResponse.newBuilder()
@@ -110,14 +113,44 @@ public record Posts(Stores stores, Forwarding forwarding) {
     }
   }
 
+  /** The time before which no message is wanted any more. Threading: safe for many threads. */
+  private static final class Cutoff {
+    private final ReadPostsRequest request;
+
+    /** The newest times so far, up to the request's limit. Guarded by this. */
+    private final PriorityQueue<Long> newest = new PriorityQueue<>();
+
+    private volatile long millis;
+
+    Cutoff(ReadPostsRequest request) {
+      this.request = request;
+      this.millis = request.getSinceMs();
+    }
+
+    synchronized void note(long timeMillis) {
+      newest.add(timeMillis);
+      if (newest.size() > request.getLimit()) {
+        newest.remove();
+      }
+      if (request.getIsMerged() && newest.size() == request.getLimit()) {
+        millis = newest.element();
+      }
+    }
+  }
+
   /** Threading: confined to one thread. Lifetime: that of the view. */
   private static final class Reader {
     private final ReadPostsRequest request;
     private final StoreDescriptor store;
     private final @Nullable FieldFilter filter;
+    private final Cutoff cutoff;
     private final ReadView view;
     private final FieldParser parser;
     private final SmallReservations memory;
+
+    // What it looks at in one conversation. Those of a request share a list's limits for one.
+    private final int rowsMax;
+    private final long bytesMax;
 
     // Of the present conversation.
     private long lookedAtBytes;
@@ -128,11 +161,17 @@ public record Posts(Stores stores, Forwarding forwarding) {
         ReadPostsRequest request,
         StoreDescriptor store,
         @Nullable FieldFilter filter,
+        Cutoff cutoff,
         ReadView view,
         CallContext context) {
       this.request = request;
       this.store = store;
       this.filter = filter;
+      this.cutoff = cutoff;
+      int shares = request.getScopesCount();
+      this.rowsMax = Math.max(2 * request.getLimit(), Limits.CONVERSATION_ROWS_MAX / shares);
+      this.bytesMax =
+          Math.max(Limits.PAGE_BYTES_DEFAULT, Limits.CONVERSATION_FILTERED_BYTES_MAX / shares);
       this.view = view;
       this.parser = new FieldParser(context);
       this.memory = new SmallReservations(context);
@@ -142,7 +181,7 @@ public record Posts(Stores stores, Forwarding forwarding) {
       byte[] key = scope.getConversation().toByteArray();
       PostList.Builder list = PostList.newBuilder();
       TimelineHead head = view.head(key).orElse(null);
-      if (head == null || head.lastAppendMillis() < request.getSinceMs()) {
+      if (head == null || head.lastAppendMillis() < cutoff.millis) {
         return list.build();
       }
       Sight sight =
@@ -183,7 +222,7 @@ public record Posts(Stores stores, Forwarding forwarding) {
       try (RowCursor rows =
           MessageRows.scan(view, key, low, high, Direction.BACKWARD).pacedBy(pace::passRow)) {
         while (rows.next()) {
-          if (rows.timestampMillis() < request.getSinceMs() || !add(key, rows, list, pace)) {
+          if (rows.timestampMillis() < cutoff.millis || !add(key, rows, list, pace)) {
             return false;
           }
         }
@@ -195,8 +234,7 @@ public record Posts(Stores stores, Forwarding forwarding) {
         throws IOException, InterruptedException {
       Post.Builder post =
           Post.newBuilder().setSequenceId(row.sequenceId()).setTimeMs(row.timestampMillis());
-      if (lookedAtRows++ == Limits.CONVERSATION_ROWS_MAX
-          || lookedAtBytes > Limits.CONVERSATION_FILTERED_BYTES_MAX) {
+      if (lookedAtRows++ == rowsMax || lookedAtBytes > bytesMax) {
         list.addPosts(post.setIsFrontier(true));
         return false;
       }
@@ -207,6 +245,7 @@ public record Posts(Stores stores, Forwarding forwarding) {
       if (StoredEntry.isRecalled(value, row.sequenceId()) || !matches(value, pace)) {
         return true;
       }
+      cutoff.note(row.timestampMillis());
       boolean fits = value.length <= rowBytesLeft;
       memory.take(POST_BYTES + (fits ? value.length : 0));
       if (fits) {

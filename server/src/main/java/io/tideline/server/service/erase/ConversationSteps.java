@@ -135,6 +135,7 @@ record ConversationSteps(Steps steps, ByteString key) {
   /** Deletes the reactions to messages that are gone. */
   void sweepReactions() throws Exception {
     if (state().hasReactions()) {
+      write(ConversationWrite.newBuilder().setDoubtReactions(true));
       do {
         write(ConversationWrite.newBuilder().setSweepReactions(true));
       } while (ReactionSweep.isDue(state()));

@@ -34,13 +34,19 @@ import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.StepValidator;
 import io.tideline.server.service.write.OperationWrites;
+import io.tideline.server.service.write.UpdateLocks;
 
 /** MemberService.ChangeConversation. The partition checks the guard, so nothing is read here. */
 public record StepCalls(
-    Stores stores, VersionGate versions, DeliveryWaits waits, MessageValidator messages) {
+    Stores stores,
+    VersionGate versions,
+    DeliveryWaits waits,
+    MessageValidator messages,
+    UpdateLocks locks) {
 
-  public Write<Reply> plan(ChangeConversationRequest request, CallContext context) {
-    StepValidator.validate(request, messages);
+  public Write<Reply> plan(ChangeConversationRequest request, CallContext context)
+      throws Exception {
+    StepValidator.validate(request, messages.of(request.getStore()));
     if (StepValidator.isMoreThanASend(request)) {
       context.permit().requireAlso(Need.NEED_EDIT, request.getStore());
     }
@@ -56,7 +62,13 @@ public record StepCalls(
         Conversation.of(stores.requireWritable(request.getStore(), context), request.getTimeline());
     ConversationStep.Builder step = step(request, conversation);
     context.reserve(2L * request.getSerializedSize());
-    return plan(request, conversation, step, context);
+    return request.hasUpdate()
+        ? locks.shared(
+            conversation.partition().partitionId(),
+            conversation.key(),
+            context,
+            () -> plan(request, conversation, step, context))
+        : plan(request, conversation, step, context);
   }
 
   private static boolean changesMembers(ChangeConversationRequest request) {
@@ -131,7 +143,7 @@ public record StepCalls(
             .setWithHistory(request.getWithHistory())
             .putAllMeta(OperationWrites.stored(request.getMetaMap()))
             .setEnding(request.getEnding())
-            .setBytesMax(messages.bytesMax());
+            .setBytesMax(messages.of(request.getStore()).bytesMax());
     for (int i = 0; i < request.getMembersCount(); i++) {
       SharedChange change = request.getMembers(i);
       FieldPath path = FieldPath.of("members").index(i).field("user");
@@ -179,7 +191,7 @@ public record StepCalls(
                   store.options().getDelivery().getSenderField(),
                   InboxRows.valueOf(request.getGuard().getUser()))
               .build();
-      messages.validate(FieldPath.of("message"), true, message);
+      messages.of(store.name()).validate(FieldPath.of("message"), true, message);
     }
     return UnsafeByteOperations.unsafeWrap(
         Revision.withTtl(StoredEntry.ofMessage(message), request.getMessageTtlMs()));

@@ -439,6 +439,11 @@ public final class TimelineEdits {
     return target;
   }
 
+  /** For other writes that change rows without reading them first. */
+  public UpdateLocks locks() {
+    return locks;
+  }
+
   private Write<Edited> edit(
       EditTarget target, Change change, EditRequest request, CallContext context) throws Exception {
     return locks.exclusive(

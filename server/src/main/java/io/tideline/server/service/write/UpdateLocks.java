@@ -39,7 +39,7 @@ public final class UpdateLocks {
    * For operations that read nothing. They share the lock; without it, a stream of them would
    * overtake an edit or a recall every time.
    */
-  <T> Write<T> shared(
+  public <T> Write<T> shared(
       long partitionId, byte[] timeline, CallContext context, Callable<Write<T>> plan)
       throws Exception {
     return locked(of(partitionId, timeline), 1, context, plan);

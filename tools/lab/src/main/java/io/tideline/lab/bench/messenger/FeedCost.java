@@ -21,11 +21,8 @@ record FeedCost(CostStage stage, CostRounds rounds) {
   /** A prime, so that its multiples reach every user. */
   private static final long STRIDE = 7_919;
 
-  /**
-   * Before the first page, each of the most popular hundredth has so many posts, and every third
-   * user one.
-   */
-  private static final int POSTS_OF_POPULAR = 10;
+  /** Of each author, before the first page is read. */
+  private static final int POSTS = 2;
 
   /** About as long as a short post. */
   private static final String TEXT =
@@ -49,6 +46,17 @@ record FeedCost(CostStage stage, CostRounds rounds) {
       stage.peer().database().execute("feed_vacuum");
     }
 
+    rounds.compare(
+        systems.stream()
+            .map(
+                system ->
+                    rate(
+                        "pages_per_second",
+                        system,
+                        graph.users(),
+                        user -> expect("a page is empty", false, system.home(user).isEmpty())))
+            .toList());
+
     List<CostRounds.Case> readers = new ArrayList<>();
     Map<Integer, List<String>> newest = postInTurn(systems, graph, List.of(few, many));
     for (int reader : List.of(few, many)) {
@@ -66,29 +74,19 @@ record FeedCost(CostStage stage, CostRounds rounds) {
             .map(
                 system ->
                     rate(
-                        "pages_per_second",
+                        "posts_per_second",
                         system,
-                        user -> expect("a page", false, system.home(user).isEmpty()),
-                        graph))
-            .toList());
-    rounds.compare(
-        systems.stream()
-            .map(system -> rate("posts_per_second", system, user -> system.post(user, TEXT), graph))
+                        graph.authors(),
+                        author -> system.post(author, TEXT)))
             .toList());
   }
 
   private void load(FeedSystem system, FollowGraph graph) throws InterruptedException {
-    int popular = graph.users() / 100;
     system.load(graph, stage.fanOutMembersMax(), stage.loaders());
-    var _ =
-        stage
-            .loaders()
-            .run(
-                CALLERS,
-                (long) popular * POSTS_OF_POPULAR,
-                Callers.UNTIL_DONE,
-                i -> system.post((int) (i % popular), TEXT));
-    stage.loaders().forEach(graph.users() / 3, i -> system.post(3 * i, TEXT));
+    stage
+        .loaders()
+        .forEach(
+            POSTS * graph.authors(), i -> system.post((int) (i * STRIDE % graph.authors()), TEXT));
     system.settle();
   }
 
@@ -117,8 +115,7 @@ record FeedCost(CostStage stage, CostRounds rounds) {
   }
 
   /** Calls for one user after the other, in an order that mixes popular and other ones. */
-  private CostRounds.Case rate(
-      String figure, FeedSystem system, IntConsumer call, FollowGraph graph) {
+  private CostRounds.Case rate(String figure, FeedSystem system, int users, IntConsumer call) {
     AtomicLong calls = new AtomicLong();
     return new CostRounds.Case(
         system.name(),
@@ -131,7 +128,7 @@ record FeedCost(CostStage stage, CostRounds rounds) {
                       CALLERS,
                       Long.MAX_VALUE,
                       rounds.turn().multipliedBy(4),
-                      _ -> call.accept((int) (calls.incrementAndGet() * STRIDE % graph.users())));
+                      _ -> call.accept((int) (calls.incrementAndGet() * STRIDE % users)));
           system.settle();
           return Map.of(figure, turn.operations() * 1e3 / rounds.millisSince(start));
         });

@@ -12,29 +12,35 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * Who follows whom. Users are numbered by falling popularity, which follows Zipf's law. Two further
- * users follow few and many authors, chosen by the same law.
+ * Who follows whom. The first tenth of the users are authors, numbered by falling popularity, which
+ * follows Zipf's law. Further readers follow any number of authors, chosen by the same law.
  */
 final class FollowGraph {
-  private static final int FOLLOWED = 10;
+  private static final int FOLLOWED = 5;
 
+  private final int users;
   private final double[] weightThrough;
   private final List<List<Integer>> followers;
   private final Map<Integer, List<Integer>> ofReaders = new HashMap<>();
   private final SplittableRandom random = new SplittableRandom(1);
 
   FollowGraph(int users) {
-    weightThrough = new double[users];
-    for (int user = 0; user < users; user++) {
-      weightThrough[user] = (user == 0 ? 0 : weightThrough[user - 1]) + 1.0 / (user + 1);
+    this.users = users;
+    weightThrough = new double[users / 10];
+    for (int author = 0; author < authors(); author++) {
+      weightThrough[author] = (author == 0 ? 0 : weightThrough[author - 1]) + 1.0 / (author + 1);
     }
-    followers = Stream.<List<Integer>>generate(ArrayList::new).limit(users).toList();
+    followers = Stream.<List<Integer>>generate(ArrayList::new).limit(authors()).toList();
     for (int user = 0; user < users; user++) {
       var _ = follow(user, FOLLOWED);
     }
   }
 
   int users() {
+    return users;
+  }
+
+  int authors() {
     return weightThrough.length;
   }
 
@@ -57,7 +63,8 @@ final class FollowGraph {
   private List<Integer> follow(int user, int count) {
     Set<Integer> authors = new LinkedHashSet<>();
     while (authors.size() < count) {
-      int found = Arrays.binarySearch(weightThrough, random.nextDouble(weightThrough[users() - 1]));
+      int found =
+          Arrays.binarySearch(weightThrough, random.nextDouble(weightThrough[authors() - 1]));
       int author = found < 0 ? -found - 1 : found;
       if (author != user && authors.add(author)) {
         followers.get(author).add(user);

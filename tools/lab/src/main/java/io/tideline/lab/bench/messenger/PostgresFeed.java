@@ -15,7 +15,7 @@ record PostgresFeed(Database database) implements FeedSystem {
   public void load(FollowGraph graph, int fanOutMax, Callers loaders) {
     database.execute("feed_schema");
     for (List<Integer> authors :
-        IntStream.range(0, graph.users())
+        IntStream.range(0, graph.authors())
             .boxed()
             .gather(Gatherers.windowFixed(Conversations.BATCH))
             .toList()) {

@@ -62,12 +62,12 @@ record TidelineFeed(TidelineClient client, Partitioning split) implements FeedSy
                         .withHistory()
                         .build());
     int[] ordinary =
-        IntStream.range(0, graph.users())
+        IntStream.range(0, graph.authors())
             .filter(author -> graph.followers(author).size() < fanOutMax / 10)
             .toArray();
     loaders.forEach(ordinary.length, i -> join.accept(ordinary[i]));
     int[] popular =
-        IntStream.range(0, graph.users())
+        IntStream.range(0, graph.authors())
             .filter(author -> Arrays.binarySearch(ordinary, author) < 0)
             .toArray();
     var _ =

@@ -43,7 +43,7 @@ final class NewestMessages {
   private final FieldParser parser;
   private final Pace pace;
 
-  private final Map<String, Integer> counts = new TreeMap<>();
+  private final Map<String, Long> counts = new TreeMap<>();
 
   private @Nullable Row last;
   private int unread;
@@ -258,7 +258,7 @@ final class NewestMessages {
     if (matches(query.unreadFilter(), value)) {
       for (Map.Entry<String, FieldFilter> count : query.counts().entrySet()) {
         if (matches(count.getValue(), value)) {
-          counts.merge(count.getKey(), 1, Integer::sum);
+          counts.merge(count.getKey(), 1L, Long::sum);
         }
       }
     }
@@ -316,7 +316,7 @@ final class NewestMessages {
   }
 
   /** Those that are not 0. */
-  Map<String, Integer> counts() {
+  Map<String, Long> counts() {
     return counts;
   }
 

@@ -33,6 +33,7 @@ import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.time.InstantSource;
 import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -54,14 +55,12 @@ final class WrittenIsToldTest {
       FakeStores.of(
           store,
           (_, method, command) ->
-              switch (method) {
-                case "appendBatch" -> written(Collections.nCopies(ITEMS, APPENDED));
-                case "fanOut" ->
+              switch (command) {
+                case List<?> _ -> written(Collections.nCopies(ITEMS, APPENDED));
+                case Command.FanOut fanOut ->
                     written(
-                        new FanOutResult(
-                            Collections.nCopies(
-                                ((Command.FanOut) command).timelines().size(), APPENDED)));
-                case "commitCursors" ->
+                        new FanOutResult(Collections.nCopies(fanOut.timelines().size(), APPENDED)));
+                case Command.CommitCursors _ ->
                     written(
                         new CursorsResult(
                             Collections.nCopies(

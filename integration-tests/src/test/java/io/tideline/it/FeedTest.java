@@ -15,11 +15,13 @@ import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
 import io.tideline.client.MessengerSettings;
+import io.tideline.client.MetaUpdate;
 import io.tideline.client.ReactionCount;
 import io.tideline.client.ReactionPage;
 import io.tideline.client.ReactionSpec;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
 import io.tideline.client.Value;
 import io.tideline.server.node.TestCluster;
 import java.nio.file.Path;
@@ -37,6 +39,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -212,32 +215,64 @@ final class FeedTest {
   @Test
   void aStreamOfLikesLetsAnEditThrough() throws Exception {
     long id = feed.post("edited", Message.of("text", "first")).sequenceId();
-    AtomicInteger fans = new AtomicInteger();
-    AtomicBoolean isEdited = new AtomicBoolean();
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      Callable<?> like =
-          () -> {
-            while (!isEdited.get()) {
-              feed.addReaction("edited", id, "fan" + fans.incrementAndGet(), "like");
-            }
-            return null;
-          };
-      List<? extends Future<?>> likes =
-          Stream.generate(() -> threads.submit(like)).limit(16).toList();
-      try {
-        await().atMost(Duration.ofMinutes(1)).until(() -> fans.get() > 100);
-        feed.messenger().edit("edited", id, Message.of("text", "second"));
-      } finally {
-        isEdited.set(true);
-      }
-      for (Future<?> one : likes) {
-        one.get();
-      }
-    }
+    int likes =
+        amidAStream(
+            fan -> feed.addReaction("edited", id, "fan" + fan, "like"),
+            () -> feed.messenger().edit("edited", id, Message.of("text", "second")));
 
     FullEntry post = feed.messenger().history("edited", "edited").fullEntries().getFirst();
     assertThat(post.entry().message().getString("text")).hasValue("second");
-    assertThat(post.reactions().get("like").count()).isEqualTo(fans.get());
+    assertThat(post.reactions().get("like").count()).isEqualTo(likes);
+  }
+
+  @Test
+  void aStreamOfCountedPostsLetsAnUpdateOfTheMetaThrough() throws Exception {
+    feed.post("counted", Message.of("text", "first"));
+    TimelineKey author = feed.messenger().conversation("counted");
+    MetaUpdate count = MetaUpdate.builder().increment("posts", 1).build();
+    MetaUpdate rename = MetaUpdate.builder().set("name", "Ana").build();
+    int posts =
+        amidAStream(
+            _ ->
+                feed.messenger()
+                    .change(
+                        "counted",
+                        ConversationChange.by("counted")
+                            .message(Message.of("text", "more"))
+                            .meta(count)
+                            .build()),
+            () -> client.meta().update(author, rename));
+
+    Message meta = client.meta().get(author).orElseThrow().fields();
+    assertThat(meta.getString("name")).hasValue("Ana");
+    assertThat(meta.getLong("posts")).hasValue(posts);
+  }
+
+  /** Runs an action while many threads repeat a call. Returns the number of calls. */
+  private static int amidAStream(IntConsumer call, Runnable action) throws Exception {
+    AtomicInteger calls = new AtomicInteger();
+    AtomicBoolean isDone = new AtomicBoolean();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      Callable<?> repeat =
+          () -> {
+            while (!isDone.get()) {
+              call.accept(calls.incrementAndGet());
+            }
+            return null;
+          };
+      List<? extends Future<?>> callers =
+          Stream.generate(() -> threads.submit(repeat)).limit(16).toList();
+      try {
+        await().atMost(Duration.ofMinutes(1)).until(() -> calls.get() > 100);
+        action.run();
+      } finally {
+        isDone.set(true);
+      }
+      for (Future<?> one : callers) {
+        one.get();
+      }
+    }
+    return calls.get();
   }
 
   private static List<FeedItem> readAll(String user, FeedSpec first) {

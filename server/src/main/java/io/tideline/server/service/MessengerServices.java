@@ -93,7 +93,7 @@ final class MessengerServices {
                         shared.versions,
                         waits,
                         shared.messages,
-                        shared.edits.locks())
+                        shared.operations.locks())
                     ::plan)
             .onRead(MemberServiceGrpc.getListMembersMethod(), rosters::list)
             .on(

@@ -132,8 +132,15 @@ public record Posts(Stores stores, Forwarding forwarding) {
       if (newest.size() > request.getLimit()) {
         newest.remove();
       }
-      if (request.getIsMerged() && newest.size() == request.getLimit()) {
-        millis = newest.element();
+      if (newest.size() == request.getLimit()) {
+        raise(newest.element());
+      }
+    }
+
+    /** A merged page ends at this time at the latest. */
+    synchronized void raise(long timeMillis) {
+      if (request.getIsMerged()) {
+        millis = Math.max(millis, timeMillis);
       }
     }
   }
@@ -236,6 +243,7 @@ public record Posts(Stores stores, Forwarding forwarding) {
           Post.newBuilder().setSequenceId(row.sequenceId()).setTimeMs(row.timestampMillis());
       if (lookedAtRows++ == rowsMax || lookedAtBytes > bytesMax) {
         list.addPosts(post.setIsFrontier(true));
+        cutoff.raise(row.timestampMillis());
         return false;
       }
       pace.work(row.valueSize());

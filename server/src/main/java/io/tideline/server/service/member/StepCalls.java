@@ -35,6 +35,7 @@ import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.StepValidator;
 import io.tideline.server.service.write.OperationWrites;
 import io.tideline.server.service.write.UpdateLocks;
+import java.util.concurrent.Callable;
 
 /** MemberService.ChangeConversation. The partition checks the guard, so nothing is read here. */
 public record StepCalls(
@@ -62,13 +63,7 @@ public record StepCalls(
         Conversation.of(stores.requireWritable(request.getStore(), context), request.getTimeline());
     ConversationStep.Builder step = step(request, conversation);
     context.reserve(2L * request.getSerializedSize());
-    return request.hasUpdate()
-        ? locks.shared(
-            conversation.partition().partitionId(),
-            conversation.key(),
-            context,
-            () -> plan(request, conversation, step, context))
-        : plan(request, conversation, step, context);
+    return plan(request, conversation, step, context);
   }
 
   private static boolean changesMembers(ChangeConversationRequest request) {
@@ -80,14 +75,23 @@ public record StepCalls(
       ChangeConversationRequest request,
       Conversation conversation,
       ConversationStep.Builder step,
-      CallContext context) {
-    return conversation
-        .plan(
-            stores,
-            ConversationWrite.newBuilder().setStep(step),
-            outcome -> !changesMembers(request) && outcome.getStep().getFault() != Fault.NEEDS_ROOM,
-            context)
-        .map(written -> finish(request, conversation, step, written, context));
+      CallContext context)
+      throws Exception {
+    Callable<Write<Conversation.Written>> write =
+        () ->
+            conversation.plan(
+                stores,
+                ConversationWrite.newBuilder().setStep(step),
+                outcome ->
+                    !changesMembers(request) && outcome.getStep().getFault() != Fault.NEEDS_ROOM,
+                context);
+    // The lock ends with the partition's answer, before any wait for the courier.
+    Write<Conversation.Written> planned =
+        request.hasUpdate() || request.getMetaCount() > 0
+            ? locks.shared(
+                conversation.partition().partitionId(), conversation.key(), context, write)
+            : write.call();
+    return planned.map(written -> finish(request, conversation, step, written, context));
   }
 
   private Reply finish(

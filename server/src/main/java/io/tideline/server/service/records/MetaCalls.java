@@ -54,7 +54,6 @@ import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.MetaValidator;
 import io.tideline.server.service.write.OperationWrites;
-import io.tideline.server.service.write.UpdateLocks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -85,9 +84,6 @@ public final class MetaCalls {
   private final MessageValidator messages;
   private final OperationWrites operations;
   private final MembershipWrites memberships;
-
-  /** That no update is lost does not depend on it but on the version each put names. */
-  private final UpdateLocks updating = new UpdateLocks();
 
   public MetaCalls(
       Stores stores,
@@ -190,11 +186,13 @@ public final class MetaCalls {
     if (isAppliedInLog(request)) {
       return operate(request, store, partition, key, context);
     }
-    return updating.exclusive(
-        partition.partitionId(),
-        key,
-        context,
-        () -> update(request, store, partition, key, 0, context));
+    return operations
+        .locks()
+        .exclusive(
+            partition.partitionId(),
+            key,
+            context,
+            () -> update(request, store, partition, key, 0, context));
   }
 
   private static boolean isAppliedInLog(UpdateMetaRequest request) {
@@ -233,7 +231,7 @@ public final class MetaCalls {
               return present.version();
             });
     return operations
-        .plan(subject, update, updating, context)
+        .plan(subject, update, context)
         .map(
             updated ->
                 updated.reply(

@@ -101,6 +101,7 @@ public final class OperationWrites {
 
   private final VersionGate versions;
   private final MessageValidator messages;
+  private final UpdateLocks locks = new UpdateLocks();
 
   public OperationWrites(VersionGate versions, MessageValidator messages) {
     this.versions = versions;
@@ -109,6 +110,11 @@ public final class OperationWrites {
 
   public void requireActive() {
     versions.require(ClusterVersion.V0_4, "an update with operations");
+  }
+
+  /** Of all writes to a timeline's entries and meta. No guarantee depends on them, only speed. */
+  public UpdateLocks locks() {
+    return locks;
   }
 
   VersionGate versions() {
@@ -138,10 +144,8 @@ public final class OperationWrites {
 
   /**
    * @param update with what the request gives
-   * @param locks those of the other writes that read the subject first
    */
-  public Write<Updated> plan(
-      Subject subject, FieldUpdate.Builder update, UpdateLocks locks, CallContext context)
+  public Write<Updated> plan(Subject subject, FieldUpdate.Builder update, CallContext context)
       throws Exception {
     update
         .putAllOperations(stored(update.getOperationsMap()))

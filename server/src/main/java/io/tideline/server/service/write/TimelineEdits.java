@@ -89,9 +89,6 @@ public final class TimelineEdits {
   private final MessageValidator messages;
   private final OperationWrites operations;
 
-  /** That no edit is lost does not depend on it but on the fingerprint each replacement names. */
-  private final UpdateLocks locks = new UpdateLocks();
-
   public TimelineEdits(
       Stores stores,
       Forwarding forwarding,
@@ -238,7 +235,7 @@ public final class TimelineEdits {
               return Command.ReplaceEntry.fingerprint(present.kind(), present.value());
             });
     return operations
-        .plan(subject, update, locks, context)
+        .plan(subject, update, context)
         .map(
             updated ->
                 updated.reply(
@@ -321,7 +318,7 @@ public final class TimelineEdits {
               return Command.ReplaceEntry.fingerprint(present.kind(), present.value());
             });
     return operations
-        .plan(subject, update, locks, context)
+        .plan(subject, update, context)
         .map(
             updated ->
                 Reply.of(
@@ -439,18 +436,15 @@ public final class TimelineEdits {
     return target;
   }
 
-  /** For other writes that change rows without reading them first. */
-  public UpdateLocks locks() {
-    return locks;
-  }
-
   private Write<Edited> edit(
       EditTarget target, Change change, EditRequest request, CallContext context) throws Exception {
-    return locks.exclusive(
-        target.partition().partitionId(),
-        target.key(),
-        context,
-        () -> edit(target, change, request, 0, context));
+    return operations
+        .locks()
+        .exclusive(
+            target.partition().partitionId(),
+            target.key(),
+            context,
+            () -> edit(target, change, request, 0, context));
   }
 
   private Write<Edited> edit(

@@ -21,10 +21,10 @@ public final class Pushes implements Callable<List<String>> {
   @Override
   public List<String> call() throws Exception {
     try (client) {
-      Messenger chat = client.messenger("im").createStores();
-      client.stores().alter(chat.store(), StoreAlteration.builder().changes(Duration.ofDays(3)).build());
-      chat.join("team", "ana", "bob", "cy");
-      chat.updateMember("team", "cy", Message.builder().put("muted", true).build());
+      Messenger given = client.messenger("im").createStores();
+      client.stores().alter(given.store(), StoreAlteration.builder().changes(Duration.ofDays(3)).build());
+      given.join("team", "ana", "bob", "cy");
+      given.updateMember("team", "cy", Message.builder().put("muted", true).build());
       // The blocks of the page.
     }
     return List.of();
@@ -41,14 +41,16 @@ public final class Pushes implements Callable<List<String>> {
   void awaitShutdown(CompletableFuture<Void> done) throws Exception {
     Messenger chat = client.messenger("im");
     chat.send("team", "ana", Message.of("text", "lunch?"));
+    expect("bob lunch? team/1", done); // Before Bob answers, by which he has read it.
     chat.addReaction("team", 1, "cy", "like");
     chat.send("team", "bob", Message.of("text", "yes"));
+    expect("ana yes team/3", done);
+  }
 
-    for (String expected : List.of("bob lunch? team/1", "ana yes team/3")) {
-      String found = pushed.poll(1, TimeUnit.MINUTES);
-      if (!expected.equals(found) || done.isDone()) {
-        throw new AssertionError(found + " instead of " + expected + "; the worker is " + done);
-      }
+  private void expect(String push, CompletableFuture<Void> done) throws Exception {
+    String found = pushed.poll(1, TimeUnit.MINUTES);
+    if (!push.equals(found) || done.isDone()) {
+      throw new AssertionError(found + " instead of " + push + "; the worker is " + done);
     }
   }
 }

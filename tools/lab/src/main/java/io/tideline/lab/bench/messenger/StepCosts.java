@@ -17,6 +17,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 record StepCosts(CostStage stage, CostRounds rounds) {
   private static final String LIKE = "like";
 
+  /** A lone caller would not get the JIT compiler going within the rounds. */
+  private static final int WARM_UP_CALLS = 8_000;
+
   void guard() throws IOException, InterruptedException {
     Messenger messenger = stage.messenger();
     String sender = CostStage.name("sender", 0);
@@ -38,6 +41,14 @@ record StepCosts(CostStage stage, CostRounds rounds) {
             .ifMeta(Filter.not(Filter.exists("frozen")))
             .message(CostStage.OK)
             .build();
+    stage
+        .loaders()
+        .forEach(
+            stage.scaled(WARM_UP_CALLS),
+            _ -> {
+              messenger.send(plain, sender, CostStage.OK);
+              messenger.change(guarded, step);
+            });
     rounds.compare(
         List.of(
             rounds.repeating("plain", () -> messenger.send(plain, sender, CostStage.OK)),
@@ -45,6 +56,17 @@ record StepCosts(CostStage stage, CostRounds rounds) {
   }
 
   void like() throws IOException, InterruptedException {
+    Feed feed = stage.client().feed(OneCallBackend.PREFIX);
+    String author = CostStage.name("warm", 0);
+    long id = feed.post(author, CostStage.OK).sequenceId();
+    stage
+        .loaders()
+        .forEach(
+            stage.scaled(WARM_UP_CALLS),
+            fan -> {
+              feed.addReaction(author, id, uuid(fan), LIKE);
+              feed.removeReaction(author, id, uuid(fan), LIKE);
+            });
     rounds.compare(List.of(likeNumber(100), likeNumber(Math.max(101, stage.scaled(100_000)))));
   }
 

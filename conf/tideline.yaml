@@ -272,6 +272,14 @@ backup:
   s3_credentials_file: "" # live
   # Whether a node without credentials asks the machine's metadata service for those of its EC2 role.
   s3_instance_role: false # live
+  # A PEM file with the certificates of a private CA, which replace the JVM's for S3 and STS. Empty: the JVM's.
+  s3_ca_file: "" # live
+  # URL of an HTTP proxy for S3 and STS, such as http://proxy.example:3128. Empty: none, whatever the environment says.
+  s3_proxy: "" # live
+  # Id, alias or ARN of the KMS key with which the server encrypts new objects (SSE-KMS). Empty: the bucket's default.
+  s3_kms_key_id: "" # live
+  # A request is repeated if the server is silent for so long. An upload also gets this time for each MiB.
+  s3_timeout_ms: 30000 # live
 
 store:
   # Recalled, replaced, deleted, trimmed and expired data leaves this node's disks within this time. Twice in it, the

@@ -26,7 +26,7 @@ export type { StreamOptions, TailOptions } from "./calls/tail.js";
 export type { ChangeEvent, ChangePage } from "./changes/events.js";
 export type { ChangeOptions, ChangeReadOptions } from "./changes/reads.js";
 export type { ChangeStream, ConsumerStatus } from "./changes/stream.js";
-export type { ChangeHandler, ChangeWorker } from "./changes/worker.js";
+export type { ChangeHandler, ChangeWorker, WorkerOptions } from "./changes/worker.js";
 export type { Changes } from "./data/changes.js";
 export type { Coverage, EarlierVersion, Entry, Gap, Head, ReactionCount } from "./data/entries.js";
 export type { Filter } from "./data/filters.js";

@@ -63,6 +63,11 @@ const KINDS: Partial<Record<wire.ChangeEventKind, ChangeEvent["kind"]>> = {
   [wire.ChangeEventKind.ERASED]: "erased",
 };
 
+export function encodeKind(kind: ChangeEvent["kind"]): wire.ChangeEventKind {
+  const known = Object.entries(KINDS).find(([, name]) => name === kind);
+  return known ? Number(known[0]) : wire.ChangeEventKind.UNSPECIFIED;
+}
+
 export function decodePage<M>(reply: wire.ReadChangesResponse): ChangePage<M> {
   return {
     events: reply.events.map(decodeEvent<M>),

@@ -5,6 +5,8 @@ import { decodePosition, encodePosition } from "../pages.js";
 import { chooseKey } from "../rpc/keys.js";
 import { sleep } from "../rpc/waits.js";
 import { startOf } from "./reads.js";
+import { mayPass } from "../rpc/tokens.js";
+import type { Failure } from "./failures.js";
 
 /** Between commits. */
 const RENEW_MS = 1000;
@@ -16,6 +18,7 @@ const VALID_MS = 6000;
 export class Lease {
   /** How far each share is handled, by lease id. */
   positions = new Map<bigint, string>();
+  readonly #failures = new Map<bigint, Failure>();
   readonly #worker = chooseKey(undefined, "worker");
   #validUntil = 0;
   #dueAt = 0;
@@ -56,6 +59,12 @@ export class Lease {
 
   advance(leaseId: bigint, position: string): void {
     if (this.positions.has(leaseId)) this.positions.set(leaseId, position);
+    this.#failures.delete(leaseId);
+  }
+
+  /** The next renewals tell the cluster. */
+  fail(leaseId: bigint, failure: Failure): void {
+    this.#failures.set(leaseId, failure);
   }
 
   /** Commits, and gives all shares back. */
@@ -67,13 +76,17 @@ export class Lease {
     try {
       await this.#call({ renewal: true, busy });
     } catch (error) {
-      if (!(error instanceof TidelineError && error.retryable)) throw error;
+      if (!mayPass(error)) throw error;
     }
   }
 
   async #call(flags: { renewal?: boolean; leave?: boolean; busy?: boolean }): Promise<void> {
     const { caller, store } = this.target;
-    const shares = [...this.positions].map(([leaseId, position]) => ({ leaseId, position: encodePosition(position) }));
+    const shares = [...this.positions].map(([leaseId, position]) => ({
+      leaseId,
+      position: encodePosition(position),
+      failure: this.#failures.get(leaseId),
+    }));
     const request = { store, consumer: this.consumer, worker: this.#worker, start: startOf(this.snapshot), shares };
     const began = performance.now();
     // A call that fails may have given shares away.
@@ -83,5 +96,6 @@ export class Lease {
     this.positions = new Map(
       reply.shares.map(({ leaseId, position }) => [leaseId, this.positions.get(leaseId) ?? decodePosition(position)]),
     );
+    for (const id of this.#failures.keys()) if (!this.positions.has(id)) this.#failures.delete(id);
   }
 }

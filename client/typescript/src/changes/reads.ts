@@ -5,6 +5,7 @@ import { ChangeService, ChangeStart } from "../gen/tideline/v1/changes_pb.js";
 import { encodePosition, type PageOptions } from "../pages.js";
 import { sleep } from "../rpc/waits.js";
 import { type ChangePage, decodePage } from "./events.js";
+import { mayPass } from "../rpc/tokens.js";
 
 export interface ChangeOptions extends PageOptions {
   /** Of an earlier page. Without one, reading begins now. */
@@ -43,7 +44,7 @@ export async function tryRead<M>(target: Target, options: ChangeReadOptions, sig
   try {
     return await read<M>(target, { ...options, signal });
   } catch (error) {
-    if (error instanceof TidelineError && error.retryable) return sleep(PAUSE_MS, signal);
+    if (mayPass(error)) return sleep(PAUSE_MS, signal);
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 import type { Target } from "../calls/target.js";
 import type { ChangePage } from "./events.js";
-import { tryRead } from "./reads.js";
+import { type ChangeReadOptions, tryRead } from "./reads.js";
 
 /** A page has up to 1 MiB. More shares than this take turns. */
 const READS_MAX = 32;
@@ -19,7 +19,7 @@ export class ShareReads<M> {
   constructor(private readonly target: Target) {}
 
   /** Reads after these positions, and in no other shares. */
-  read(positions: ReadonlyMap<bigint, string>): void {
+  read(positions: ReadonlyMap<bigint, string>, pageSize?: (id: bigint) => number | undefined): void {
     for (const [id, read] of this.#running) {
       if (positions.has(id)) continue;
       read.abort();
@@ -33,7 +33,7 @@ export class ShareReads<M> {
       if (this.#running.size >= READS_MAX) break;
       this.#waiting.delete(id);
       const position = positions.get(id);
-      if (position !== undefined) this.#begin(id, position, waitMs);
+      if (position !== undefined) this.#begin(id, { position, waitMs, pageSize: pageSize?.(id) });
     }
   }
 
@@ -55,10 +55,10 @@ export class ShareReads<M> {
     return page && { leaseId, page };
   }
 
-  #begin(id: bigint, position: string, waitMs: number): void {
+  #begin(id: bigint, options: ChangeReadOptions): void {
     const read = new AbortController();
     this.#running.set(id, read);
-    const answer = tryRead<M>(this.target, { position, waitMs }, read.signal);
+    const answer = tryRead<M>(this.target, options, read.signal);
     const ended = () => {
       if (!read.signal.aborted) this.#answered.set(id, answer);
       this.#wake?.();

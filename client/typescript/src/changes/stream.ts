@@ -9,7 +9,8 @@ import type { ChangePage } from "./events.js";
 import { Lease } from "./lease.js";
 import { type ChangeOptions, type ChangeReadOptions, follow, read } from "./reads.js";
 import { ShareReads } from "./shares.js";
-import { type ChangeHandler, type ChangeWorker, RunningWorker } from "./worker.js";
+import { type ChangeHandler, type ChangeWorker, RunningWorker, type WorkerOptions } from "./worker.js";
+import { invalid } from "../errors.js";
 
 export interface ConsumerStatus {
   name: string;
@@ -56,14 +57,12 @@ export class ChangeStream<M extends object = Fields> {
    * Starts a worker. Those of one consumer share the store's timelines, and the cluster keeps their positions. The
    * consumer exists when this resolves; a new one begins now, or with a `snapshot`.
    */
-  async consume(
-    consumer: string,
-    handler: ChangeHandler<M>,
-    options: { snapshot?: boolean } = {},
-  ): Promise<ChangeWorker> {
+  async consume(consumer: string, handler: ChangeHandler<M>, options: WorkerOptions<M> = {}): Promise<ChangeWorker> {
+    if (options.patienceMs !== undefined && !(options.patienceMs >= 1 && options.patienceMs < 2 ** 31))
+      throw invalid("OUT_OF_RANGE", "patienceMs", String(options.patienceMs), "1..2147483647");
     const lease = new Lease(this.#target, consumer, options.snapshot);
     await lease.acquire();
-    return new RunningWorker(this.#target.caller, lease, new ShareReads<M>(this.#target), handler);
+    return new RunningWorker(this.#target.caller, lease, new ShareReads<M>(this.#target), handler, options);
   }
 
   async consumers(options: CallOptions = {}): Promise<ConsumerStatus[]> {

@@ -4,9 +4,25 @@ import type { Caller } from "../rpc/caller.js";
 import type { ChangePage } from "./events.js";
 import type { Lease } from "./lease.js";
 import type { ShareReads } from "./shares.js";
+import { within } from "../rpc/waits.js";
+import { describeFailure, FailedShares } from "./failures.js";
 
 /** Handles a page that has events. It may take long, unless it blocks the event loop. */
 export type ChangeHandler<M = Fields> = (page: ChangePage<M>) => unknown;
+
+export interface WorkerOptions<M = Fields> {
+  /** A new consumer begins with a snapshot, and not now. */
+  snapshot?: boolean;
+  /**
+   * Keeps the worker going when the handler throws or hangs. Only the share of that page waits: its events are repeated
+   * one by one, and the one that fails is reported and tried again with growing pauses. Without this, the worker ends.
+   */
+  retry?: boolean;
+  /** With `retry`: a call that takes longer counts as failed, and goes on beside the next ones. By default 30 seconds. */
+  patienceMs?: number;
+  /** Hears of each page that fails. By default the console gets a warning that names its first event. */
+  onFailure?: (error: unknown, page: ChangePage<M>) => void;
+}
 
 /**
  * One worker of a named consumer. It awaits its handler for one page at a time, and commits handled pages about once a
@@ -24,9 +40,12 @@ export interface ChangeWorker {
 
 /** How soon an idle worker sees that it is stopped, or that a renewal is due. */
 const TICK_MS = 100;
+const PATIENCE_MS = 30_000;
+const NEVER = new AbortController().signal;
 
 export class RunningWorker<M> implements ChangeWorker {
   readonly done: Promise<void>;
+  readonly #failed = new FailedShares();
   #isStopping = false;
 
   constructor(
@@ -34,6 +53,7 @@ export class RunningWorker<M> implements ChangeWorker {
     private readonly lease: Lease,
     private readonly reads: ShareReads<M>,
     private readonly handler: ChangeHandler<M>,
+    private readonly options: WorkerOptions<M>,
   ) {
     this.done = this.#run().catch((error: unknown) => {
       if (!(caller.isClosed && hasReason(error, "CLIENT_CLOSED"))) throw error;
@@ -56,7 +76,8 @@ export class RunningWorker<M> implements ChangeWorker {
 
   async #step(): Promise<void> {
     await this.lease.renewIfDue();
-    this.reads.read(this.lease.isValid() ? this.lease.positions : new Map());
+    const readable = this.#failed.readable(this.lease.positions);
+    this.reads.read(this.lease.isValid() ? readable : new Map(), this.#failed.pageSize);
     const next = await this.reads.next(TICK_MS);
     if (!next || this.#isStopping || !this.lease.isValid()) return;
     const handled = new AbortController();
@@ -67,9 +88,38 @@ export class RunningWorker<M> implements ChangeWorker {
   }
 
   async #handle(leaseId: bigint, page: ChangePage<M>): Promise<void> {
-    if (page.events.length > 0) await this.handler(page);
-    this.lease.advance(leaseId, page.position);
+    const { retry, patienceMs = PATIENCE_MS, onFailure = warn } = this.options;
+    let isAbandoned = false;
+    const call = (async () => {
+      if (page.events.length > 0) await this.handler(page);
+      // The events of a larger page that was given up are under way again, one by one.
+      if (!isAbandoned || page.events.length === 1) this.lease.advance(leaseId, page.position);
+    })();
+    try {
+      const late = () => new Error(`the handler has not returned within ${patienceMs} ms`);
+      await (retry ? within(call, patienceMs, NEVER, late) : call);
+      this.#failed.handled(leaseId);
+    } catch (error) {
+      isAbandoned = true;
+      this.lease.fail(leaseId, describeFailure(page, error));
+      onFailure(error, page);
+      if (!retry) throw error;
+      this.#failed.failed(leaseId, page.events.length, call);
+    }
   }
+}
+
+function warn<M>(error: unknown, { events }: ChangePage<M>): void {
+  const [first] = events;
+  const others = events.length > 1 ? ` or one of the next ${events.length - 1} events` : "";
+  console.warn(
+    "A consumer's handler has failed on %s %o %s%s: %s",
+    first?.kind,
+    first?.timeline,
+    first?.id,
+    others,
+    String(error),
+  );
 }
 
 function throwFirst(results: PromiseSettledResult<void>[]): void {

@@ -20,6 +20,8 @@ import { forward, within } from "./waits.js";
 
 /** A shorter wait for an answer says nothing of the connection. */
 const SILENCE_MS_MIN = 1000;
+/** Calls that fail together leave a connection once. */
+const RECONNECT_AGE_MS = 2000;
 
 /** One try of a call on one node. It fails with a TidelineError, or with the reason of its signal. */
 export class Attempt {
@@ -27,6 +29,7 @@ export class Attempt {
   /** Whether the request may have left this process. */
   isSent = false;
   #sentAt = Infinity;
+  #connection: Connection | undefined;
 
   /** @param endsAt on the clock of `performance.now` */
   constructor(
@@ -38,6 +41,11 @@ export class Attempt {
     private readonly endsAt: { connecting: number; call: number },
   ) {
     this.link = nodes.current();
+  }
+
+  /** Has the next attempt connect again. One address may be a balancer's, which then chooses anew. */
+  leaveNode(): void {
+    if (this.nodes.links.length === 1) this.#connection?.retire?.(0, RECONNECT_AGE_MS);
   }
 
   async send<I extends DescMessage, O extends DescMessage>(
@@ -114,6 +122,7 @@ export class Attempt {
   }
 
   async #connect(connection: Connection): Promise<CallContext["headers"]> {
+    this.#connection = connection;
     let token;
     if (this.token) {
       const late = () => new TidelineError("DEADLINE_EXCEEDED", "the token function is late", { retryable: true });

@@ -10,7 +10,7 @@ import { Attempt } from "./attempt.js";
 import { type CallKind, withOutcome } from "./failures.js";
 import type { TlsOptions } from "./link.js";
 import { Nodes } from "./nodes.js";
-import { Tokens, type TokenSource } from "./tokens.js";
+import { isOfTokenFunction, tokenFunctionFailed, type TokenSource, Tokens } from "./tokens.js";
 import { encodeTraceparent } from "./traces.js";
 import { forward, sleep, within } from "./waits.js";
 
@@ -39,6 +39,8 @@ export interface CallOptions {
 }
 
 const BACKOFF_MS = { first: 20, max: 1000 };
+/** A node that has no partition for longer may have lost its peers. */
+const ELECTION_MS = 1000;
 
 /** gRPC's header has eight digits. */
 const TIMEOUT_MS_MAX = 99_999_999;
@@ -114,6 +116,8 @@ export class Caller {
           if (!(error instanceof TidelineError)) throw error;
           isUnknown ||= signal.aborted ? attempt.isSent && kind !== "read" : error.outcomeUnknown;
           isPatient ||= error.reason === "DEADLINE_EXCEEDED";
+          const hasLasted = performance.now() >= deadline - timeoutMs + ELECTION_MS;
+          if (error.reason === "PARTITION_UNAVAILABLE" && hasLasted) attempt.leaveNode();
           await this.#recover(error, attempt, failures, deadline, signal);
         }
       }
@@ -139,6 +143,7 @@ export class Caller {
     const traceparent = this.#traceOf(options);
     const { signal, end } = this.#begin(options.signal);
     let failures: Failures = { count: 0, hasRenewed: false };
+    let wasOpen = false;
     try {
       for (;;) {
         const endsAt = performance.now() + this.#timeoutMs;
@@ -146,11 +151,19 @@ export class Caller {
         try {
           for await (const message of attempt.stream(method, request(), silenceMs)) {
             failures = { count: 0, hasRenewed: false };
+            wasOpen = true;
             yield message;
           }
         } catch (error) {
           if (!(error instanceof TidelineError)) throw error;
-          await this.#recover(error, attempt, failures, Infinity, signal);
+          if (error.reason === "PARTITION_UNAVAILABLE") attempt.leaveNode();
+          await this.#recover(error, attempt, failures, Infinity, signal).catch((last: unknown) => {
+            if (!wasOpen || !(last instanceof TidelineError) || !isOfTokenFunction(last)) throw last;
+            // The token that it gives next has not been tried yet.
+            failures.hasRenewed = false;
+            this.#onRetry?.(last);
+            return sleep(BACKOFF_MS.max, signal);
+          });
         }
       }
     } catch (error) {
@@ -202,7 +215,8 @@ export class Caller {
       if (!this.#tokens || !attempt.token || !attempt.isSent || failures.hasRenewed) throw error;
       failures.hasRenewed = true;
       const renewing = this.#tokens.renew(attempt.token);
-      if (!(await within(renewing, Math.min(leftMs, this.#timeoutMs), signal, () => error))) throw error;
+      const late = () => (deadline === Infinity ? tokenFunctionFailed("it has not answered in time") : error);
+      if (!(await within(renewing, Math.min(leftMs, this.#timeoutMs), signal, late))) throw error;
       return;
     }
     if (error.retryable || error.outcomeUnknown) this.#nodes.leave(attempt.link);

@@ -46,6 +46,9 @@ const REFUSALS = [Code.InvalidArgument, Code.NotFound, Code.AlreadyExists, Code.
 /** A bad request, a body that is too large, and headers that are. */
 const HTTP_REFUSAL = /^HTTP (400|413|431)$/;
 
+/** HTTP/2 tells that nobody has begun the request, as a proxy does at its limits. */
+const NOT_TAKEN = /^(Stream|http\/2 stream) closed with error code (NGHTTP2_)?REFUSED_STREAM/;
+
 /** This client sends no value without a kind. A node that misses one does not know JSON values. */
 const VALUE = /(fields\[".*"]|\.comparison\.value)$/s;
 
@@ -55,6 +58,8 @@ export function ofCall(error: ConnectError, kind: CallKind, address: string): Ti
   if (detail) return ofDetail(detail, error.code, error.rawMessage, kind);
   if (isRefusal(error))
     return new TidelineError("OTHER", `${address} refuses the request: ${error.message}`, { cause: error });
+  if (NOT_TAKEN.test(error.rawMessage))
+    return new TidelineError("UNAVAILABLE", `${address}: ${error.rawMessage}`, { retryable: true, cause: error });
   const reason = WITHOUT_DETAIL[error.code] ?? "UNAVAILABLE";
   const code = reason === "UNAVAILABLE" ? Code.Unavailable : error.code;
   const hint = /^HTTP \d+$/.test(error.rawMessage) ? "; is this the right port of a node?" : "";

@@ -29,8 +29,8 @@ export interface Connection {
   isReady(): boolean;
   /** Rejects if the node is known to be unreachable. No request has been sent then. */
   connect(): Promise<void>;
-  /** Has the next call look the name up and connect again, if the node has been silent for so long. */
-  retire?(silentMs: number): void;
+  /** Has the next call look the name up and connect again, if the node has been silent and connected for so long. */
+  retire?(silentMs: number, ageMs?: number): void;
 }
 
 /**

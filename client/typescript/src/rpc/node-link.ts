@@ -53,8 +53,8 @@ function openConnection(baseUrl: string, options: SecureClientSessionOptions) {
     async connect() {
       await sessionManager.open();
     },
-    retire(silentMs: number) {
-      sessionManager.retire(silentMs);
+    retire(silentMs: number, ageMs = 0) {
+      sessionManager.retire(silentMs, ageMs);
     },
     close() {
       sessionManager.close();

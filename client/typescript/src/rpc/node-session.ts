@@ -18,6 +18,7 @@ export class NoAnswer extends Error {}
 
 /** One HTTP/2 connection. It keeps the process alive only while it has a busy stream or awaits an answer. */
 export class Session {
+  readonly openedAt = performance.now();
   readonly #http2: ClientHttp2Session;
   readonly #host: string;
   readonly #onEnd: () => void;

@@ -39,8 +39,9 @@ export class Sessions {
     }
   }
 
-  retire(silentMs: number): void {
+  retire(silentMs: number, ageMs: number): void {
     if (!this.#newest?.wasConnected || this.#newest.silentMs < silentMs) return;
+    if (performance.now() - this.#newest.openedAt < ageMs) return;
     this.#newest.retire();
     this.#newest = undefined;
   }

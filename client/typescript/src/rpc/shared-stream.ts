@@ -26,6 +26,10 @@ export const PATIENCE_MS = 1000;
 
 /** A node keeps room for messages up to 32 KiB when large ones fill its memory. */
 const MESSAGE = { bytesMax: 28 << 10, callsMax: 256 };
+/** A proxy takes a stream for one request body, of which nginx allows 1 MiB by default. */
+const PROXIED_BYTES_MAX = 960 << 10;
+/** Upper bound of what a call takes beside its request: its id, method, trace and cancellation. */
+const CALL_BYTES = 192;
 
 /** Undefined if the request was not sent. */
 type Outcome = Reply["outcome"] | undefined;
@@ -41,7 +45,7 @@ interface Call extends Envelope {
  * the process alive.
  */
 export class SharedStream {
-  readonly retiresAt = performance.now() + LIFE_MS;
+  retiresAt = performance.now() + LIFE_MS;
   readonly #http2: ClientHttp2Stream;
   readonly #deframer = new Deframer();
   readonly #waiting = new Map<number, Call>();
@@ -51,6 +55,8 @@ export class SharedStream {
   #patience: NodeJS.Timeout | undefined;
   #methods = new Set<string>();
   #lastId = 0;
+  /** It holds until the answer's headers show that no proxy is in between. */
+  #bytesLeft = PROXIED_BYTES_MAX;
   #wasAccepted = false;
   #isRetired = false;
   #isWriteDue = false;
@@ -108,6 +114,10 @@ export class SharedStream {
       this.#waiting.set(id, call);
       this.#unsent.set(id, call);
       this.#writeSoon();
+      if ((this.#bytesLeft -= request.length + CALL_BYTES) <= 0) {
+        this.retiresAt = 0;
+        this.retire();
+      }
     });
   }
 
@@ -165,6 +175,7 @@ export class SharedStream {
     }
     const get = (name: string) => headers[name]?.toString() ?? null;
     this.#methods = new Set(get("tideline-multiplex-methods")?.split(","));
+    if (get("server") === null && get("date") === null) this.#bytesLeft = Infinity;
     this.context.learn({ get });
   }
 

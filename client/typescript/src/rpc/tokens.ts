@@ -30,9 +30,25 @@ export class Tokens {
     try {
       token = (typeof this.source === "string" ? this.source : await this.source()).trim();
     } catch (cause) {
-      throw new TidelineError("UNAUTHENTICATED", `the token function failed: ${String(cause)}`, { cause });
+      throw tokenFunctionFailed(cause);
     }
     if (FORM.test(token)) return token;
     throw new TidelineError("UNAUTHENTICATED", "the token is empty, or has characters that no token has");
   }
+}
+
+const FUNCTION_FAILED = "the token function failed";
+
+export function tokenFunctionFailed(cause: unknown): TidelineError {
+  return new TidelineError("UNAUTHENTICATED", `${FUNCTION_FAILED}: ${String(cause)}`, { cause });
+}
+
+/** A call ends with such an error, but what runs for long waits for the next token. */
+export function isOfTokenFunction(error: TidelineError): boolean {
+  return error.reason === "UNAUTHENTICATED" && error.message.includes(FUNCTION_FAILED);
+}
+
+/** Whether a worker, or a reader of changes, tries again. */
+export function mayPass(error: unknown): boolean {
+  return error instanceof TidelineError && (error.retryable || isOfTokenFunction(error));
 }

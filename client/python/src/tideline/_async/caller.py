@@ -28,6 +28,10 @@ R = TypeVar("R", bound=Message)
 
 Token: TypeAlias = str | Callable[[], Supplied[str]]
 
+# In seconds. A node that has no partition for longer may have lost its peers.
+_ELECTION = 1
+_OF_TOKEN_FUNCTION = "The client's token function has raised this."
+
 # By the type of the request, and whether the replies are a stream.
 METHODS = {
     (method.input_type.full_name, method.server_streaming): f"/{service.full_name}/{method.name}"
@@ -44,6 +48,12 @@ METHODS = {
     for service in module.DESCRIPTOR.services_by_name.values()
     for method in service.methods
 }
+
+
+def may_pass(error: Exception) -> bool:
+    """Whether what runs for long tries again. It also waits for a token function that fails."""
+    is_retryable = isinstance(error, TidelineError) and error.retryable
+    return is_retryable or _OF_TOKEN_FUNCTION in getattr(error, "__notes__", ())
 
 
 class Caller:
@@ -153,7 +163,12 @@ class Caller:
     async def token(self) -> str | None:
         if self._token is None or isinstance(self._token, str):
             return self._token
-        token: object = await resolve(self._token())
+        try:
+            token: object = await resolve(self._token())
+        except Exception as error:
+            if not may_pass(error):
+                error.add_note(_OF_TOKEN_FUNCTION)
+            raise
         if not isinstance(token, str):
             raise TypeError(f"the token function must return a str, not {type(token).__name__}")
         return token
@@ -169,7 +184,13 @@ class Caller:
         error = _errors.of_call(failure, attempts.kind)
         error.trace_id = _traces.trace_id(self._trace(attempts))
         self.nodes.failed(address, error)
-        if error.reason in ("WRONG_CLUSTER", "DEADLINE_EXCEEDED"):
+        # One address may be a balancer's, which then chooses anew. A tail has no timeout.
+        may_be_cut_off = (
+            error.reason == "PARTITION_UNAVAILABLE"
+            and len(self.nodes.addresses) == 1
+            and (attempts.age() >= _ELECTION or attempts.timeout == math.inf)
+        )
+        if may_be_cut_off or error.reason in ("WRONG_CLUSTER", "DEADLINE_EXCEEDED"):
             await self._transports().here().renew(address)
         if error.status == "UNAUTHENTICATED" and attempts.renewals < RENEWALS_MAX:
             attempts.renewals += 1

@@ -4,10 +4,11 @@ import logging
 from collections.abc import AsyncIterator
 
 from tideline import _replies
+from tideline._async.caller import may_pass
 from tideline._async.calls import StoreCalls
-from tideline._errors import TidelineError, invalid
+from tideline._errors import invalid
 from tideline._io_async import sleep
-from tideline._values import decode_id, decode_message, decode_time
+from tideline._values import decode_id, decode_message, decode_time, encode_id
 from tideline.changes import ChangeEvent, ChangeEventKind, ChangePage
 from tideline.v1 import changes_pb2 as wire
 
@@ -19,6 +20,8 @@ _WAIT_SECONDS_MAX = 30
 _FOLLOW_WAIT_SECONDS = 5
 # Between calls that have used up their own retries.
 _PAUSE_SECONDS = 1
+# The cluster keeps no more.
+_ERROR_LENGTH_MAX = 300
 
 _KINDS: dict[int, ChangeEventKind] = {
     wire.CHANGE_EVENT_KIND_APPENDED: "appended",
@@ -75,19 +78,29 @@ class ChangeReads(StoreCalls):
                 yield page
 
     async def _try_read(
-        self, position: bytes, wait: float, page_size: int = _PAGE_SIZE
+        self, position: bytes, wait: float, page_size: int | None
     ) -> ChangePage | None:
         """None if the client is closed, or after a pause if the read may be tried again."""
         try:
-            return await self.read(position, page_size=page_size, wait=wait)
-        except TidelineError as error:
+            return await self.read(position, page_size=page_size or _PAGE_SIZE, wait=wait)
+        except Exception as error:
             if self._caller.is_closed:
                 return None
-            if not error.retryable:
+            if not may_pass(error):
                 raise
             _LOG.warning("Reading the changes of %s failed, and is retried: %s", self._store, error)
         await sleep(_PAUSE_SECONDS)
         return None
+
+
+def describe_failure(page: ChangePage, error: str) -> wire.HandlerFailure:
+    """What the cluster is told of a page on which the handler has failed."""
+    first = page.events[0]
+    kinds = (wire.ChangeEventKind.Name(key) for key, name in _KINDS.items() if name == first.kind)
+    timeline = None if first.timeline is None else encode_id(first.timeline)
+    event = wire.ChangeEvent(kind=next(kinds, None), sequence_id=first.id, timeline=timeline)
+    text = error[:_ERROR_LENGTH_MAX].encode(errors="replace").decode()
+    return wire.HandlerFailure(error=text, event=event, events=len(page.events))
 
 
 def encode_start(snapshot: bool) -> wire.ChangeStart:

@@ -1,5 +1,6 @@
 """The change stream of one store, with its consumers."""
 
+import math
 from collections.abc import Callable
 from datetime import timedelta
 
@@ -7,7 +8,7 @@ from tideline._async.change_reads import ChangeReads, encode_start
 from tideline._async.change_worker import ChangeWorker
 from tideline._async.shares import Lease, ShareReads
 from tideline._attempts import new_key
-from tideline._errors import Kind
+from tideline._errors import Kind, invalid
 from tideline.changes import ChangePage, ConsumerStatus
 from tideline.v1 import changes_pb2 as wire
 
@@ -19,20 +20,33 @@ class ChangeStream(ChangeReads):
     """
 
     async def consume(
-        self, consumer: str, handler: Callable[[ChangePage], object], *, snapshot: bool = False
+        self,
+        consumer: str,
+        handler: Callable[[ChangePage], object],
+        *,
+        snapshot: bool = False,
+        retry: bool = False,
+        patience: float = 30,
     ) -> ChangeWorker:
         """Starts a worker. Those of one consumer share the store, and the cluster keeps positions.
 
         The consumer exists when this returns; a new one begins now, or with a `snapshot`. The
         handler gets the pages that have events, and may take long. Under asyncio it may be a
         coroutine function, and must not block.
+
+        A handler that raises ends the worker. With `retry`, only the share of that page waits: its
+        events are repeated one by one, and the one that fails is reported and tried again with
+        growing pauses. A call also fails after `patience` seconds, and goes on beside the next.
         """
+        if not 0 < patience < math.inf:
+            raise invalid("OUT_OF_RANGE", "patience", patience, "a positive number of seconds")
         identity = wire.LeaseSharesRequest(
             store=self._store, consumer=consumer, worker=new_key(), start=encode_start(snapshot)
         )
         lease = Lease(self._caller, identity)
         await lease.acquire()
-        return ChangeWorker(self._caller, lease, ShareReads(self._try_read), handler)
+        reads = ShareReads(self._try_read)
+        return ChangeWorker(self._caller, lease, reads, handler, patience if retry else None)
 
     async def consumers(self) -> list[ConsumerStatus]:
         request = wire.ListConsumersRequest(store=self._store)

@@ -6,6 +6,8 @@ from collections.abc import Callable
 from typing import Self
 
 from tideline._async.caller import Caller
+from tideline._async.change_reads import describe_failure
+from tideline._async.failed_shares import FailedShares
 from tideline._async.shares import Lease, ShareReads
 from tideline._errors import TidelineError
 from tideline._io_async import promise, resolve, spawn, wait_any
@@ -31,7 +33,10 @@ class ChangeWorker:
         lease: Lease,
         reads: ShareReads,
         handler: Callable[[ChangePage], object],
+        patience: float | None = None,
     ) -> None:
+        self._patience = patience  # None if a failure of the handler ends the worker.
+        self._failed = FailedShares()
         self._caller = caller
         self._lease = lease
         self._reads = reads
@@ -79,21 +84,54 @@ class ChangeWorker:
 
     async def _step(self) -> None:
         await self._lease.renew_if_due()
-        self._reads.read(self._lease.positions if self._lease.is_valid() else {})
+        self._failed.collect_late(self._lease.advance)
+        readable = self._failed.readable(self._lease.positions)
+        self._reads.read(readable if self._lease.is_valid() else {}, self._failed)
         found = await self._reads.next(_TICK_SECONDS)
         if found is not None and not self._is_stopping and self._lease.is_valid():
             lease_id, page = found
-            if page.events:
-                await self._handle(page)
-            self._lease.advance(lease_id, page.position)
+            if not page.events or await self._handle(lease_id, page):
+                self._lease.advance(lease_id, page.position)
+                self._failed.handled(lease_id)
 
-    async def _handle(self, page: ChangePage) -> None:
+    async def _handle(self, lease_id: int, page: ChangePage) -> bool:
+        """Whether the handler has succeeded."""
         handled = promise()
         keeping = spawn(lambda: self._lease.keep_until(handled))
         try:
-            if inspect.iscoroutine(await resolve(self._handler(page))):
-                raise TypeError("the handler's coroutine was not run; it needs tideline.aio.Client")
+            error = await self._try(lease_id, page)
         finally:
             handled.set_result(None)
             await wait_any([keeping], None)
+        if error is not None:
+            self._report(lease_id, page, error)
+            if self._patience is None:
+                raise error
         keeping.result()
+        return error is None
+
+    async def _try(self, lease_id: int, page: ChangePage) -> BaseException | None:
+        if self._patience is None:
+            try:
+                await self._call(page)
+            except Exception as raised:  # noqa: BLE001 (it is reported, and raised again)
+                return raised
+            return None
+        call = spawn(lambda: self._call(page))
+        late = TimeoutError(f"the handler has not returned within {self._patience} seconds")
+        error = call.exception() if await wait_any([call], self._patience) else late
+        if error is not None:
+            self._failed.failed(lease_id, len(page.events), call)
+        return error
+
+    async def _call(self, page: ChangePage) -> bytes:
+        if inspect.iscoroutine(await resolve(self._handler(page))):
+            raise TypeError("the handler's coroutine was not run; it needs tideline.aio.Client")
+        return page.position
+
+    def _report(self, lease_id: int, page: ChangePage, error: BaseException) -> None:
+        first, others = page.events[0], len(page.events) - 1
+        more = f" or one of the next {others} events" if others else ""
+        named = first.kind, first.timeline, first.id, more
+        _LOG.warning("A consumer's handler has failed on %s %r %d%s: %r", *named, error)
+        self._lease.fail(lease_id, describe_failure(page, repr(error)))

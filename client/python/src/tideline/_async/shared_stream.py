@@ -1,5 +1,6 @@
 """One Multiplex stream, and the calls that wait for their replies on it."""
 
+import math
 import threading
 import time
 from collections import deque
@@ -21,6 +22,10 @@ PATIENCE = 1.0
 # A node keeps room for messages up to 32 KiB when large ones fill its memory.
 _MESSAGE_BYTES_MAX = 28 << 10
 _MESSAGE_CALLS_MAX = 256
+# A proxy takes a stream for one request body, of which nginx allows 1 MiB by default.
+_PROXIED_BYTES_MAX = 960 << 10
+# Upper bound of what a call takes beside its request: its id, method, trace and cancellation.
+_CALL_BYTES = 192
 
 
 class _Call:
@@ -52,6 +57,8 @@ class SharedStream:
         self._takes_early_calls = takes_early_calls
         self._is_retired = False
         self._last_number = 0
+        # It holds until the headers of the answer show that no proxy is in between.
+        self._bytes_left: float = _PROXIED_BYTES_MAX
         self._waiting: dict[int, _Call] = {}
         self._unsent: deque[int] = deque()
         self._cancelled: list[int] = []
@@ -71,6 +78,9 @@ class SharedStream:
             number = self._last_number = self._last_number + 1
             self._waiting[number] = call
             self._unsent.append(number)
+            self._bytes_left -= len(request) + _CALL_BYTES
+            if self._bytes_left <= 0:
+                self._is_retired, self.retires_at = True, 0
             if not self._waking:
                 self._wake_writer()
         try:
@@ -103,6 +113,9 @@ class SharedStream:
                 if not self.methods:
                     accepted = await replies.headers()
                     nodes.answered(accepted)
+                    if "server" not in accepted and "date" not in accepted:
+                        with self._lock:
+                            self._bytes_left = math.inf
                     self.methods = _envelopes.carried_methods(accepted)
                 self._hand_out(MultiplexResponse.FromString(message))
         except grpc.RpcError as failure:

@@ -3,11 +3,11 @@
 import logging
 import math
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container, Mapping
 from functools import partial
 
-from tideline._async.caller import Caller
-from tideline._errors import Kind, TidelineError
+from tideline._async.caller import Caller, may_pass
+from tideline._errors import Kind
 from tideline._io_async import Pending, Task, sleep, spawn, wait_any
 from tideline.changes import ChangePage
 from tideline.v1 import changes_pb2 as wire
@@ -32,6 +32,7 @@ class Lease:
     def __init__(self, caller: Caller, identity: wire.LeaseSharesRequest) -> None:
         self.positions: dict[int, bytes] = {}
         """How far each share is handled, by lease id."""
+        self._failures: dict[int, wire.HandlerFailure] = {}
         self._caller = caller
         self._identity = identity
         self._valid_until = self._due_at = -math.inf
@@ -57,6 +58,11 @@ class Lease:
     def advance(self, lease_id: int, position: bytes) -> None:
         if lease_id in self.positions:
             self.positions[lease_id] = position
+        self._failures.pop(lease_id, None)
+
+    def fail(self, lease_id: int, failure: wire.HandlerFailure) -> None:
+        """The next renewals tell the cluster."""
+        self._failures[lease_id] = failure
 
     async def leave(self) -> None:
         """Commits, and gives all shares back."""
@@ -65,15 +71,19 @@ class Lease:
     async def _try_renew(self, *, busy: bool) -> None:
         try:
             await self._call(busy=busy)
-        except TidelineError as error:
+        except Exception as error:
             if self._caller.is_closed:
                 return
-            if not error.retryable:
+            if not may_pass(error):
                 raise
             _LOG.warning("Consumer %s retries to renew a lease: %s", self._identity.consumer, error)
 
     async def _call(self, *, busy: bool = False, leave: bool = False) -> None:
-        shares = [wire.Share(lease_id=key, position=at) for key, at in self.positions.items()]
+        self._failures = {key: it for key, it in self._failures.items() if key in self.positions}
+        shares = [
+            wire.Share(lease_id=key, position=at, failure=self._failures.get(key))
+            for key, at in self.positions.items()
+        ]
         request = wire.LeaseSharesRequest(shares=shares, busy=busy, leave=leave)
         request.MergeFrom(self._identity)
         began = time.monotonic()
@@ -89,13 +99,15 @@ class Lease:
 class ShareReads:
     """Reads shares side by side, one page ahead in each."""
 
-    def __init__(self, try_read: Callable[[bytes, float], Pending[ChangePage | None]]) -> None:
+    def __init__(
+        self, try_read: Callable[[bytes, float, int | None], Pending[ChangePage | None]]
+    ) -> None:
         self._try_read = try_read
         # By lease id, the earliest first.
         self._waiting: dict[int, bytes] = {}
         self._running: dict[int, Task[ChangePage | None]] = {}
 
-    def read(self, positions: Mapping[int, bytes]) -> None:
+    def read(self, positions: Mapping[int, bytes], one_by_one: Container[int] = ()) -> None:
         """Reads after these positions, and in no other shares."""
         for lease_id in self._running.keys() - positions.keys():
             self._running.pop(lease_id).cancel()
@@ -107,7 +119,8 @@ class ShareReads:
         wait = _WAIT_IN_TURNS if len(positions) > _READS_MAX else _WAIT
         for lease_id in list(self._waiting)[: _READS_MAX - len(self._running)]:
             position = self._waiting.pop(lease_id)
-            self._running[lease_id] = spawn(partial(self._try_read, position, wait))
+            size = 1 if lease_id in one_by_one else None
+            self._running[lease_id] = spawn(partial(self._try_read, position, wait, size))
 
     async def next(self, seconds: float) -> tuple[int, ChangePage] | None:
         """A lease id and its next page, if there is one in time. Raises a read's refusal."""

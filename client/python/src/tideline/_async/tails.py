@@ -11,7 +11,7 @@ import grpc
 from google.protobuf.message import Message
 
 from tideline import _errors, _replies
-from tideline._async.caller import Caller
+from tideline._async.caller import Caller, may_pass
 from tideline._async.connections import AnyReplies
 from tideline._attempts import Attempts
 from tideline._errors import Kind
@@ -29,6 +29,7 @@ _LOG = logging.getLogger("tideline")
 
 # After so many failures in a row, which take about a second, a tail logs that it is waiting.
 _FAILURES_TO_LOG = 7
+_TOKEN_PAUSE_SECONDS = 1
 
 
 class _Stream(ABC, Generic[Event]):
@@ -38,7 +39,7 @@ class _Stream(ABC, Generic[Event]):
         self._caller = caller
         self._events: deque[Event] = deque()
         self._replies: AnyReplies | None = None
-        self._is_closed = False
+        self._is_closed = self._was_open = False
         self._address = ""
         self._token: str | None = None
 
@@ -73,11 +74,21 @@ class _Stream(ABC, Generic[Event]):
             if self._events:
                 return self._events.popleft()
             try:
-                await self._fetch(attempts)
-            except grpc.RpcError as failure:
-                if self._is_open():
-                    await self._recover(failure, attempts)
+                await self._fetch_or_recover(attempts)
+            except Exception as error:
+                if not (self._was_open and may_pass(error)):
+                    raise
+                _LOG.warning("A tail is waiting for a token: %r", error)
+                attempts.renewals = 0
+                await sleep(_TOKEN_PAUSE_SECONDS)
         return None
+
+    async def _fetch_or_recover(self, attempts: Attempts) -> None:
+        try:
+            await self._fetch(attempts)
+        except grpc.RpcError as failure:
+            if self._is_open():
+                await self._recover(failure, attempts)
 
     def _is_open(self) -> bool:
         return not self._is_closed and not self._caller.is_closed
@@ -101,7 +112,7 @@ class _Stream(ABC, Generic[Event]):
             if is_new:
                 caller.nodes.answered(await replies.headers())
             self._events.extend(list(self._decode(reply)))
-            is_queued = True
+            is_queued = self._was_open = True
         finally:
             if not is_queued:
                 self._hang_up()

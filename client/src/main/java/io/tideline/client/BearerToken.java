@@ -30,6 +30,8 @@ final class BearerToken {
   static final String NEEDS_TLS =
       "a token needs tls(...): in plain text whoever listens could take it";
 
+  private static final String NO_TOKEN = "the supplier gave no token: ";
+
   private static final Logger LOG = LoggerFactory.getLogger(BearerToken.class);
 
   private static final Metadata.Key<String> AUTHORIZATION =
@@ -69,6 +71,14 @@ final class BearerToken {
           "the token is empty, or has spaces or other characters that no token has; copy it again");
     }
     return "Bearer " + stripped;
+  }
+
+  /**
+   * Whether a call has failed because the supplier has. What runs for long waits for the next
+   * token.
+   */
+  static boolean hasFailed(Failure failure) {
+    return failure.code() == ErrorCode.UNAUTHENTICATED && failure.message().startsWith(NO_TOKEN);
   }
 
   private Known present() {
@@ -161,10 +171,7 @@ final class BearerToken {
       try {
         present = present();
       } catch (RuntimeException e) {
-        applier.fail(
-            Status.UNAUTHENTICATED
-                .withDescription("the supplier gave no token: " + e)
-                .withCause(e));
+        applier.fail(Status.UNAUTHENTICATED.withDescription(NO_TOKEN + e).withCause(e));
         return;
       }
       value = present;
@@ -195,7 +202,7 @@ final class BearerToken {
         return shown != null && !present().header().equals(shown.header());
       } catch (RuntimeException e) {
         LOG.warn("the supplier gave no token for a tail whose token has ended", e);
-        return false;
+        return true; // The tail opens again, and so asks again.
       }
     }
   }

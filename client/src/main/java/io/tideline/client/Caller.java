@@ -72,6 +72,9 @@ final class Caller {
     /** Calls go to other nodes for a while, where there are any. */
     void avoid(Peers.Peer node);
 
+    /** Has later calls connect again. One address may be a balancer's, which then chooses anew. */
+    void reconnect();
+
     /** A place for a tail's stream, on any of the nodes. */
     TailConnections.Place forTail();
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The changes of a whole store: at least once, in order within each timeline, and never with a
@@ -66,12 +67,16 @@ public final class ChangeClient {
   private ChangePage after(ChangePage previous) {
     Optional<ChangePage> page;
     do {
-      page = Caller.await(reads.tryRead(previous.position(), FOLLOW_WAIT), false);
+      page =
+          Caller.await(reads.tryRead(previous.position(), ChangeReads.LIMIT, FOLLOW_WAIT), false);
     } while (page.isEmpty());
     return page.get();
   }
 
-  /** Starts a worker of a named consumer, which begins now if it is new. */
+  /**
+   * Starts a worker of a named consumer, which begins now if it is new. It ends if the handler
+   * throws; prefer {@link WorkerOptions}.
+   */
   public ChangeWorker consume(String consumer, ChangeWorker.Handler handler) {
     return consume(consumer, ChangePosition.NOW, handler);
   }
@@ -88,9 +93,23 @@ public final class ChangeClient {
     if (!start.bytes.isEmpty()) {
       throw new IllegalArgumentException("a consumer starts at NOW or SNAPSHOT, not at " + start);
     }
+    return consume(consumer, start, null, handler);
+  }
+
+  /** Starts a worker that outlives a handler which throws or hangs. */
+  public ChangeWorker consume(
+      String consumer, WorkerOptions options, ChangeWorker.Handler handler) {
+    return consume(consumer, options.start, options.patience, handler);
+  }
+
+  private ChangeWorker consume(
+      String consumer,
+      ChangePosition start,
+      @Nullable Duration patience,
+      ChangeWorker.Handler handler) {
     ShareLease lease = new ShareLease(calls, consumer, core.requestIds().next(), start);
     lease.acquire();
-    return new ChangeWorker(core, lease, new ShareReads(reads), handler).begin();
+    return new ChangeWorker(core, lease, new ShareReads(reads), handler, patience).begin();
   }
 
   /** The store's consumers, by name. */
@@ -103,6 +122,11 @@ public final class ChangeClient {
         .stream()
         .map(ConsumerStatus::new)
         .toList();
+  }
+
+  /** What an operator does to a consumer. Makes no call. */
+  public ConsumerAdmin consumer(String name) {
+    return new ConsumerAdmin(calls, name);
   }
 
   /**

@@ -48,6 +48,7 @@ public final class ChangeEvent {
   private final Optional<Message> meta;
   private final String reader;
   private final ErasedTimelines erased;
+  private final int wireKind;
 
   ChangeEvent(io.tideline.proto.v1.ChangeEvent wire) {
     this.kind =
@@ -75,6 +76,7 @@ public final class ChangeEvent {
     this.meta =
         wire.hasMeta() ? Optional.of(WireValues.fromWire(wire.getMeta())) : Optional.empty();
     this.reader = wire.getReader();
+    this.wireKind = wire.getKindValue();
     this.erased = wire.getErased();
   }
 
@@ -145,6 +147,16 @@ public final class ChangeEvent {
       }
     }
     return false;
+  }
+
+  /** What tells it from others, without its content. */
+  io.tideline.proto.v1.ChangeEvent named() {
+    var named =
+        io.tideline.proto.v1.ChangeEvent.newBuilder()
+            .setKindValue(wireKind)
+            .setSequenceId(sequenceId);
+    timeline.ifPresent(identifier -> named.setTimeline(WireValues.toWire(identifier)));
+    return named.build();
   }
 
   private boolean isInRange(Identifier identifier) {

@@ -43,15 +43,17 @@ record ChangeReads(Caller caller, CallSettings settings, String store) {
   }
 
   /** Empty, after a pause, if the read failed and may be tried again. */
-  CompletableFuture<Optional<ChangePage>> tryRead(ChangePosition position, Duration wait) {
-    CompletableFuture<ChangePage> read = read(position, LIMIT, wait);
+  CompletableFuture<Optional<ChangePage>> tryRead(
+      ChangePosition position, int limit, Duration wait) {
+    CompletableFuture<ChangePage> read = read(position, limit, wait);
     return Futures.then(
         Futures.handle(read, page -> false, this::mayRetry),
         retry -> retry ? pause() : Futures.map(read, Optional::of));
   }
 
   private boolean mayRetry(Throwable failure) {
-    if (failure instanceof TidelineException e && e.isRetryable()) {
+    if (failure instanceof TidelineException e
+        && (e.isRetryable() || BearerToken.hasFailed(e.failure()))) {
       LOG.warn("reading the changes of {} failed, and is retried: {}", store, e.getMessage());
       return true;
     }

@@ -1,9 +1,15 @@
 package io.tideline.client;
 
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,8 +33,8 @@ public final class ChangeWorker implements AutoCloseable {
   @FunctionalInterface
   public interface Handler {
     /**
-     * Handles a page that has events. It may take long. If it throws, the worker ends without
-     * committing the page.
+     * Handles a page that has events. With {@link WorkerOptions}, a page that fails is tried again.
+     * Without them it may take long, and if it throws, the worker ends without committing the page.
      */
     void handle(ChangePage page) throws Exception;
   }
@@ -37,6 +43,14 @@ public final class ChangeWorker implements AutoCloseable {
   private final ShareLease lease;
   private final ShareReads reads;
   private final Handler handler;
+  private final @Nullable Duration patience;
+  private final FailedShares failed;
+
+  /** For calls of the handler that the worker may stop waiting for. */
+  private final ExecutorService calls =
+      Executors.newCachedThreadPool(ClientThreads.factory("tideline-handler"));
+
+  private final Set<Thread> handling = ConcurrentHashMap.newKeySet();
   private final ClientCore.Follower follower = this::close;
   private final Thread thread = ClientThreads.factory("tideline-consumer").newThread(this::run);
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -45,7 +59,17 @@ public final class ChangeWorker implements AutoCloseable {
   private volatile boolean isStopping;
   private volatile boolean isCaughtUp;
 
-  ChangeWorker(ClientCore core, ShareLease lease, ShareReads reads, Handler handler) {
+  /**
+   * @param patience null if a failure of the handler ends the worker
+   */
+  ChangeWorker(
+      ClientCore core,
+      ShareLease lease,
+      ShareReads reads,
+      Handler handler,
+      @Nullable Duration patience) {
+    this.patience = patience;
+    this.failed = new FailedShares(core.caller().clock());
     this.core = core;
     this.lease = lease;
     this.reads = reads;
@@ -79,7 +103,7 @@ public final class ChangeWorker implements AutoCloseable {
   @Override
   public void close() {
     isStopping = true;
-    if (!Thread.currentThread().equals(thread)) {
+    if (!handling.contains(Thread.currentThread()) && !Thread.currentThread().equals(thread)) {
       try {
         thread.join();
       } catch (InterruptedException e) {
@@ -97,6 +121,7 @@ public final class ChangeWorker implements AutoCloseable {
       fail(e);
     }
     reads.cancel();
+    calls.shutdown();
     try {
       lease.leave();
     } catch (RuntimeException e) {
@@ -114,18 +139,59 @@ public final class ChangeWorker implements AutoCloseable {
 
   private void step() throws Exception {
     lease.renewIfDue();
+    failed.collectLate(lease::endPage);
     if (lease.isValid()) {
-      reads.read(lease.positions());
+      reads.read(failed.readable(lease.positions()), failed::limit);
     }
     ShareReads.SharePage next = reads.next(TICK).orElse(null);
-    if (next != null && !isStopping && lease.beginPage(next.leaseId())) {
-      if (!next.page().events().isEmpty()) {
-        handler.handle(next.page());
-      }
+    if (next != null
+        && !isStopping
+        && lease.beginPage(next.leaseId())
+        && (next.page().events().isEmpty() || handle(next.leaseId(), next.page()))) {
       lease.endPage(next.leaseId(), next.page().position());
       reads.handled(next);
+      failed.handled(next.leaseId());
     }
-    isCaughtUp = reads.isCaughtUp();
+    isCaughtUp = reads.isCaughtUp() && failed.isEmpty();
+  }
+
+  /** Whether the handler has succeeded. */
+  private boolean handle(long leaseId, ChangePage page) throws Exception {
+    if (patience == null) {
+      try {
+        handler.handle(page);
+        return true;
+      } catch (Exception | Error e) {
+        lease.failPage(leaseId, page, e.toString());
+        throw e;
+      }
+    }
+    CompletableFuture<ChangePosition> call = new CompletableFuture<>();
+    calls.execute(() -> call(page, call));
+    try {
+      call.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+      return true;
+    } catch (ExecutionException e) {
+      lease.failPage(leaseId, page, String.valueOf(e.getCause()));
+    } catch (TimeoutException e) {
+      lease.failPage(
+          leaseId, page, "the handler has not returned within " + patience.toMillis() + " ms");
+    }
+    failed.failed(leaseId, page.events().size(), call);
+    return false;
+  }
+
+  private void call(ChangePage page, CompletableFuture<ChangePosition> outcome) {
+    handling.add(Thread.currentThread());
+    try {
+      handler.handle(page);
+      outcome.complete(page.position());
+    } catch (Exception | Error e) {
+      LOG.debug("a handler has thrown", e);
+      outcome.completeExceptionally(e);
+    } finally {
+      handling.remove(Thread.currentThread());
+    }
   }
 
   private void keepAlive() {

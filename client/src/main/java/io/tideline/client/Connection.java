@@ -12,6 +12,7 @@ import io.tideline.proto.net.NodeResolver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -67,6 +68,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
   private final List<ClientInterceptor> interceptors;
   private final NetworkThreads network = NetworkThreads.acquire();
   private final Peers peers;
+  private final Reconnects reconnects;
   private final List<ServerAddress> addresses;
   private final ManagedChannel channel;
   private final UnaryAttempt.Way toAny;
@@ -111,6 +113,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
     this.executor = executor;
     this.interceptors = List.copyOf(interceptors);
     this.peers = new Peers(clock);
+    this.reconnects = new Reconnects(clock);
     this.userAgent = userAgent(userAgent);
     this.addresses = List.copyOf(addresses);
     this.channel = open(addresses, peer -> {});
@@ -125,6 +128,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
 
   private TailConnections tailsTo(List<ServerAddress> nodes) {
     return new TailConnections(
+        new Reconnects(clock),
         () -> watched(builder(nodes, peer -> {}).initialFlowControlWindow(TAIL_BYTES)));
   }
 
@@ -224,6 +228,14 @@ final class Connection implements Caller.Channels, AutoCloseable {
   @Override
   public void avoid(Peers.Peer node) {
     peers.avoid(node);
+  }
+
+  @Override
+  public void reconnect() {
+    if (!toSeveral() && reconnects.isDue()) {
+      channel.enterIdle();
+      Objects.requireNonNull(toAny.streams()).retireAll();
+    }
   }
 
   /** Never waits for a node: one that is away is reached through {@link #any} or not at all. */

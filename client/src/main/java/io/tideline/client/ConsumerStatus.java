@@ -1,6 +1,8 @@
 package io.tideline.client;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 
 /** How far a named consumer of a change stream has come. */
 public final class ConsumerStatus {
@@ -12,6 +14,17 @@ public final class ConsumerStatus {
   private final long slowestPartitionId;
   private final boolean isExpired;
   private final boolean isInSnapshot;
+  private final String owner;
+  private final Duration busy;
+  private final List<FailedPage> failures;
+
+  /**
+   * A page on which a handler keeps failing. Without the right to read, error and event are empty.
+   *
+   * @param firstEvent without content
+   * @param events in the page; 1 once the worker has found the one at fault
+   */
+  public record FailedPage(String error, ChangeEvent firstEvent, int events, Instant since) {}
 
   ConsumerStatus(io.tideline.proto.v1.ConsumerStatus wire) {
     this.name = wire.getName();
@@ -21,6 +34,33 @@ public final class ConsumerStatus {
     this.slowestPartitionId = wire.getSlowestPartitionId();
     this.isExpired = wire.getExpired();
     this.isInSnapshot = wire.getInSnapshot();
+    this.owner = wire.getOwner();
+    this.busy = Duration.ofMillis(wire.getBusyMs());
+    this.failures =
+        wire.getFailuresList().stream()
+            .map(
+                one ->
+                    new FailedPage(
+                        one.getError(),
+                        new ChangeEvent(one.getEvent()),
+                        one.getEvents(),
+                        Instant.ofEpochMilli(one.getSinceMs())))
+            .toList();
+  }
+
+  /** The only account whose workers it takes; empty for any. */
+  public String owner() {
+    return owner;
+  }
+
+  /** For how long a worker has been in one page, at most; zero below some seconds. */
+  public Duration busy() {
+    return busy;
+  }
+
+  /** One for each share that waits for a failing handler, at most ten. */
+  public List<FailedPage> failures() {
+    return failures;
   }
 
   public String name() {

@@ -130,6 +130,11 @@ public final class ConversationHistory {
     LoadRequests.ofReactions(calls.store(), added, true).forEach(this::sendTimers);
   }
 
+  /** The steps that restore a conversation in place. */
+  public InPlaceRestore inPlace(Identifier conversation) {
+    return new InPlaceRestore(calls, conversation);
+  }
+
   private <T> PageIterator.ListingPage<T> page(
       List<Value> prefix,
       boolean withTimers,

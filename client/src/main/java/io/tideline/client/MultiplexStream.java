@@ -59,6 +59,18 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
    */
   private static final int MESSAGE_BYTES_MAX = 30 << 10;
 
+  /** A proxy takes a stream for one request body, of which nginx allows 1 MiB by default. */
+  private static final long PROXIED_BYTES_MAX = 960 << 10;
+
+  /** Upper bound of what a call takes in a message beside its size, with its cancellation. */
+  private static final int CALL_BYTES = 64;
+
+  /** Proxies add one of these, and nodes send neither. */
+  private static final List<Metadata.Key<String>> OF_PROXIES =
+      List.of(
+          Metadata.Key.of("server", Metadata.ASCII_STRING_MARSHALLER),
+          Metadata.Key.of("date", Metadata.ASCII_STRING_MARSHALLER));
+
   /** A stream with no more calls than this is quiet. */
   private static final int QUIET_CALLS = 2;
 
@@ -110,6 +122,7 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   private final Queue<StreamedAttempt<?>> unsent = new ArrayDeque<>();
   private final Queue<Long> cancelledIds = new ArrayDeque<>();
   private long lastId;
+  private long bytesLeft = Long.MAX_VALUE;
   private boolean isWriteDue;
   private boolean hasReplied;
   private long retireNanoTime;
@@ -166,10 +179,13 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   boolean offer(StreamedAttempt<?> attempt) {
     boolean writesNow;
     boolean writesLater;
+    boolean isFull;
     synchronized (this) {
-      if (state != State.OPEN) {
+      if (state != State.OPEN || bytesLeft <= 0) {
         return false;
       }
+      bytesLeft -= attempt.size() + CALL_BYTES;
+      isFull = bytesLeft <= 0;
       if (attempt.deadlineNanoTime() - lookNanoTime < -LOOK_NANOS_MIN) {
         lookAt(attempt.deadlineNanoTime());
       }
@@ -184,6 +200,9 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
       write();
     } else if (writesLater) {
       writeLater();
+    }
+    if (isFull) {
+      retire(0);
     }
     return true;
   }
@@ -246,13 +265,11 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
 
   private synchronized List<StreamedAttempt<?>> takeUnsent() {
     List<StreamedAttempt<?>> calls = new ArrayList<>(Math.min(unsent.size(), MESSAGE_CALLS));
-    int bytesLeft = MESSAGE_BYTES_MAX;
-    while (!unsent.isEmpty()
-        && calls.size() < MESSAGE_CALLS
-        && unsent.element().size() <= bytesLeft) {
+    int room = MESSAGE_BYTES_MAX;
+    while (!unsent.isEmpty() && calls.size() < MESSAGE_CALLS && unsent.element().size() <= room) {
       StreamedAttempt<?> attempt = unsent.remove();
       if (waiting.containsKey(attempt.id)) {
-        bytesLeft -= attempt.size();
+        room -= attempt.size();
         attempt.isSent = true;
         calls.add(attempt);
       }
@@ -375,6 +392,9 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
     if (state == State.OPENING) {
       node = peers.at(call.getAttributes());
       methods = WireMultiplex.methodsIn(accepted);
+      if (OF_PROXIES.stream().anyMatch(accepted::containsKey)) {
+        bytesLeft = PROXIED_BYTES_MAX;
+      }
       retireNanoTime = clock.nanoTime() + LIFE_NANOS;
       lookAt(retireNanoTime);
       state = State.OPEN;

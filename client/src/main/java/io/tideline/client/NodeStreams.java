@@ -77,6 +77,10 @@ final class NodeStreams {
     synchronized (this) {
       isClosed = true;
     }
+    retireAll();
+  }
+
+  void retireAll() {
     streams.values().forEach(stream -> stream.retire(0));
   }
 }

@@ -89,4 +89,9 @@ public final class RestoreSpec {
   public RestoreSpec withoutAccounts() {
     return new RestoreSpec(request.toBuilder().setWithoutAccounts(true));
   }
+
+  /** Also restores the inboxes and memberships of {@link #withStore}, to the same time. */
+  public RestoreSpec withDeliveryStores() {
+    return new RestoreSpec(request.toBuilder().setWithDeliveryStores(true));
+  }
 }

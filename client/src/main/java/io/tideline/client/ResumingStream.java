@@ -49,6 +49,7 @@ final class ResumingStream<Q, R, E> implements ClientCore.Follower {
 
   private @Nullable TidelineException failure;
   private int failedAttempts;
+  private boolean wasOpen;
   private boolean closed;
 
   /**
@@ -139,6 +140,11 @@ final class ResumingStream<Q, R, E> implements ClientCore.Follower {
 
           @Override
           public void onClose(Status status, Metadata trailers) {
+            if (status.getCode() == Status.Code.UNAVAILABLE
+                && ErrorDecoder.ofCall(status, trailers, store).code()
+                    == ErrorCode.PARTITION_UNAVAILABLE) {
+              place.reconnect();
+            }
             place.leave();
             ended(UnaryAttempt.asConnectionLost(status), trailers);
           }
@@ -176,6 +182,7 @@ final class ResumingStream<Q, R, E> implements ClientCore.Follower {
     }
     cancelTimer();
     failedAttempts = 0;
+    wasOpen = true;
     try {
       fetched = read.apply(message).orElse(null);
       fetch();
@@ -196,7 +203,7 @@ final class ResumingStream<Q, R, E> implements ClientCore.Follower {
     if (!status.isOk()) {
       Failure why =
           RetryRules.judge(ErrorDecoder.ofCall(status, trailers, store), WriteKind.READ, true);
-      if (!why.isRetryable()) {
+      if (!why.isRetryable() && !(wasOpen && BearerToken.hasFailed(why))) {
         failure = why.toException();
         notifyAll();
         return;

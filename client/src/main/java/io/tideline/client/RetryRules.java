@@ -37,6 +37,14 @@ final class RetryRules {
     };
   }
 
+  /** Whether HTTP/2 has told that nobody has begun the request, as a proxy does at its limits. */
+  static boolean isNotTaken(Status status) {
+    String text = String.valueOf(status.getDescription());
+    return status.getCode() == Status.Code.UNAVAILABLE
+        && (text.startsWith("RST_STREAM closed stream. HTTP/2 error code: REFUSED_STREAM")
+            || text.startsWith("Abrupt GOAWAY closed unsent stream"));
+  }
+
   private static ErrorCode.Effect effect(Failure failure) {
     ErrorCode.Effect effect = failure.code().effect();
     return effect == ErrorCode.Effect.BY_STATUS ? effect(failure.status()) : effect;

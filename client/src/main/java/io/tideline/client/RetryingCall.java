@@ -242,7 +242,14 @@ final class RetryingCall<Q, R, T> implements Attempt.Outcome<R>, Caller.Call {
   @Override
   public void failed(
       Attempt ended, Status status, Metadata trailers, boolean sent, Peers.@Nullable Peer node) {
-    Failure failure = RetryRules.judge(decode(status, trailers, sent), kind, sent);
+    Failure failure =
+        RetryRules.judge(
+            decode(status, trailers, sent), kind, sent && !RetryRules.isNotTaken(status));
+    if ((failure.code() == ErrorCode.PARTITION_UNAVAILABLE
+            || status.getCode() == Status.Code.DEADLINE_EXCEEDED)
+        && settings.deadlineNanos() - remainingNanos() >= Reconnects.PAUSE_NANOS / 2) {
+      caller.channels().reconnect();
+    }
     if (failure.code() == ErrorCode.WRONG_CLUSTER && node != null) {
       caller.channels().avoid(node);
     }

@@ -1,11 +1,14 @@
 package io.tideline.client;
 
 import io.tideline.proto.v1.ConsumerServiceGrpc;
+import io.tideline.proto.v1.HandlerFailure;
 import io.tideline.proto.v1.LeaseSharesRequest;
 import io.tideline.proto.v1.LeaseSharesResponse;
 import io.tideline.proto.v1.Share;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,12 +28,17 @@ final class ShareLease {
   /** A lease lasts ten seconds, but the cluster does not extend one that has more than six left. */
   private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(6);
 
+  /** The cluster keeps no more. */
+  private static final int ERROR_CHARS_MAX = 300;
+
   private final StoreCalls calls;
   private final ClientClock clock;
   private final LeaseSharesRequest identity;
 
   /** By lease id. */
   private final Map<Long, ChangePosition> positions = new LinkedHashMap<>();
+
+  private final Map<Long, HandlerFailure> failures = new HashMap<>();
 
   /** When the last successful call began. */
   private long grantedNanoTime;
@@ -92,6 +100,27 @@ final class ShareLease {
   synchronized void endPage(long leaseId, ChangePosition handled) {
     isHandling = false;
     positions.replace(leaseId, handled);
+    failures.remove(leaseId);
+  }
+
+  /** Logs which page has failed, and tells the cluster with the next renewals. */
+  synchronized void failPage(long leaseId, ChangePage page, String error) {
+    isHandling = false;
+    ChangeEvent first = page.events().get(0);
+    int count = page.events().size();
+    LOG.warn(
+        "the handler of consumer {} has failed on {}{}: {}",
+        identity.getConsumer(),
+        first,
+        count == 1 ? "" : " or one of the next " + (count - 1) + " events",
+        error);
+    failures.put(
+        leaseId,
+        HandlerFailure.newBuilder()
+            .setError(error.substring(0, Math.min(error.length(), ERROR_CHARS_MAX)))
+            .setEvent(first.named())
+            .setEvents(count)
+            .build());
   }
 
   /** Commits, and gives all shares back. */
@@ -104,7 +133,7 @@ final class ShareLease {
     try {
       call(false);
     } catch (TidelineException e) {
-      if (!e.isRetryable()) {
+      if (!e.isRetryable() && !BearerToken.hasFailed(e.failure())) {
         throw e;
       }
       LOG.warn(
@@ -118,7 +147,11 @@ final class ShareLease {
     LeaseSharesRequest.Builder request =
         identity.toBuilder().setLeave(leave).setBusy(isHandling).setRenewal(isAcquired);
     positions.forEach(
-        (id, position) -> request.addSharesBuilder().setLeaseId(id).setPosition(position.bytes));
+        (id, position) -> {
+          Share.Builder share =
+              request.addSharesBuilder().setLeaseId(id).setPosition(position.bytes);
+          Optional.ofNullable(failures.get(id)).ifPresent(share::setFailure);
+        });
     long began = clock.nanoTime();
     LeaseSharesResponse response;
     try {
@@ -135,5 +168,6 @@ final class ShareLease {
           share.getLeaseId(),
           handled.getOrDefault(share.getLeaseId(), ChangePosition.of(share.getPosition())));
     }
+    failures.keySet().retainAll(positions.keySet());
   }
 }

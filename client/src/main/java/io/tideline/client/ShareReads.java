@@ -13,6 +13,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongToIntFunction;
 
 /** Reads a worker's shares side by side, one page ahead in each. For one thread. */
 final class ShareReads {
@@ -42,8 +43,12 @@ final class ShareReads {
     this.reads = reads;
   }
 
-  /** Reads these shares, by lease id, and no others. */
-  void read(Map<Long, ChangePosition> shares) {
+  /**
+   * Reads these shares, by lease id, and no others.
+   *
+   * @param limits the events in a share's page
+   */
+  void read(Map<Long, ChangePosition> shares, LongToIntFunction limits) {
     running.forEach(
         (id, read) -> {
           if (!shares.containsKey(id)) {
@@ -60,7 +65,9 @@ final class ShareReads {
       ids.remove();
       CompletableFuture<Optional<ChangePage>> read =
           reads.tryRead(
-              Objects.requireNonNull(shares.get(id)), caughtUp.contains(id) ? wait : WAIT_IN_TURNS);
+              Objects.requireNonNull(shares.get(id)),
+              limits.applyAsInt(id),
+              caughtUp.contains(id) ? wait : WAIT_IN_TURNS);
       running.put(id, read);
       CompletableFuture<?> unused = read.whenComplete((page, failure) -> answered.add(id));
     }
@@ -90,6 +97,6 @@ final class ShareReads {
   }
 
   void cancel() {
-    read(Map.of());
+    read(Map.of(), id -> ChangeReads.LIMIT);
   }
 }

@@ -162,7 +162,24 @@ public final class StoreClient {
     return list(true);
   }
 
+  /**
+   * The live stores whose inboxes or memberships are in this one, as far as the caller sees them.
+   */
+  public List<String> deliveringTo(String store) {
+    return wireStores(false).stream()
+        .filter(
+            one ->
+                one.getOptions().getDelivery().getInboxStore().equals(store)
+                    || one.getOptions().getDelivery().getMembershipStore().equals(store))
+        .map(Store::getName)
+        .toList();
+  }
+
   private List<StoreInfo> list(boolean includeDropped) {
+    return wireStores(includeDropped).stream().map(WireStores::fromWire).toList();
+  }
+
+  private List<Store> wireStores(boolean includeDropped) {
     return Caller.await(
             caller.call(
                 StoreServiceGrpc.getListStoresMethod(),
@@ -171,10 +188,7 @@ public final class StoreClient {
                 "",
                 settings),
             false)
-        .getStoresList()
-        .stream()
-        .map(WireStores::fromWire)
-        .toList();
+        .getStoresList();
   }
 
   /**

@@ -58,6 +58,11 @@ public final class StoreDefinition {
     return wire.getOptions().getDeliveryId() != 0;
   }
 
+  /** What tells this conversation store from others of its name; 0 if it has never delivered. */
+  public long deliveryId() {
+    return wire.getOptions().getDeliveryId();
+  }
+
   @Override
   public String toString() {
     return "StoreDefinition[%s, changeRetention=%s, coldAfter=%s, hasTimeIds=%s, delivery=%s]"

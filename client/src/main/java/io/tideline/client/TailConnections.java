@@ -18,6 +18,7 @@ final class TailConnections {
   /** Half of what a server allows unless told otherwise. */
   static final int TAILS_MAX = 500;
 
+  private final Reconnects reconnects;
   private final Supplier<ManagedChannel> opener;
 
   /** Guarded by this. Those without a tail are closed, except the last one. */
@@ -35,7 +36,8 @@ final class TailConnections {
   /**
    * @param opener makes one more
    */
-  TailConnections(Supplier<ManagedChannel> opener) {
+  TailConnections(Reconnects reconnects, Supplier<ManagedChannel> opener) {
+    this.reconnects = reconnects;
     this.opener = opener;
   }
 
@@ -50,6 +52,13 @@ final class TailConnections {
 
     Channel channel() {
       return shared.channel;
+    }
+
+    /** Has later tails connect again, as {@link Caller.Channels#reconnect}. */
+    void reconnect() {
+      if (reconnects.isDue()) {
+        all().forEach(ManagedChannel::enterIdle);
+      }
     }
 
     /** The stream has ended; safe to call again. */

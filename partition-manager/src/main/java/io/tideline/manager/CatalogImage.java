@@ -364,6 +364,8 @@ public final class CatalogImage {
                   .apply(change.getAccess());
           case ACTIVATE_VERSION ->
               new VersionChanges(edit).activate(change.getActivateVersion(), entryTimeMillis);
+          case CONVERSATION_RESTORED ->
+              stores.conversationRestored(change.getConversationRestored());
           case UNSAFE_RECOVERY -> new RecoveryChanges(edit, change.getUnsafeRecovery()).apply();
           case ERASURE -> new ErasureChanges(edit).apply(change.getErasure(), timeMillis);
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");

@@ -8,6 +8,7 @@ import io.tideline.proto.internal.v1.EndedErasure;
 import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.ErasureSettings;
+import io.tideline.proto.internal.v1.OpenCleanup;
 import io.tideline.proto.internal.v1.OpenErasure;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.internal.v1.UsedTarget;
@@ -25,6 +26,9 @@ final class ErasureChanges {
   /** Years of a new folder each day. They share one record. */
   static final int TARGETS_MAX = 1_000;
 
+  /** Of all open cleanups, which share that record too. */
+  private static final int CLEANUP_BYTES_MAX = 2 << 20;
+
   private final CatalogEdit edit;
   private final ErasureImage erasures;
 
@@ -39,6 +43,11 @@ final class ErasureChanges {
       case APPLIED -> applied(change.getApplied());
       case END -> end(change.getEnd());
       case USE_TARGET -> useTarget(change.getUseTarget(), timeMillis);
+      case OPEN_CLEANUP -> openCleanup(change.getOpenCleanup(), timeMillis);
+      case GIVE_UP_CLEANUP -> {
+        EndedErasure gone = change.getGiveUpCleanup();
+        yield changeSettings(withoutCleanup(gone.getStoreId(), gone.getRequestId()));
+      }
       case INHERIT -> {
         List<Erasure> inherited = change.getInherit().getErasuresList();
         edit.changeErasures(new ErasureDelta(inherited, List.of(), List.of(), null));
@@ -46,6 +55,31 @@ final class ErasureChanges {
       }
       case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change of erasures is empty");
     };
+  }
+
+  private CatalogOutcome openCleanup(OpenCleanup cleanup, long timeMillis) {
+    String requestId = cleanup.getLast().getRequestId();
+    if (erasures.findRequest(cleanup.getStoreId(), requestId).isPresent()
+        || erasures.findCleanup(cleanup.getStoreId(), requestId).isPresent()) {
+      return done(0);
+    }
+    ErasureSettings.Builder settings =
+        erasures.settings().toBuilder().addCleanups(cleanup.toBuilder().setTimeMs(timeMillis));
+    return settings.getCleanupsList().stream().mapToLong(OpenCleanup::getSerializedSize).sum()
+            > CLEANUP_BYTES_MAX
+        ? Outcomes.invalid("erasures", "name more than " + CLEANUP_BYTES_MAX + " bytes")
+        : changeSettings(settings);
+  }
+
+  private ErasureSettings.Builder withoutCleanup(long storeId, String requestId) {
+    List<OpenCleanup> rest = new ArrayList<>(erasures.settings().getCleanupsList());
+    erasures.findCleanup(storeId, requestId).ifPresent(rest::remove);
+    return erasures.settings().toBuilder().clearCleanups().addAllCleanups(rest);
+  }
+
+  private CatalogOutcome changeSettings(ErasureSettings.Builder settings) {
+    edit.changeErasures(new ErasureDelta(List.of(), List.of(), List.of(), settings.build()));
+    return done(0);
   }
 
   private CatalogOutcome begin(BeginErasure begin, long timeMillis) {
@@ -66,8 +100,19 @@ final class ErasureChanges {
     // Restores take an erasure from before a store's creation for one of a namesake.
     long notBefore = Math.max(before.getLastTimeMs() + 1, store.get().createTimeMillis());
     long id = Math.max(timeMillis, notBefore);
+    Erasure.Builder facts = Erasure.newBuilder();
+    erasures
+        .findCleanup(begin.getStoreId(), begin.getRequestId())
+        .filter(OpenCleanup::hasUser)
+        .map(OpenCleanup::getUser)
+        .ifPresent(
+            user ->
+                facts
+                    .getUserBuilder()
+                    .setWithMessages(user.getWithMessages())
+                    .setReactionPrefix(user.getReactionPrefix()));
     Erasure erasure =
-        Erasure.newBuilder()
+        facts
             .setTimeMs(id)
             .addAllStores(names(store.get()))
             .setSalt(salt)
@@ -89,7 +134,10 @@ final class ErasureChanges {
             open.getIsListed() ? List.of(erasure) : List.of(),
             List.of(open),
             List.of(),
-            before.toBuilder().setSalt(salt).setLastTimeMs(id).build()));
+            withoutCleanup(begin.getStoreId(), begin.getRequestId())
+                .setSalt(salt)
+                .setLastTimeMs(id)
+                .build()));
     return done(id);
   }
 
@@ -145,14 +193,11 @@ final class ErasureChanges {
       used.removeFirst();
       unlistedUntilMillis = timeMillis;
     }
-    ErasureSettings settings =
+    return changeSettings(
         erasures.settings().toBuilder()
             .clearUsedTargets()
             .addAllUsedTargets(used)
-            .setUnlistedUntilMs(unlistedUntilMillis)
-            .build();
-    edit.changeErasures(new ErasureDelta(List.of(), List.of(), List.of(), settings));
-    return done(0);
+            .setUnlistedUntilMs(unlistedUntilMillis));
   }
 
   static EndedErasure ended(OpenErasure open) {

@@ -3,10 +3,13 @@ package io.tideline.manager;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.EndedErasure;
 import io.tideline.proto.internal.v1.ErasureSettings;
+import io.tideline.proto.internal.v1.OpenCleanup;
 import io.tideline.proto.internal.v1.OpenErasure;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 
@@ -71,6 +74,22 @@ public final class ErasureImage {
         .filter(known -> known.getStoreId() == storeId && known.getRequestId().equals(requestId))
         .map(EndedErasure::getErasureId)
         .findFirst();
+  }
+
+  /** The open cleanup that will end with this request. */
+  public Optional<OpenCleanup> findCleanup(long storeId, String requestId) {
+    return settings.getCleanupsList().stream()
+        .filter(
+            open -> open.getStoreId() == storeId && open.getLast().getRequestId().equals(requestId))
+        .findFirst();
+  }
+
+  /** When the oldest erasure was asked for that is not complete. */
+  public OptionalLong oldestOpenMillis() {
+    return LongStream.concat(
+            open.keySet().stream().limit(1).mapToLong(Long::longValue),
+            settings.getCleanupsList().stream().mapToLong(OpenCleanup::getTimeMs))
+        .min();
   }
 
   /** The image after a change. */

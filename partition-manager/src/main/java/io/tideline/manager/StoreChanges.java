@@ -193,6 +193,17 @@ final class StoreChanges {
             store.with(facts.setOptions(options).setOptionsRevision(store.optionsRevision() + 1))));
   }
 
+  CatalogOutcome conversationRestored(long storeId) {
+    return edit.store(storeId)
+        .map(
+            store ->
+                store.with(
+                    store.facts().toBuilder()
+                        .setConversationRestores(store.facts().getConversationRestores() + 1)))
+        .map(store -> Outcomes.done(edit.put(store)))
+        .orElseGet(() -> Outcomes.storeNotFound("store " + storeId));
+  }
+
   /** The users' indexes lie in the inbox store, and count by the sender field. */
   private static boolean outdatesIndexes(DeliveryOptions before, DeliveryOptions after) {
     return !before.getInboxStore().equals(after.getInboxStore())

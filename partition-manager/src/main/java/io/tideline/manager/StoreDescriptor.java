@@ -3,6 +3,7 @@ package io.tideline.manager;
 import io.tideline.proto.internal.v1.PartitionRecord;
 import io.tideline.proto.internal.v1.StoreRecord;
 import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.StoreOptions;
 import java.util.Arrays;
@@ -264,5 +265,18 @@ public final class StoreDescriptor {
   public String toString() {
     return "store %s, id %d, %s, %d partitions"
         .formatted(name(), storeId(), state(), ranges.size());
+  }
+
+  /** Where it delivers, or did when that was switched off; the default instance if it never has. */
+  public DeliveryOptions lastDelivery() {
+    return options().hasDelivery() ? options().getDelivery() : facts().getLastDelivery();
+  }
+
+  /** The names of the inbox and the membership store of its {@link #lastDelivery}. */
+  public List<String> deliveryTargets() {
+    DeliveryOptions delivery = lastDelivery();
+    return delivery.getInboxStore().isEmpty()
+        ? List.of()
+        : List.of(delivery.getInboxStore(), delivery.getMembershipStore());
   }
 }

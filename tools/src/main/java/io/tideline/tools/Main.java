@@ -14,6 +14,7 @@ import io.tideline.tools.backup.BackupCreateCommand;
 import io.tideline.tools.backup.RestoreCommand;
 import io.tideline.tools.certs.CertsCommands;
 import io.tideline.tools.changes.ChangesCommand;
+import io.tideline.tools.changes.ConsumerChanges;
 import io.tideline.tools.changes.ConsumerCommands;
 import io.tideline.tools.cli.ErrorReports;
 import io.tideline.tools.cli.ExitCode;
@@ -31,6 +32,7 @@ import io.tideline.tools.cluster.TopCommand;
 import io.tideline.tools.cluster.UnsafeRecoverCommand;
 import io.tideline.tools.cluster.UpgradeCommands;
 import io.tideline.tools.copy.CopyCommand;
+import io.tideline.tools.copy.MessengerCopyCommand;
 import io.tideline.tools.data.ClientErrors;
 import io.tideline.tools.data.CompactCommand;
 import io.tideline.tools.data.ConnectionOptions;
@@ -202,6 +204,9 @@ public final class Main implements Runnable {
                 CommandTree.of(
                     new ConsumerCommands.Group(),
                     new ConsumerCommands.ListConsumers(context),
+                    new ConsumerChanges.Skip(context),
+                    new ConsumerChanges.Move(context),
+                    new ConsumerChanges.Own(context),
                     new ConsumerCommands.Delete(context)),
                 new DeliveryCommand(context),
                 new EraseCommand(context),
@@ -316,6 +321,7 @@ public final class Main implements Runnable {
         new UserCommands.ListConversations(context),
         new UserCommands.CountUnread(context),
         new MessengerCommands.Backlog(context),
+        new MessengerCopyCommand(context),
         new UserCommands.Erase(context));
   }
 

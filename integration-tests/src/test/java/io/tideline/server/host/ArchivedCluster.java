@@ -291,6 +291,15 @@ final class ArchivedCluster implements AutoCloseable {
     return task.get(2, TimeUnit.MINUTES);
   }
 
+  /** Stops the archive as a kill would: without its last round. */
+  void cutArchiveOff() throws IOException {
+    Path away = Files.move(target, newPath());
+    Files.createFile(target);
+    stopArchive();
+    Files.delete(target);
+    Files.move(away, target);
+  }
+
   void stopArchive() {
     if (archive != null) {
       archive.close();

@@ -165,7 +165,9 @@ public final class LocalLogs extends LogServiceGrpc.LogServiceImplBase {
       answer.setConfirmed(false).setProblem("the log has yet to store entry " + end.index());
     }
     long committedIndex = isStored ? Math.max(end.index(), cutIndex) : cutIndex;
-    answer.setCommittedIndex(committedIndex);
+    answer
+        .setCommittedIndex(committedIndex)
+        .setLastIndex(Math.max(committedIndex, group.lastIndex()));
 
     long term = asked.getLastIndex() <= committedIndex ? termAt(group, asked.getLastIndex()) : 0;
     if ((term != 0 && asked.getLastTerm() != 0 && term != asked.getLastTerm())

@@ -39,6 +39,7 @@ public final class ChangeNotes {
 
   private final ReadView view;
   private final WriteBatch out;
+  private final Conversations conversations;
 
   /** In the order of the first change, to be repeatable. */
   private final Map<ByteKey, Draft> drafts = new LinkedHashMap<>();
@@ -46,6 +47,7 @@ public final class ChangeNotes {
   private ChangeNotes(ApplyContext context) {
     this.view = context.view;
     this.out = context.out;
+    this.conversations = context.conversations();
   }
 
   /** The options by which a partition writes notes; empty if it writes none. */
@@ -61,7 +63,8 @@ public final class ChangeNotes {
   /** Called when the batch has all else. Returns the timelines that got a note. */
   static List<byte[]> write(ApplyContext context, ChangeStreamOptions options) throws IOException {
     ChangeNotes notes = new ChangeNotes(context);
-    for (int i = 0; i < context.out.size(); i++) {
+    // What follows an erasure in its batch only puts back what the timeline had.
+    for (int i = 0; i < context.out.size() && context.out.type(0) != WriteBatch.Type.ERASE; i++) {
       notes.add(i);
     }
     long expiresAtMillis = context.stamp + options.getRetentionMs() + MARGIN_MILLIS;
@@ -82,7 +85,13 @@ public final class ChangeNotes {
     byte[] key = out.key(i);
     long id = out.sequenceId(i);
     switch (out.type(i)) {
-      case APPEND -> addAppended(written(key, id), id);
+      case APPEND -> {
+        if (conversations.isRestoring(key)) {
+          written(key, id).addUpdated(id); // Nobody must be notified of an old message again.
+        } else {
+          addAppended(written(key, id), id);
+        }
+      }
       case PUT -> written(key, id).addUpdated(id);
       case DELETE -> draft(key).note.addDeleted(id);
       case TRIM -> {

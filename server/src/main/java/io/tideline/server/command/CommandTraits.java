@@ -18,6 +18,7 @@ import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.v1.Ending;
 import io.tideline.proto.v1.MessageChange;
+import io.tideline.proto.v1.RestoreConversationRequest;
 import io.tideline.server.command.delivery.DeliveryWrites;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.format.FormatException;
@@ -103,6 +104,13 @@ public final class CommandTraits {
     };
   }
 
+  /** Whether the engine forgets whole timelines, so that nothing may come before in its batch. */
+  public static boolean erasesTimelines(Command command) {
+    return command instanceof Command.Erase
+        || (command instanceof Command.WriteConversation c
+            && c.write().getRestore() == RestoreConversationRequest.Step.STEP_CLEAR);
+  }
+
   private static Set<Trait> of(ConversationWrite write) {
     return switch (write.getKindCase()) {
       case CHANGE ->
@@ -122,6 +130,7 @@ public final class CommandTraits {
       case EXPIRE -> EnumSet.of(REMOVES, CHANGES_ENTRIES);
       case SETTLE -> EnumSet.of(REMOVES, BOOKKEEPING);
       case CLOSE -> ofDeletion();
+      case RESTORE -> EnumSet.of(ALONE, CHANGES_ENTRIES, CHANGES_STATE, CHANGES_CURSORS);
       case KIND_NOT_SET -> Set.of();
     };
   }

@@ -33,6 +33,7 @@ final class ConversationWrites {
                 || command.write().hasSetTtlMs()
                 || command.write().hasSetTimerMs()
                 || command.write().hasEnd()
+                || command.write().hasRestore()
                 || command.write().hasLoadReactions()
             ? new ConversationWrites(context, command.timeline()).apply(command.write())
             : ConversationOutcome.newBuilder().setStatus(Status.NO_DELIVERY);
@@ -56,6 +57,9 @@ final class ConversationWrites {
       }
       case STEP -> {
         return new Steps(context, conversation, members, write.getStep()).applyOnce();
+      }
+      case RESTORE -> {
+        return new ConversationRestore(context, conversation).apply(write.getRestore());
       }
       case END -> end(members);
       case END_FURTHER -> {
@@ -94,6 +98,7 @@ final class ConversationWrites {
   private static boolean isRefusedWhenClosed(ConversationWrite write) {
     return write.hasChange()
         || write.hasStep()
+        || write.hasRestore()
         || write.hasEnd()
         || write.hasAdopt()
         || write.hasSetTtlMs()

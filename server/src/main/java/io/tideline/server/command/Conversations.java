@@ -10,6 +10,7 @@ import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.AppendResult;
+import io.tideline.server.command.result.Restoring;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -75,6 +76,9 @@ final class Conversations {
     }
     byte[] conversation = append.timeline();
     PendingRecords known = records(conversation);
+    if (known.state().hasRestoring()) {
+      return new Restoring();
+    }
     if (known.state().hasEnded()) {
       return new AppendResult.Ended();
     }
@@ -150,7 +154,7 @@ final class Conversations {
     }
     int end = context.out.size();
     for (int i = 0; i < end; i++) {
-      if (context.out.type(i) == WriteBatch.Type.APPEND) {
+      if (context.out.type(i) == WriteBatch.Type.APPEND && !isRestoring(context.out.key(i))) {
         noteDue(context.out.key(i));
       }
     }
@@ -195,5 +199,10 @@ final class Conversations {
 
   boolean isTracked(byte[] timeline) throws IOException {
     return areTracked() && records(timeline).hasState();
+  }
+
+  /** Whether a conversation is being restored in place. */
+  boolean isRestoring(byte[] timeline) throws IOException {
+    return areTracked() && records(timeline).state().hasRestoring();
   }
 }

@@ -72,8 +72,18 @@ final class Expiries {
     records.putNextExpiry(Math.min(millis, records.nextExpiry()));
   }
 
+  /** Notes the next end anew, after a restore in place has put all off. */
+  void resume() throws IOException {
+    dueBy(ExpiryRecords.firstEnd(context.view, conversation));
+    var _ = scheduleOldest();
+  }
+
   /** Removes what has ended by the partition's time. */
   void expire() throws IOException {
+    if (records.state().hasRestoring()) {
+      records.putNextExpiry(ExpiryRecords.NEVER); // The end of the restore sets it again.
+      return;
+    }
     if (context.conversations().areDelivered()) {
       long ttlMillis = records.state().getTtlMs();
       long through =

@@ -2,6 +2,7 @@ package io.tideline.server.command;
 
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationOutcome;
@@ -24,6 +25,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -227,6 +229,27 @@ final class Loader {
       context.out.append(timeline, id, millis, kind, value);
       context.setHead(timeline, head.withAppend(id, millis));
     }
+  }
+
+  /** Moves a timeline's head up to that of a source, without its epoch. */
+  static void raiseHead(
+      ApplyContext context,
+      byte[] timeline,
+      long lastSequenceId,
+      long lastMillis,
+      long appendedCount)
+      throws IOException {
+    new Loader(context)
+        .loadHead(
+            timeline,
+            new LoadedPiece.Head(
+                lastSequenceId,
+                lastMillis,
+                appendedCount,
+                0,
+                TimelineHead.NOTHING_TRIMMED,
+                OptionalLong.empty(),
+                SkippedIds.NONE));
   }
 
   private void loadHead(byte[] timeline, LoadedPiece.Head source) throws IOException {

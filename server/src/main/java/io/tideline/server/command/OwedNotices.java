@@ -42,7 +42,9 @@ final class OwedNotices {
 
   /** After the last command. */
   static void follow(ApplyContext context) throws IOException {
-    if (!context.conversations().areTracked() || !context.isActive(ClusterVersion.V0_6)) {
+    if (!context.conversations().areTracked()
+        || !context.isActive(ClusterVersion.V0_6)
+        || (context.out.size() > 0 && context.out.type(0) == WriteBatch.Type.ERASE)) {
       return;
     }
     WriteBatch out = context.out;

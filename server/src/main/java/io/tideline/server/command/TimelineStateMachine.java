@@ -288,7 +288,7 @@ public final class TimelineStateMachine implements StateMachine {
     }
     Command first = batch.commands().getFirst();
     boolean erases =
-        first instanceof Command.Erase
+        CommandTraits.erasesTimelines(first)
             || (first instanceof Command.WriteConsumer write && write.erases());
     boolean hasNews = erases;
     if (erases) {
@@ -362,6 +362,10 @@ public final class TimelineStateMachine implements StateMachine {
 
   private static CommandResult apply(ApplyContext context, Deliveries deliveries, Command command)
       throws IOException {
+    CommandResult refusal = ConversationRestore.refusal(context, command);
+    if (refusal != null) {
+      return refusal;
+    }
     return switch (command) {
       case Command.Append append -> Appends.append(context, append);
       case Command.FanOut fanOut -> Appends.fanOut(context, fanOut);

@@ -134,6 +134,10 @@ public enum ConfigKey {
   BACKUP_S3_STS_ENDPOINT("backup.s3_sts_endpoint", "", TextForm.ENDPOINT.orEmpty()),
   BACKUP_S3_CREDENTIALS_FILE("backup.s3_credentials_file", "", TextForm.PATH.orEmpty()),
   BACKUP_S3_INSTANCE_ROLE("backup.s3_instance_role", "false", TextForm.BOOLEAN),
+  BACKUP_S3_CA_FILE("backup.s3_ca_file", "", TextForm.PATH.orEmpty()),
+  BACKUP_S3_PROXY("backup.s3_proxy", "", TextForm.ENDPOINT.orEmpty()),
+  BACKUP_S3_KMS_KEY_ID("backup.s3_kms_key_id", "", TextForm.KEY_ID.orEmpty()),
+  BACKUP_S3_TIMEOUT("backup.s3_timeout_ms", ConfigType.MILLIS, 30_000, 100, 3_600_000),
 
   RECLAIM_WITHIN(
       "store.reclaim_within_ms",

@@ -410,6 +410,11 @@ public final class NodeConfig {
             Boolean.parseBoolean(text(ConfigKey.BACKUP_S3_INSTANCE_ROLE)),
             text(ConfigKey.BACKUP_S3_STS_ENDPOINT),
             sources.environment()),
+        new TargetSettings.Transport(
+            folder(ConfigKey.BACKUP_S3_CA_FILE).orElse(null),
+            text(ConfigKey.BACKUP_S3_PROXY),
+            text(ConfigKey.BACKUP_S3_KMS_KEY_ID),
+            number(ConfigKey.BACKUP_S3_TIMEOUT)),
         /* retryMillis= */ 0);
   }
 

@@ -38,6 +38,7 @@ record TextForm(boolean isList, Reader reader) {
               + " digit");
   static final TextForm HOST =
       matching("[0-9A-Za-z.:%_-]+", "a host name or an IP address, without port or brackets");
+  static final TextForm KEY_ID = matching("[0-9A-Za-z:/_-]+", "the id, alias or ARN of a key");
   static final TextForm UUID =
       matching("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "a UUID").inLowerCase();
   static final TextForm TIME_OF_DAY =

@@ -250,6 +250,11 @@ public final class Controller {
     return change(LastBackup.change(catalog.image(), backup));
   }
 
+  /** Has all devices of a store look for conversations that were restored in place. */
+  public CompletableFuture<WriteOutcome<Changed>> noteConversationRestored(long storeId) {
+    return change(CatalogChange.newBuilder().setConversationRestored(storeId));
+  }
+
   /** Changes accounts. Completes when this node's image shows it. */
   public CompletableFuture<WriteOutcome<Changed>> changeAccess(AccessChange change) {
     AccessChange timed = change.toBuilder().setByEntryTime(true).build();

@@ -4,6 +4,7 @@ import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.CommandTraits;
 import io.tideline.server.replica.ChangeListener;
 import java.io.IOException;
 import java.util.Collections;
@@ -76,7 +77,7 @@ final class Dispatcher implements ChangeListener {
     if (source == null || commands.isEmpty()) {
       return; // A new source begins with a walk.
     }
-    if (commands.getFirst() instanceof Command.Erase) {
+    if (CommandTraits.erasesTimelines(commands.getFirst())) {
       replaced(partitionId); // No settlement may bring an erased name back into the log.
     } else if (source.news.add(commands)) {
       mailbox.post(

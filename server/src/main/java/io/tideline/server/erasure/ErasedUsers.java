@@ -2,39 +2,44 @@ package io.tideline.server.erasure;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.primitives.Longs;
-import com.google.protobuf.ByteString;
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.ReadView;
-import io.tideline.lsm.ReclaimScope;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.Erasure;
-import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.ReaderRecords;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.messenger.UserNames;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The users who were erased from a messenger, for a restore of its conversations. Only the erasures
  * of their inboxes and memberships remember them. Immutable.
  */
 public final class ErasedUsers {
+  /** Of the sets of reactions, unless an erasure names another. */
+  public static final String REACTION_PREFIX = "reaction:";
+
   private final Erasures inboxes;
   private final Erasures memberships;
 
-  private ErasedUsers(Erasures inboxes, Erasures memberships) {
-    this.inboxes = inboxes;
-    this.memberships = memberships;
-  }
+  /** Those of {@link #memberships} that have recalled the user's messages. */
+  private final Erasures senders;
+
+  /** Those that an earlier version has made, which do not tell. */
+  private final Erasures unexplained;
+
+  private final Set<String> reactionPrefixes = new HashSet<>(Set.of(REACTION_PREFIX));
 
   /**
    * None for a store that has never delivered.
@@ -42,14 +47,17 @@ public final class ErasedUsers {
    * @param all of any stores and clusters
    * @param backup the catalog that has the store
    */
-  public static ErasedUsers of(
-      Collection<Erasure> all, StoreDescriptor store, CatalogImage backup) {
-    DeliveryOptions delivery =
-        store.options().hasDelivery()
-            ? store.options().getDelivery()
-            : store.facts().getLastDelivery();
-    return new ErasedUsers(
-        in(delivery.getInboxStore(), all, backup), in(delivery.getMembershipStore(), all, backup));
+  public ErasedUsers(Collection<Erasure> all, StoreDescriptor store, CatalogImage backup) {
+    String name = store.lastDelivery().getMembershipStore();
+    this.inboxes = in(store.lastDelivery().getInboxStore(), all, backup);
+    this.memberships = in(name, all, backup);
+    this.senders =
+        in(name, all.stream().filter(one -> one.getUser().getWithMessages()).toList(), backup);
+    this.unexplained = in(name, all.stream().filter(one -> !one.hasUser()).toList(), backup);
+    all.stream()
+        .map(one -> one.getUser().getReactionPrefix())
+        .filter(prefix -> !prefix.isEmpty())
+        .forEach(reactionPrefixes::add);
   }
 
   private static Erasures in(String name, Collection<Erasure> all, CatalogImage backup) {
@@ -64,6 +72,25 @@ public final class ErasedUsers {
     return Math.min(inboxes.newestMillis(), memberships.newestMillis()) > timeMillis;
   }
 
+  /** Whether one of those may have had messages recalled that a restore cannot know of. */
+  public boolean anyUnexplainedAfter(long timeMillis) {
+    return Math.min(inboxes.newestMillis(), unexplained.newestMillis()) > timeMillis;
+  }
+
+  boolean isErasedAfter(IdentifierValue user, long timeMillis) {
+    byte[] key = IdentifierCodec.encode(List.of(user));
+    return memberships.millisOf(key) > timeMillis && inboxes.millisOf(key) != 0;
+  }
+
+  boolean hasLostMessagesAfter(IdentifierValue user, long timeMillis) {
+    return senders.millisOf(IdentifierCodec.encode(List.of(user))) > timeMillis;
+  }
+
+  /** Whether a field may be a set of those who have reacted. */
+  boolean isReaction(String field) {
+    return reactionPrefixes.stream().anyMatch(field::startsWith);
+  }
+
   /**
    * Takes their cursors out of a partition's files. One that has moved since the erasure stays.
    *
@@ -75,7 +102,7 @@ public final class ErasedUsers {
       Erasures.apply(engine, removal);
     }
     if (!removals.isEmpty()) {
-      var _ = engine.reclaim(ReclaimScope.ALL);
+      Erasures.reclaimAll(engine);
     }
   }
 
@@ -97,25 +124,11 @@ public final class ErasedUsers {
   /** A reader is a user, or a device such as "ana/phone". */
   private boolean isErasedAfter(String reader, long timeMillis) {
     for (int end = reader.length(); end > 0; end = reader.lastIndexOf('/', end - 1)) {
-      for (IdentifierValue user : usersNamed(reader.substring(0, end))) {
-        byte[] key = IdentifierCodec.encode(List.of(user));
-        if (memberships.millisOf(key) > timeMillis && inboxes.millisOf(key) != 0) {
-          return true;
-        }
+      if (UserNames.withText(reader.substring(0, end)).stream()
+          .anyMatch(user -> isErasedAfter(user, timeMillis))) {
+        return true;
       }
     }
     return false;
-  }
-
-  /** One for each type that a user can have. */
-  private static List<IdentifierValue> usersNamed(String name) {
-    List<IdentifierValue> users = new ArrayList<>();
-    users.add(IdentifierValue.newBuilder().setStringValue(name).build());
-    users.add(IdentifierValue.newBuilder().setBytesValue(ByteString.copyFromUtf8(name)).build());
-    Long number = Longs.tryParse(name);
-    if (number != null && number.toString().equals(name)) {
-      users.add(IdentifierValue.newBuilder().setInt64Value(number).build());
-    }
-    return users;
   }
 }

@@ -193,7 +193,11 @@ public final class Eraser implements AutoCloseable {
     long earlierRounds = work.roundsBegun;
     while (catalog.image().erasures().find(erasureId).isPresent()) {
       boolean isFresh = work.progressRound > earlierRounds;
-      if (isFresh && (work.progress.isBlocked() || end.isExpired())) {
+      // A round that waits for a silent node outlasts any call, so the last one has to speak for
+      // it.
+      if (isFresh
+          ? work.progress.isBlocked() || end.isExpired()
+          : work.progress.isBlocked() && end.isExpired()) {
         return Optional.of(work.progress);
       }
       if (end.isExpired()) {
@@ -259,6 +263,16 @@ public final class Eraser implements AutoCloseable {
     while (!work.isRoundWanted && !end.isExpired()) {
       wait(PAUSE_MILLIS);
     }
+  }
+
+  /** Changes what the catalog knows of the work before an erasure. */
+  public CompletableFuture<WriteOutcome<Changed>> change(ErasureChange.Builder change) {
+    return controller.changeErasures(change);
+  }
+
+  /** Whether this node completes what others have left. */
+  public boolean isInCharge() {
+    return leadsCatalog.getAsBoolean();
   }
 
   /** What the erasures of a store wait for; empty unless this node works on them. */

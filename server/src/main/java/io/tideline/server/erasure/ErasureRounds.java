@@ -1,6 +1,7 @@
 package io.tideline.server.erasure;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.tideline.manager.ErasureImage;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
@@ -82,6 +83,9 @@ public final class ErasureRounds {
 
   private int blockedRounds;
 
+  /** Whether a node has let the last round wait in vain, for longer than any start takes. */
+  private boolean metSilence;
+
   ErasureRounds(long storeId, Cluster cluster, OwnFiles files) {
     this.storeId = storeId;
     this.cluster = cluster;
@@ -103,7 +107,10 @@ public final class ErasureRounds {
       end(ready, answers, waits);
     }
     before = obstacles.isEmpty() ? answers : Map.of();
-    blockedRounds = obstacles.isEmpty() || isWorking ? 0 : blockedRounds + 1;
+    blockedRounds =
+        obstacles.isEmpty() || isWorking
+            ? 0
+            : blockedRounds + (metSilence ? ROUNDS_UNTIL_BLOCKED : 1);
     return new Progress(
         waits.isEmpty() && obstacles.isEmpty() ? List.of("the nodes confirm it") : waits,
         obstacles,
@@ -279,6 +286,9 @@ public final class ErasureRounds {
     Broadcast.Outcomes<ClearFilesResponse> others =
         asked.await().parse(ClearFilesResponse::parseFrom);
     answers.putAll(others.answers());
+    metSilence =
+        others.failures().stream()
+            .anyMatch(failed -> failed.status().getCode() == Status.Code.DEADLINE_EXCEEDED);
     for (Broadcast.Failed<?> failed : others.failures()) {
       String node = failed.node().nodeId();
       obstacles.add(

@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
 
 /**
  * Some erasures, arranged to tell whether they cover an identifier. That takes one hash for each of
@@ -198,6 +199,16 @@ public final class Erasures {
     try (ReadView view = engine.view()) {
       return ConsumerRecords.everExisted(view);
     }
+  }
+
+  /** On return, the files have nothing that was replaced or deleted. */
+  static void reclaimAll(Engine engine) throws IOException, InterruptedException {
+    try {
+      var _ = engine.flush().get();
+    } catch (ExecutionException e) {
+      throw new IOException("a restored partition cannot be flushed: " + e.getCause(), e);
+    }
+    var _ = engine.reclaim(ReclaimScope.ALL);
   }
 
   static void apply(Engine engine, Command erase) throws IOException {

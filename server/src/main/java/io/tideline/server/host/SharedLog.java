@@ -41,7 +41,7 @@ final class SharedLog {
           "THE LOG IS DAMAGED: {}. Acknowledged writes follow it and must not be lost. {}",
           e.getMessage(),
           settings.members().isAlone()
-              ? "No other node has it, and there are no backups; `tideline inspect --data "
+              ? "No other node has it, and a backup lacks the newest writes; `tideline inspect --data "
                   + data
                   + "` shows more. To go on and lose the newest writes, "
                   + RecoveryAdvice.startWith("--accept-loss", data)

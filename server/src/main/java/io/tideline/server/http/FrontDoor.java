@@ -60,6 +60,7 @@ final class FrontDoor extends Handler.Abstract {
   private final Untaken untakenPages = new Untaken(UNTAKEN_PAGES_MAX);
   private final Map<String, Route> routes;
   private final SignIn signIn;
+  private final SpareConnections spare;
   private final Origins origins;
   private final Supplier<@Nullable Api> served;
   private final Supplier<String> metrics;
@@ -76,7 +77,9 @@ final class FrontDoor extends Handler.Abstract {
       Supplier<String> metrics,
       BooleanSupplier isServing,
       Supplier<Optional<String>> unready,
+      SpareConnections spare,
       MonotonicClock monotonic) {
+    this.spare = spare;
     this.monotonic = monotonic;
     this.origins = origins;
     this.served = served;
@@ -145,6 +148,13 @@ final class FrontDoor extends Handler.Abstract {
   private void route(Request request, Response response, Callback done) throws IOException {
     String path = String.valueOf(request.getHttpURI().getPath());
     Route route = routes.get(path.startsWith(ConsolePages.PATH) ? ConsolePages.PATH : path);
+    if (spare.carries(request)) {
+      response.getHeaders().put("Connection", "close");
+      if (!path.startsWith("/health/") && !path.equals("/metrics")) {
+        refuse(HttpStatus.SERVICE_UNAVAILABLE_503, spare.refusal(), response, done);
+        return;
+      }
+    }
     if (route == null) {
       call(path, request, response, done);
     } else if (route.methods().contains(request.getMethod())) {

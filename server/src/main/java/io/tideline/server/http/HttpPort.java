@@ -119,6 +119,7 @@ public final class HttpPort implements AutoCloseable {
       throws IOException {
     HttpPort port = new HttpPort(settings);
     port.bindTo(metrics);
+    SpareConnections spare = new SpareConnections(port.connectionsMax);
     port.listening.startWhenCalled(
         () ->
             JettyServer.ofApi(
@@ -128,9 +129,11 @@ public final class HttpPort implements AutoCloseable {
                     metrics::scrape,
                     isServing,
                     unready,
+                    spare,
                     monotonic),
                 settings,
-                port.connectionsMax));
+                port.connectionsMax,
+                spare));
     return port;
   }
 
@@ -156,7 +159,7 @@ public final class HttpPort implements AutoCloseable {
     metrics.gauge("tideline.http.connections", "Open connections", "", this::connectionCount);
     metrics.gauge(
         "tideline.http.connections.limit",
-        "No more are accepted",
+        "Further ones get only health checks and metrics",
         "",
         () -> (long) portCount(settings) * connectionsMax);
     metrics.gauge(

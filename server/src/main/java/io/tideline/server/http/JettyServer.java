@@ -3,6 +3,7 @@ package io.tideline.server.http;
 import java.nio.channels.ServerSocketChannel;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.io.ArrayByteBufferPool;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Server;
@@ -27,9 +28,15 @@ final class JettyServer {
   private final NetworkConnectionLimit connections;
 
   /** For the node's own API and pages. */
-  static JettyServer ofApi(FrontDoor door, HttpPort.Settings settings, int connectionsMax) {
+  static JettyServer ofApi(
+      FrontDoor door, HttpPort.Settings settings, int connectionsMax, SpareConnections spare) {
     JettyServer server =
-        new JettyServer(Protocols.of(settings), connectionsMax, HttpPort.IDLE_MILLIS, null);
+        new JettyServer(
+            Protocols.of(settings),
+            connectionsMax + SpareConnections.COUNT_MAX,
+            HttpPort.IDLE_MILLIS,
+            null,
+            spare);
     server.jetty.setHandler(door);
     server.jetty.setErrorHandler(door::handleError);
     return server;
@@ -45,7 +52,12 @@ final class JettyServer {
       long idleMillis,
       Executor virtualThreads) {
     JettyServer server =
-        new JettyServer(Protocols.firstOnly(settings), connectionsMax, idleMillis, virtualThreads);
+        new JettyServer(
+            Protocols.firstOnly(settings),
+            connectionsMax,
+            idleMillis,
+            virtualThreads,
+            new SpareConnections(Integer.MAX_VALUE - 1));
     server.jetty.setHandler(door);
     server.jetty.setErrorHandler(door::handleError);
     return server;
@@ -55,7 +67,8 @@ final class JettyServer {
       ConnectionFactory[] protocols,
       int connectionsMax,
       long idleMillis,
-      @Nullable Executor virtualThreads) {
+      @Nullable Executor virtualThreads,
+      SpareConnections spare) {
     int processors = Runtime.getRuntime().availableProcessors();
     int acceptors = 1;
     int selectors = Math.ceilDiv(processors, PROCESSORS_PER_SELECTOR);
@@ -74,7 +87,20 @@ final class JettyServer {
             threads,
             new ScheduledExecutorScheduler("http-timer", true),
             new ArrayByteBufferPool(0, -1, POOLED_BUFFER_BYTES_MAX, -1, pooled, pooled));
-    connector = new ServerConnector(jetty, acceptors, selectors, protocols);
+    connector =
+        new ServerConnector(jetty, acceptors, selectors, protocols) {
+          @Override
+          protected void onEndPointOpened(EndPoint connection) {
+            super.onEndPointOpened(connection);
+            spare.opened(connection);
+          }
+
+          @Override
+          protected void onEndPointClosed(EndPoint connection) {
+            spare.closed(connection);
+            super.onEndPointClosed(connection);
+          }
+        };
     connector.setIdleTimeout(idleMillis);
     connections = new NetworkConnectionLimit(connectionsMax, connector);
     jetty.addConnector(connector);

@@ -41,8 +41,8 @@ public final class DamageLog {
       } else {
         LOG.error(
             "partition {} has a DAMAGED table: {}. Reads of these keys fail, all else is served; its"
-                + " files are not merged any more. No other node has the partition, and there are"
-                + " no backups: it cannot be repaired. Save what can be read (docs/operating/recovery.md)"
+                + " files are not merged any more. No other node has the partition, so only"
+                + " a restore from a backup brings all of it back. Save what can be read (docs/operating/recovery.md)"
                 + " before you stop this node: the partition may not open again. Then `tideline inspect"
                 + " --data {}"
                 + " --verify` shows all damage; quarantine/"

@@ -127,9 +127,10 @@ final class UnopenedPartitions {
   private String wayOut(long partitionId, Exception e) {
     return e instanceof GroupFailedException
         ? "; its data stays as it is: report this, and start the node with a version that fixes it"
-        : "; no other node has it, and there are no backups. Check the disk and its mount;"
+        : "; no other node has it. Check the disk and its mount;"
             + " with the node stopped, `tideline inspect --data "
             + disks.inspected(partitionId)
-            + " --verify` shows all damage. If the files are lost, drop the store";
+            + " --verify` shows all damage. If the files are lost, restore the store beside this one"
+            + " with `tideline restore --store NAME --as OTHER` before you drop it";
   }
 }

@@ -36,7 +36,7 @@ final class ChangeServices {
 
   List<ServerServiceDefinition> definitions() {
     ConsumerCalls consumers =
-        new ConsumerCalls(shared.stores, shared.forwarding, changes, node.clock());
+        new ConsumerCalls(shared.stores, shared.versions, shared.forwarding, changes, node.clock());
     return List.of(
         new ServiceTable(ChangeServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(ChangeServiceGrpc.getReadChangesMethod(), changes::read)
@@ -46,6 +46,7 @@ final class ChangeServices {
             .build(),
         new ServiceTable(ConsumerServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(ConsumerServiceGrpc.getLeaseSharesMethod(), consumers::lease)
+            .on(ConsumerServiceGrpc.getAlterConsumerMethod(), consumers::alter)
             .on(ConsumerServiceGrpc.getListConsumersMethod(), consumers::list)
             .on(ConsumerServiceGrpc.getDeleteConsumerMethod(), consumers::delete)
             .build());

@@ -22,6 +22,7 @@ import io.tideline.server.service.device.MemberReads;
 import io.tideline.server.service.erase.CleanupJobs;
 import io.tideline.server.service.erase.EraseCalls;
 import io.tideline.server.service.erase.Handlers;
+import io.tideline.server.service.erase.OrphanedCleanups;
 import io.tideline.server.service.member.Adoptions;
 import io.tideline.server.service.member.ConversationTtls;
 import io.tideline.server.service.member.MemberCalls;
@@ -55,7 +56,9 @@ final class MessengerServices {
   MessengerServices(NodeParts node, SharedHandlers shared) {
     this.node = node;
     this.shared = shared;
-    this.cleanups = new CleanupJobs(node.jobs(), node.runner().memory(), node.monotonic());
+    this.cleanups =
+        new CleanupJobs(
+            node.members().self().nodeId(), node.jobs(), node.runner().memory(), node.monotonic());
     this.rosters = new Rosters(shared.stores, shared.forwarding);
     this.rosterListing = new RosterListing(shared.stores, shared.forwarding);
     this.reactions =
@@ -171,22 +174,29 @@ final class MessengerServices {
 
   private List<ServerServiceDefinition> userServices() {
     ErasureCalls erasures = new ErasureCalls(node.catalog(), shared.stores, node.eraser());
-    EraseCalls erase =
-        new EraseCalls(
-            new Handlers(
-                shared.stores,
-                erasures,
-                shared.compactions,
-                rosters,
-                rosterListing,
-                reactions,
-                waits,
-                shared.metas,
-                shared.listing,
-                shared.reads,
-                shared.edits,
-                new CursorRemovals(shared.stores, shared.forwarding, shared.versions)),
-            cleanups);
+    Handlers handlers =
+        new Handlers(
+            shared.stores,
+            erasures,
+            shared.compactions,
+            rosters,
+            rosterListing,
+            reactions,
+            waits,
+            shared.metas,
+            shared.listing,
+            shared.reads,
+            shared.edits,
+            new CursorRemovals(shared.stores, shared.forwarding, shared.versions));
+    EraseCalls erase = new EraseCalls(handlers, cleanups);
+    cleanups.watch(
+        new OrphanedCleanups(
+            node.members().self().nodeId(),
+            node.catalog(),
+            handlers,
+            node.eraser(),
+            shared.cluster,
+            node.monotonic()));
     UserHistory userHistory =
         new UserHistory(shared.stores, shared.gate, rosters, reactions, shared.reads, node.clock());
     UserLists userLists =

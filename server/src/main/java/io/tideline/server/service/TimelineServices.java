@@ -9,6 +9,7 @@ import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.service.conversation.Posts;
 import io.tideline.server.service.delivery.DeliveryCalls;
+import io.tideline.server.service.member.ConversationRestores;
 import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.read.BatchReads;
 import io.tideline.server.service.read.ManyTimelineReads;
@@ -67,6 +68,14 @@ final class TimelineServices {
             .build(),
         new ServiceTable(HistoryServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(HistoryServiceGrpc.getLoadTimelinesMethod(), history::load)
+            .on(
+                HistoryServiceGrpc.getRestoreConversationMethod(),
+                new ConversationRestores(
+                        node.catalog(),
+                        shared.stores,
+                        shared.versions,
+                        node.controller()::noteConversationRestored)
+                    ::step)
             .build(),
         new ServiceTable(NodeConversationServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeConversationServiceGrpc.getSummarizeMethod(), shared.summaries::summarize)

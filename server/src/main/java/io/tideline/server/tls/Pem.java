@@ -17,7 +17,7 @@ import java.util.Base64;
 import java.util.List;
 
 /** Files of certificates and keys in the text form of RFC 7468. */
-final class Pem {
+public final class Pem {
 
   /** Thrice all public CAs there are: a larger file was named by mistake. */
   private static final int FILE_BYTES_MAX = 1 << 20;
@@ -27,7 +27,7 @@ final class Pem {
   private Pem() {}
 
   /** All certificates of a file, at least one. */
-  static List<X509Certificate> certificates(Path file) throws TlsException {
+  public static List<X509Certificate> certificates(Path file) throws TlsException {
     try {
       return PemReader.certificates(read(file));
     } catch (IllegalArgumentException e) {

@@ -175,7 +175,7 @@ final class TableDamageTest {
               assertThat(event.getLevel()).isEqualTo(Level.ERROR);
               assertThat(event.getFormattedMessage())
                   .contains("partition " + damagedId, table.toString(), "tideline inspect --data")
-                  .contains("no backups", "before you stop")
+                  .contains("restore from a backup", "before you stop")
                   .doesNotContain("restore");
             });
   }

@@ -2,12 +2,14 @@ package io.tideline.tools.backup;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierField;
 import io.tideline.client.RestoreClient;
 import io.tideline.client.RestorePlan;
 import io.tideline.client.RestoreProgress;
 import io.tideline.client.RestoreSpec;
 import io.tideline.client.RestoredStore;
+import io.tideline.client.StoreDefinition;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.server.search.syntax.TimeText;
@@ -21,12 +23,15 @@ import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.IdentifierText;
+import io.tideline.tools.dump.ConversationRestore;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +49,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "The first node of --endpoint restores, so a folder is on that node's machine.",
-      "The new stores appear together, or not at all. Only --replace touches live ones. Ctrl-C cancels.",
+      "The new stores appear together, or not at all. Only --replace and --in-place touch live ones. Ctrl-C cancels.",
       "If the command is killed or loses its connection, the restore goes on: see 'tideline job'.",
       "If the target lacks a store, the others are restored, and the command names it and fails.",
       "",
@@ -53,8 +58,12 @@ import picocli.CommandLine.Spec;
       "  tideline restore --from s3://acme-backups/chat --dry-run",
       "  tideline restore --store chat --as chat_before --time 2026-01-31T14:04",
       "  tideline restore --store chat --timeline family --time now-2h",
+      "  tideline restore --messenger chat --time now-2h",
+      "  tideline restore --messenger chat --timeline family --time now-2h --in-place",
     })
 public final class RestoreCommand implements Callable<Integer> {
+
+  private static final int MESSENGER_STORES = 3;
 
   private final ToolContext context;
 
@@ -89,6 +98,20 @@ public final class RestoreCommand implements Callable<Integer> {
       paramLabel = "STORE",
       description = "Only this store (default: all, with accounts and issuers).")
   private @Nullable String store;
+
+  @Option(
+      names = "--messenger",
+      paramLabel = "PREFIX",
+      description =
+          "The three stores of this messenger, to one time. With --timeline, its conversation store.")
+  private @Nullable String messenger;
+
+  @Option(
+      names = "--in-place",
+      description =
+          "Put the messages of one --timeline of a messenger back into the live conversation, with their ids."
+              + " Later messages and the members stay. Repeat the command if it is interrupted.")
+  private boolean isInPlace;
 
   @Option(names = "--as", paramLabel = "NAME", description = "The name of the new store.")
   private @Nullable String newName;
@@ -136,7 +159,7 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException {
     Output output = outputOptions.output(context);
     RestoreSpec spec = spec();
     long startNanos = context.nanoClock().getAsLong();
@@ -145,7 +168,13 @@ public final class RestoreCommand implements Callable<Integer> {
     try (TidelineClient client = connection.connect();
         Watch watch = new Watch(output)) {
       RestoreClient restores = client.restores();
+      if (isInPlace) {
+        return restoreInPlace(client, spec, watch, output);
+      }
       spec = withTimelines(spec, restores);
+      if (messenger != null && timelines.isEmpty()) {
+        requireWholeMessenger(restores.plan(spec.besideExisting()));
+      }
       if (replaces) {
         Namesakes.find(client, spec).purge(yes, output);
       }
@@ -162,7 +191,77 @@ public final class RestoreCommand implements Callable<Integer> {
     return plan.leavesStoresOut() ? ExitCode.FAILED : ExitCode.OK;
   }
 
+  private int restoreInPlace(TidelineClient client, RestoreSpec spec, Watch watch, Output output)
+      throws IOException {
+    String name = Objects.requireNonNull(store);
+    StoreDefinition live = client.stores().definition(name);
+    if (live.delivery().isEmpty()) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          "store " + name + " has no delivery, and --in-place restores only conversations",
+          "Leave out --in-place to get the timeline in a store beside this one.");
+    }
+    Identifier conversation = identifier(timelines.getFirst(), live.info().identifierSchema());
+    ConversationRestore.Result result =
+        new ConversationRestore(client, name, conversation)
+            .run(
+                scratch ->
+                    watch.warn(
+                        new FollowedRestore(client, output)
+                            .run(
+                                spec.withNewName(scratch).withTimeline(conversation),
+                                watch::update)));
+    if (result.isResumed()) {
+      output.warn("Note: this has finished an interrupted restore, with that one's time.");
+    }
+    output.done(
+        "Restored the conversation in place. It has "
+            + Humans.count(result.restored())
+            + " entries, and its devices load it again.",
+        Json.object()
+            .put("store", name)
+            .put("entries", result.restored())
+            .put("resumed", result.isResumed()));
+    return ExitCode.OK;
+  }
+
+  /** An older node would restore the conversations alone. */
+  private void requireWholeMessenger(RestorePlan plan) {
+    if (plan.stores().size() < MESSENGER_STORES) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          "the plan has only "
+              + plan.stores().stream().map(RestoredStore::sourceName).toList()
+              + " of the messenger's three stores",
+          "Nothing was restored. Choose another --time, call a node of 0.6, or restore each with --store.");
+    }
+  }
+
+  private Identifier identifier(String text, List<IdentifierField> schema) {
+    try {
+      return IdentifierText.parse(text, schema);
+    } catch (IllegalArgumentException wrongForm) {
+      throw wrong(String.valueOf(wrongForm.getMessage()));
+    }
+  }
+
   private RestoreSpec spec() {
+    if (messenger != null) {
+      if (store != null || (newName != null && timelines.isEmpty())) {
+        throw wrong("--messenger excludes --store, and --as without --timeline");
+      }
+      store = messenger + "_conversations";
+    }
+    if (isInPlace
+        && (timelines.size() != 1
+            || newName != null
+            || replaces
+            || isBeside
+            || isDryRun
+            || ttl != null)) {
+      throw wrong(
+          "--in-place needs one --timeline, and excludes --as, --replace, --beside, --ttl and --dry-run");
+    }
     if (store == null && (newName != null || !timelines.isEmpty())) {
       throw wrong((newName != null ? "--as" : "--timeline") + " needs --store");
     }
@@ -182,6 +281,7 @@ public final class RestoreCommand implements Callable<Integer> {
         spec = spec.withTime(TimeText.start(time, now.atZone(zone)));
       }
       spec = store == null ? spec : spec.withStore(store);
+      spec = messenger != null && timelines.isEmpty() ? spec.withDeliveryStores() : spec;
       spec = newName == null ? spec : spec.withNewName(newName);
       spec = isBeside ? spec.besideExisting() : spec;
       spec = ttl == null ? spec : spec.withTtl(ttl);
@@ -200,11 +300,7 @@ public final class RestoreCommand implements Callable<Integer> {
     List<IdentifierField> schema =
         restores.plan(named).stores().getFirst().store().identifierSchema();
     for (String timeline : timelines) {
-      try {
-        named = named.withTimeline(IdentifierText.parse(timeline, schema));
-      } catch (IllegalArgumentException wrongForm) {
-        throw wrong(String.valueOf(wrongForm.getMessage()));
-      }
+      named = named.withTimeline(identifier(timeline, schema));
     }
     return named;
   }
@@ -319,6 +415,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
     void warn(RestorePlan plan) {
       plan.warnings().stream()
+          .filter(one -> !isInPlace || !one.contains(" gets no delivery, "))
           .filter(warned::add)
           .forEach(one -> output.warn("Note: " + one + "."));
     }

@@ -1,5 +1,7 @@
 package io.tideline.tools.changes;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.ConsumerStatus;
 import io.tideline.client.TidelineClient;
@@ -23,7 +25,7 @@ public final class ConsumerCommands {
   /** The group. */
   @Command(
       name = "consumer",
-      description = "List and delete the named consumers of a store's changes.",
+      description = "List, unblock, move and delete the named consumers of a store's changes.",
       synopsisSubcommandLabel = "COMMAND",
       footer = {
         "",
@@ -48,7 +50,9 @@ public final class ConsumerCommands {
             Column.number("SLOWEST PARTITION", "slowest_partition_id"),
             new Column(
                 "IN SNAPSHOT", false, row -> row.path("in_snapshot").asBoolean() ? "yes" : "no"),
-            new Column("EXPIRED", false, row -> row.path("expired").asBoolean() ? "yes" : "no"));
+            new Column("EXPIRED", false, row -> row.path("expired").asBoolean() ? "yes" : "no"),
+            Column.text("OWNER", "owner"),
+            new Column("FAILS ON", false, ListConsumers::firstFailure));
 
     private final ToolContext context;
 
@@ -76,7 +80,27 @@ public final class ConsumerCommands {
       return ExitCode.OK;
     }
 
+    private static String firstFailure(JsonNode row) {
+      JsonNode failure = row.path("failures").path(0);
+      int others = failure.path("events").asInt() - 1;
+      return failure.isMissingNode()
+          ? ""
+          : failure.path("event").asText()
+              + (others > 0 ? " or one of the next " + others : "")
+              + ": "
+              + failure.path("error").asText();
+    }
+
     private static ObjectNode json(ConsumerStatus consumer) {
+      ArrayNode failures = Json.object().arrayNode();
+      for (ConsumerStatus.FailedPage page : consumer.failures()) {
+        failures
+            .addObject()
+            .put("event", ConsumerChanges.describe(page.firstEvent()))
+            .put("events", page.events())
+            .put("error", page.error())
+            .put("since_ms", page.since().toEpochMilli());
+      }
       return Json.object()
           .put("name", consumer.name())
           .put("workers", consumer.workers())
@@ -84,7 +108,10 @@ public final class ConsumerCommands {
           .put("lag_ms", consumer.lag().toMillis())
           .put("slowest_partition_id", consumer.slowestPartitionId())
           .put("in_snapshot", consumer.isInSnapshot())
-          .put("expired", consumer.isExpired());
+          .put("expired", consumer.isExpired())
+          .put("owner", consumer.owner())
+          .put("busy_ms", consumer.busy().toMillis())
+          .set("failures", failures);
     }
   }
 

@@ -145,7 +145,7 @@ public final class CopyCommand implements Callable<Integer> {
   }
 
   /** Else the copy would pass for a whole store. */
-  private static void requireComplete(StoreInfo source) {
+  static void requireComplete(StoreInfo source) {
     if (!source.options().loading().isEmpty()) {
       throw new ToolException(
           ExitCode.FAILED,
@@ -204,7 +204,7 @@ public final class CopyCommand implements Callable<Integer> {
     }
   }
 
-  private static void requireWhole(StoreInfo target, CopyJob.Counts counts) {
+  static void requireWhole(StoreInfo target, CopyJob.Counts counts) {
     if (counts.leftOut() > 0) {
       throw new ToolException(
           ExitCode.FAILED,
@@ -215,7 +215,7 @@ public final class CopyCommand implements Callable<Integer> {
     }
   }
 
-  private static boolean keepAlike(StoreOptions source, StoreOptions target) {
+  static boolean keepAlike(StoreOptions source, StoreOptions target) {
     return source.ttl().equals(target.ttl())
         && source.retentionMaxEntries().equals(target.retentionMaxEntries())
         && source.retentionMaxBytes().equals(target.retentionMaxBytes())

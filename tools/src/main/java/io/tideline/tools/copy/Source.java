@@ -86,6 +86,15 @@ final class Source implements AutoCloseable {
     return store;
   }
 
+  TidelineClient client() {
+    return client;
+  }
+
+  /** Empty on a node of 0.1. */
+  Optional<StoreDefinition> definition() {
+    return Optional.ofNullable(definition);
+  }
+
   CopiedStore options() {
     return definition == null ? CopiedStore.of(store) : CopiedStore.of(definition);
   }

@@ -551,6 +551,16 @@ public final class StoreCommands {
       }
       try (TidelineClient client = target.connect()) {
         Instant until = client.stores().drop(target.store());
+        client
+            .stores()
+            .deliveringTo(target.store())
+            .forEach(
+                conversations ->
+                    target
+                        .output(context)
+                        .warn(
+                            "Store %s cannot deliver without %s: devices get nothing, and sends fail once its backlog is full."
+                                .formatted(conversations, target.store())));
         target
             .output(context)
             .done(

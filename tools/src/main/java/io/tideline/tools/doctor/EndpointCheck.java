@@ -95,7 +95,7 @@ record EndpointCheck(
                 + status.damagedTableCount()
                 + " damaged table files",
             "Its log names them. What other nodes have too is copied from them by itself."
-                + " An only copy cannot be repaired, and there are no backups. Save what can be read"
+                + " An only copy needs a restore from a backup. Save what can be read"
                 + " (docs/operating/recovery.md) before you stop the node: the partition may not open again."
                 + " Then 'tideline inspect --verify' on its data shows what is lost.");
     return Optional.of(finding);

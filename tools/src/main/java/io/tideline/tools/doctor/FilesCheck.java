@@ -91,7 +91,7 @@ record FilesCheck(Path directory, ToolContext context) implements Check {
         "Check the disk (dmesg, smartctl). A member of a cluster repairs damaged tables from the"
             + " others: start it, with --rejoin if it refuses. Never give it an older copy of its"
             + " directory: acknowledged writes would be missing. A node on its own cannot be"
-            + " repaired, and there are no backups: it serves the partitions that still open, and goes on without"
+            + " repaired, except from a backup: it serves the partitions that still open, and goes on without"
             + " a damaged log if started with --accept-loss.");
   }
 }

@@ -42,7 +42,7 @@ public record CopiedStore(
         .ifPresent(
             delivery ->
                 warnings.add(
-                    "The delivery and members of store %s are left out. Take %s too: `tideline messenger create` then brings them back, and resumes the conversations' TTLs."
+                    "The delivery and members of store %s are left out. `tideline messenger copy` moves a whole messenger. For dumps, take %s too: `tideline messenger create` then brings them back, and resumes the conversations' TTLs."
                         .formatted(name, delivery.membershipStore())));
     return warnings;
   }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -125,6 +126,7 @@ final class ArchiveRecord {
         continueFrom(repository.backup(ids.getLast()));
       }
       forgetBefore(ids.getFirst());
+      giveUpFailedStores(newest(ids.getLast()));
     }
     List<LogCursor> before = frontier.all();
     Optional<String> problem =
@@ -166,6 +168,20 @@ final class ArchiveRecord {
         lost(
             new LogFollower.Loss(
                 storeId, "a store was recovered that the newest backup lacks", ends));
+      }
+    }
+  }
+
+  /**
+   * A store that a backup could not read would hold up the archive of all. Its gap is closed at
+   * once, since another backup would lack it too.
+   */
+  private void giveUpFailedStores(BackupManifest backup) {
+    for (long storeId : backup.getFailedStoreIdsList()) {
+      List<LogCursor> ends = follower.giveUp(storeId);
+      if (!ends.isEmpty()) {
+        lost(new LogFollower.Loss(storeId, "a partition could not be read", ends));
+        progress.getGapsBuilderList().getLast().setToMs(backup.getTimeMs());
       }
     }
   }
@@ -240,9 +256,11 @@ final class ArchiveRecord {
   }
 
   private Set<Long> lostStores() {
-    return progress.getGapsList().stream()
-        .filter(gap -> gap.getToMs() == 0)
-        .flatMap(gap -> gap.getStoreIdsList().stream())
+    return Stream.concat(
+            newest.getFailedStoreIdsList().stream(),
+            progress.getGapsList().stream()
+                .filter(gap -> gap.getToMs() == 0)
+                .flatMap(gap -> gap.getStoreIdsList().stream()))
         .collect(Collectors.toSet());
   }
 

@@ -3,6 +3,7 @@ package io.tideline.server.backup.archive;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toCollection;
 
+import com.google.common.collect.Sets;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BackupManifest;
@@ -59,6 +60,7 @@ public final class LogCopier implements AutoCloseable {
    * @param ends where each log ends
    * @param ended the last entries of partitions that were split or merged, by id
    * @param losses by store id, why its log could not be had; store 0 is the catalog
+   * @param unreadable by store id, why no replica gives its log; the copy is then incomplete
    * @param leftOut ids of the dropped stores that have no log here
    * @param storedBytes what the copier has added to the target
    */
@@ -66,6 +68,7 @@ public final class LogCopier implements AutoCloseable {
       List<LogCursor> ends,
       Map<Long, LogCursor> ended,
       Map<Long, String> losses,
+      Map<Long, String> unreadable,
       List<Long> leftOut,
       long storedBytes) {
 
@@ -115,6 +118,7 @@ public final class LogCopier implements AutoCloseable {
   private final LogFollower follower;
   private final Map<Long, String> losses = new TreeMap<>();
   private final Map<Long, LogCursor> ended = new HashMap<>();
+  private final Set<Long> skipped = new HashSet<>();
   private LogHold.Marks copied;
 
   private LogCopier(
@@ -179,12 +183,23 @@ public final class LogCopier implements AutoCloseable {
     }
   }
 
+  /** Forgets a store for good, although it is live. */
+  public void skip(long storeId) {
+    lock.lock();
+    try {
+      forget(storeId);
+      skipped.add(storeId);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /**
    * Copies every write that was acknowledged before a time. It can be called again with a later
    * time, after lost stores were {@linkplain #forget forgotten} and followed anew.
    *
    * @param timeMillis has passed, and is after every snapshot
-   * @throws IOException if the target fails, or a partition has no replica that answers
+   * @throws IOException if the target fails, or the catalog has no replica that answers
    */
   public Copied finish(long timeMillis) throws IOException, InterruptedException {
     lock.lockInterruptibly();
@@ -197,8 +212,11 @@ public final class LogCopier implements AutoCloseable {
               .map(StoreDescriptor::storeId)
               .collect(toCollection(ArrayList::new));
       Optional<String> problem =
-          follower.copyThrough(timeMillis, Set.copyOf(losses.keySet()), PATIENCE_MILLIS);
-      if (problem.isPresent()) {
+          follower.copyThrough(
+              timeMillis, Set.copyOf(Sets.union(losses.keySet(), skipped)), PATIENCE_MILLIS);
+      Map<Long, String> unreadable = follower.unreadable();
+      if (problem.isPresent()
+          && (unreadable.isEmpty() || unreadable.containsKey(Frontier.CATALOG))) {
         throw new IOException(problem.get());
       }
       List<LogCursor> ends = follower.frontier().all();
@@ -211,8 +229,9 @@ public final class LogCopier implements AutoCloseable {
                 }
               });
       leftOut.removeAll(follower.frontier().storeIds());
+      leftOut.removeAll(skipped);
       return new Copied(
-          ends, Map.copyOf(ended), Map.copyOf(losses), leftOut, follower.storedBytes());
+          ends, Map.copyOf(ended), Map.copyOf(losses), unreadable, leftOut, follower.storedBytes());
     } finally {
       lock.unlock();
     }

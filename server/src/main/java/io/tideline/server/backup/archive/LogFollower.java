@@ -20,6 +20,8 @@ import io.tideline.server.cluster.Member;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -83,6 +85,8 @@ final class LogFollower {
   /** Stores that were dropped before they were followed. Their loss is nobody's. */
   private final Set<Long> foundDropped = new HashSet<>();
 
+  private final Map<Long, String> unreadable = new HashMap<>();
+
   private long storedBytes;
 
   LogFollower(
@@ -118,6 +122,7 @@ final class LogFollower {
    */
   Optional<String> copyThrough(long timeMillis, Set<Long> skipped, long patienceMillis)
       throws IOException, InterruptedException {
+    unreadable.clear();
     Timeout election = scheduler.after(patienceMillis, TimeUnit.MILLISECONDS);
     if (!Backoff.fixed(scheduler, RETRY_MILLIS).until(election, () -> catalog.current().join())) {
       return Optional.of("the catalog has no leader");
@@ -235,6 +240,7 @@ final class LogFollower {
       readings.forEach(this::advance);
     }
     mergeSealed(image, readings);
+    unreadable.clear();
     Map<Long, String> problems = new HashMap<>();
     for (Reading reading : readings) {
       LogCursor cursor = reading.cursor;
@@ -244,23 +250,27 @@ final class LogFollower {
       }
       boolean isReplaced = isReplaced(image, cursor);
       boolean isStopped = isStopped(image, cursor) && !isReplaced;
-      boolean isSure = isLast || !reading.isUnanswered;
-      if (reading.isConfirmed() || (isStopped && isWholeAfterStop(reading))) {
+      boolean isSure = isLast || reading.unanswered.isEmpty();
+      if (reading.isConfirmed() || (isStopped && isWholeAfterStop(image, reading))) {
         frontier.put(
             cursor.toBuilder()
                 .setCompleteThroughMs(Math.max(cursor.getCompleteThroughMs(), timeMillis))
                 .setState(stateOf(image, cursor))
                 .build());
         complete.add(id);
+      } else if (cursor.getState() == LogCursor.State.STOPPED && isPurged(image, cursor)) {
+        // It may have been recovered and written since, so it is no more complete than before.
+        frontier.put(cursor.toBuilder().setState(LogCursor.State.DELETED).build());
       } else if (!reading.loss.isEmpty() && isSure) {
         lose(storeOf(cursor), name(image, cursor) + " " + reading.loss);
       } else if (isLast && (isReplaced || isStopped)) {
-        lose(storeOf(cursor), name(image, cursor) + " was deleted before its log was copied");
+        lose(storeOf(cursor), name(image, cursor) + " has ended before its log was copied");
       } else {
         problems.put(id, name(image, cursor) + " cannot be read (" + reading.problem + ")");
       }
     }
     problems.keySet().removeIf(id -> frontier.find(id).isEmpty());
+    problems.forEach((id, why) -> unreadable.put(storeOf(frontier.find(id).orElseThrow()), why));
     return problems;
   }
 
@@ -296,14 +306,55 @@ final class LogFollower {
     }
   }
 
-  private static boolean isWholeAfterStop(Reading reading) {
+  /**
+   * No replica confirms the log of a dropped store. Every acknowledged write is on a majority, so
+   * the copy is whole if no log goes on, and more of them end with it than are silent.
+   */
+  private static boolean isWholeAfterStop(CatalogImage image, Reading reading) {
+    LogCursor cursor = reading.cursor;
+    if (cursor.getState() == LogCursor.State.STOPPED
+        && image
+            .find(storeOf(cursor))
+            .filter(store -> store.dropTimeMillis() <= cursor.getCompleteThroughMs())
+            .isPresent()) {
+      return true;
+    }
+    Optional<PartitionDescriptor> partition = image.partition(idOf(cursor));
+    long silent =
+        reading.unanswered.stream()
+            .filter(node -> partition.map(known -> known.isOn(node)).orElse(true))
+            .count();
+    Collection<Long> ends = reading.lastIndexes.values();
     return reading.loss.isEmpty()
-        && (reading.isKnown || reading.cursor.getState() == LogCursor.State.STOPPED);
+        && ends.stream().allMatch(end -> end <= cursor.getIndex())
+        && Collections.frequency(ends, cursor.getIndex()) > silent;
+  }
+
+  private static boolean isPurged(CatalogImage image, LogCursor cursor) {
+    return stateOf(image, cursor) == LogCursor.State.DELETED;
+  }
+
+  /** Whatever follows the last entry that was copied is stamped no earlier. */
+  private static LogCursor throughLastEntry(LogCursor cursor) {
+    return cursor.toBuilder()
+        .setCompleteThroughMs(Math.max(cursor.getCompleteThroughMs(), cursor.getTimeMs() - 1))
+        .build();
+  }
+
+  /** Stops following a store, and returns how far it has come. */
+  List<LogCursor> giveUp(long storeId) {
+    return frontier.removeIf(cursor -> storeOf(cursor) == storeId).stream()
+        .map(LogFollower::throughLastEntry)
+        .toList();
+  }
+
+  /** By store, why the last pass could not read one of its partitions. */
+  Map<Long, String> unreadable() {
+    return Map.copyOf(unreadable);
   }
 
   private void lose(long storeId, String reason) {
-    List<LogCursor> ends =
-        frontier.removeIf(cursor -> storeId == CATALOG || storeOf(cursor) == storeId);
+    List<LogCursor> ends = storeId == CATALOG ? frontier.removeIf(_ -> true) : giveUp(storeId);
     if (!foundDropped.contains(storeId)) {
       listener.lost(new Loss(storeId, reason, ends));
     }

@@ -15,8 +15,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Asks node after node for the entries of some partitions, and stores them. It ends when each
@@ -36,11 +38,11 @@ final class LogPass {
     LogCursor cursor;
     List<LogCursor> successors = List.of();
 
-    /** Whether a node had a log of the partition. */
-    boolean isKnown;
+    /** By node, the last entry of its log of the partition. */
+    final Map<String, Long> lastIndexes = new HashMap<>();
 
-    /** Whether a node could not be asked. */
-    boolean isUnanswered;
+    /** The nodes that could not be asked. */
+    final Set<String> unanswered = new HashSet<>();
 
     /** Why a node lacks the next entry for good; empty if none has said so. */
     String loss = "";
@@ -115,7 +117,7 @@ final class LogPass {
     String failure = failures.get(node.nodeId());
     if (failure != null) {
       for (Reading reading : batch) {
-        reading.isUnanswered = true;
+        reading.unanswered.add(node.nodeId());
         reading.problem = node.nodeId() + ": " + failure;
         reading.nodes.removeFirst();
       }
@@ -160,7 +162,11 @@ final class LogPass {
   private static void note(Reading reading, Advance advance, ReplicaLog answer, Member node) {
     reading.cursor = advance.cursor();
     reading.successors = advance.successors();
-    reading.isKnown |= answer.getState() != ReplicaLog.State.ABSENT;
+    if (answer.getState() != ReplicaLog.State.ABSENT) {
+      reading.lastIndexes.put(
+          node.nodeId(),
+          answer.hasLastIndex() ? answer.getLastIndex() : answer.getCommittedIndex());
+    }
     if (advance.chunk() != null) {
       reading.loss = "";
     }

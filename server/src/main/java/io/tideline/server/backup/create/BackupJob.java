@@ -1,6 +1,7 @@
 package io.tideline.server.backup.create;
 
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BackupManifest;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +52,8 @@ import org.slf4j.LoggerFactory;
  *       successors.
  *   <li>If a successor overlaps a snapshot that was taken, as after a merge, its store starts over.
  *       So does a store whose log could not be had. That is cheap, since its tables are there.
- *   <li>A store that is dropped is left out.
+ *   <li>A store that is dropped is left out. So is one with a partition that cannot be read, which
+ *       must not cost the other stores their backup.
  * </ul>
  *
  * <p>Threading: {@link #run} is called once. Interrupting it cancels the backup.
@@ -93,6 +96,9 @@ final class BackupJob {
    */
   private final Map<Long, KeyCover> stores = new TreeMap<>();
 
+  /** By store, why it cannot be copied. */
+  private final Map<Long, String> failures = new ConcurrentSkipListMap<>();
+
   /** Bounds the snapshots that wait for each node that uploads. */
   private final Map<Member, Semaphore> slots = new ConcurrentHashMap<>();
 
@@ -115,8 +121,14 @@ final class BackupJob {
     this.progress = progress;
   }
 
-  /** Returns the manifest once the backup is visible. */
-  static BackupManifest run(
+  /**
+   * A backup that is visible.
+   *
+   * @param failures why it lacks live stores; none if it is whole
+   */
+  record Made(BackupManifest manifest, List<String> failures) {}
+
+  static Made run(
       Cluster cluster,
       Repository repository,
       long patienceMillis,
@@ -137,18 +149,18 @@ final class BackupJob {
               Backups.newestIn(repository).orElse(BackupManifest.getDefaultInstance()));
       TableUploads uploads = new TableUploads(repository, lease, uploaders, rate, progress);
       BackupManifest manifest;
+      List<String> failures;
       try (LogCopier log =
           LogCopier.start(cluster.logs(), cluster.catalog(), repository, cluster.clock())) {
-        manifest =
-            new BackupJob(cluster, patienceMillis, log, uploaders, uploads, choice, progress)
-                .copy()
-                .setStartedMs(startedMillis)
-                .build();
+        BackupJob copier =
+            new BackupJob(cluster, patienceMillis, log, uploaders, uploads, choice, progress);
+        manifest = copier.copy().setStartedMs(startedMillis).build();
+        failures = List.copyOf(copier.failures.values());
       }
       ErasureCopies.copy(cluster.catalog().erasures(), repository);
       job.beginCommit("the backup is copied, and is being made visible");
       repository.putBackup(manifest, lease);
-      return manifest;
+      return new Made(manifest, failures);
     }
   }
 
@@ -198,7 +210,10 @@ final class BackupJob {
       copyTables();
       long timeMillis = cluster.clock().millis();
       LogCopier.Copied copied = log.finish(timeMillis);
-      if (copied.lostStoreIds().isEmpty()) {
+      for (Map.Entry<Long, String> store : copied.unreadable().entrySet()) {
+        fail(store.getKey(), store.getValue());
+      }
+      if (copied.lostStoreIds().isEmpty() && copied.unreadable().isEmpty()) {
         return manifest(timeMillis, copied);
       }
       if (losses == LOG_LOSSES_MAX) {
@@ -256,7 +271,10 @@ final class BackupJob {
       List<PartitionLineage> partitions = partitionsOf(image, storeId);
       KeyCover cover = stores.getOrDefault(storeId, new KeyCover());
       List<PartitionLineage> missing = partitions.stream().filter(p -> !cover.covers(p)).toList();
-      if (partitions.isEmpty()) {
+      if (failures.containsKey(storeId)) {
+        leaveOut(storeId);
+        log.skip(storeId);
+      } else if (partitions.isEmpty()) {
         leaveOut(storeId);
       } else if (missing.stream().anyMatch(partition -> overlapsAnother(cover, partition))) {
         startOver(storeId);
@@ -325,7 +343,7 @@ final class BackupJob {
     // The last attempt asks all replicas, even if a silent one has used up the time.
     if (!backoff.until(timeout, () -> tryCopy(partition, planned, !affinity.isExpired(), obstacles))
         && !tryCopy(partition, planned, false, obstacles)) {
-      throw noReplica(partition, obstacles);
+      fail(partition.getStoreId(), noReplica(partition, obstacles));
     }
   }
 
@@ -364,17 +382,18 @@ final class BackupJob {
     return false;
   }
 
-  /** None if the partition is no longer in use. */
+  /** None if the partition is no longer in use, or its store has failed. */
   private List<Member> holders(PartitionLineage partition) throws BackupException {
     if (partition.getStoreId() == CATALOG) {
       return cluster.members().all();
     }
     Optional<PartitionDescriptor> inUse =
         live(cluster.catalog().image(), partition.getStoreId())
+            .filter(store -> !failures.containsKey(store.storeId()))
             .flatMap(store -> store.partition(partition.getPartitionId()));
     List<Member> holders = inUse.map(p -> cluster.members().of(p.replicas())).orElse(List.of());
     if (inUse.isPresent() && holders.isEmpty()) {
-      throw noReplica(partition, Map.of());
+      fail(partition.getStoreId(), noReplica(partition, Map.of()));
     }
     return holders;
   }
@@ -416,18 +435,27 @@ final class BackupJob {
     stores.computeIfAbsent(snapshot.getLineage().getStoreId(), _ -> new KeyCover()).put(snapshot);
   }
 
-  private BackupException noReplica(PartitionLineage partition, Map<String, String> obstacles) {
-    return new BackupException(
-        "no replica of "
-            + (partition.getStoreId() == CATALOG
-                ? ""
-                : "partition " + partition.getPartitionId() + " of ")
-            + name(partition.getStoreId())
-            + " can be copied"
-            + obstacles.entrySet().stream()
-                .map(obstacle -> "; " + obstacle.getKey() + ": " + obstacle.getValue())
-                .collect(Collectors.joining())
-            + ". See `tideline cluster health`");
+  /** Has the next round leave a store out, unless no other is left. */
+  private void fail(long storeId, String why) throws BackupException {
+    failures.putIfAbsent(storeId, why);
+    if (storeId == CATALOG
+        || !cluster.catalog().image().activeVersion().isAtLeast(ClusterVersion.V0_6)
+        || cluster.catalog().list(false).stream()
+            .allMatch(store -> failures.containsKey(store.storeId()))) {
+      throw new BackupException(why + ". See `tideline cluster health`");
+    }
+  }
+
+  private String noReplica(PartitionLineage partition, Map<String, String> obstacles) {
+    return "no replica of "
+        + (partition.getStoreId() == CATALOG
+            ? ""
+            : "partition " + partition.getPartitionId() + " of ")
+        + name(partition.getStoreId())
+        + " can be copied"
+        + obstacles.entrySet().stream()
+            .map(obstacle -> "; " + obstacle.getKey() + ": " + obstacle.getValue())
+            .collect(Collectors.joining());
   }
 
   private String name(long storeId) {
@@ -445,6 +473,7 @@ final class BackupJob {
             .setClusterId(cluster.members().clusterId())
             .setClusterVersion(cluster.catalog().image().activeVersion().toString())
             .setTimeMs(timeMillis)
+            .addAllFailedStoreIds(failures.keySet())
             .setSentBytes(progress.sentBytes());
     stores.values().forEach(cover -> manifest.addAllPartitions(cover.snapshots()));
     copied.addTo(manifest);

@@ -110,7 +110,7 @@ public final class BackupSchedule {
         timetable.isOn()
             && newest > 0
             && cluster.clock().millis() > timetable.deadlineAfter(newest),
-        failure);
+        failure.isEmpty() ? settings.get().target().map(backups::shortfallAt).orElse("") : failure);
   }
 
   private void look() throws InterruptedException {
@@ -216,6 +216,9 @@ public final class BackupSchedule {
       // Whoever still wants one after this backup asks again.
       isWanted.set(false);
       failure = "";
+    } catch (IncompleteBackupException e) {
+      check(target); // Another one before its time would lack the same stores.
+      isWanted.set(false);
     } catch (IOException e) {
       if (backup.isCancelled()) {
         throw new CancellationException(e.getMessage());

@@ -57,7 +57,7 @@ public final class Backups {
   /** Oldest first; those that are over go with the next start. Guarded by this. */
   private final List<RunningBackup> started = new ArrayList<>();
 
-  private record Failed(String target, String why) {}
+  private record Failed(String target, String why, boolean isPartial) {}
 
   /** Of the last backup to this node's own target; null if that succeeded. */
   private volatile @Nullable Failed failed;
@@ -138,9 +138,23 @@ public final class Backups {
     return last != null && last.target().equals(target) ? last.why() : "";
   }
 
-  private void noteOutcome(String target, @Nullable String failure) {
+  /** As {@link #lastFailureAt}, of a backup that was made without some stores. */
+  String shortfallAt(String target) {
+    Failed last = failed;
+    return last != null && last.isPartial() ? lastFailureAt(target) : "";
+  }
+
+  private void noteOutcome(String target, @Nullable Exception failure) {
     if (ownTarget().equals(Optional.of(target))) {
-      failed = failure == null ? null : new Failed(target, failure);
+      failed =
+          failure == null
+              ? null
+              : new Failed(
+                  target,
+                  failure instanceof IOException
+                      ? String.valueOf(failure.getMessage())
+                      : failure.toString(),
+                  failure instanceof IncompleteBackupException);
     }
   }
 
@@ -178,8 +192,13 @@ public final class Backups {
     try (Repository repository = open(target, settings.get().access().forJob())) {
       BackupRate rate =
           new BackupRate(() -> settings.get().bytesPerSecond(), automaticRate, cluster.monotonic());
-      backup =
+      BackupJob.Made made =
           BackupJob.run(cluster, repository, settings.get().patienceMillis(), rate, progress, job);
+      backup = made.manifest();
+      if (!made.failures().isEmpty()) {
+        record(backup);
+        throw new IncompleteBackupException(made);
+      }
     } catch (InterruptedException e) {
       LOG.info("the backup to {} was cancelled", target);
       throw e;
@@ -188,8 +207,7 @@ public final class Backups {
         LOG.info("the backup to {} was cancelled", target);
       } else {
         failures.increment();
-        noteOutcome(
-            target, e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString());
+        noteOutcome(target, e);
         LOG.atWarn()
             .setCause(e instanceof IOException ? null : e)
             .log("the backup to {} has failed: {}", target, e.getMessage());

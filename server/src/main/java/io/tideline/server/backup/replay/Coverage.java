@@ -43,13 +43,6 @@ record Coverage(List<LogCursor> ends, String gap) {
 
   /** The latest such time; 0 if there is none. */
   long throughMillis() {
-    return ends.stream()
-        .mapToLong(
-            end ->
-                end.getState() == LogCursor.State.DELETED
-                    ? Long.MAX_VALUE
-                    : end.getCompleteThroughMs())
-        .min()
-        .orElse(0);
+    return ends.stream().mapToLong(LogCursor::getCompleteThroughMs).min().orElse(0);
   }
 }

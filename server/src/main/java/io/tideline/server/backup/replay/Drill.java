@@ -47,7 +47,8 @@ public final class Drill {
         workDirectory,
         (replays, resources) -> {
           List<String> warnings = new ArrayList<>();
-          try (RestorePoint point = RestorePoint.newest(repository, "", replays, warnings::add)) {
+          try (RestorePoint point =
+              RestorePoint.newest(repository, RestorePoint.Wanted.ALL, replays, warnings::add)) {
             List<Store> stores = new ArrayList<>();
             for (StoreDescriptor store : point.stores()) {
               stores.add(read(store, point.replay(), resources));

@@ -49,7 +49,8 @@ final class ListedTimes {
   }
 
   private Optional<Problem> check(BackupListing.Backup backup, long timeMillis) throws IOException {
-    try (RestorePoint point = RestorePoint.at(timeMillis, "", replays)) {
+    try (RestorePoint point =
+        RestorePoint.at(timeMillis, RestorePoint.Wanted.ALL, replays, _ -> {})) {
       Set<Long> checked = new HashSet<>();
       for (StoreDescriptor store : point.stores()) {
         for (Replay.Part part : point.replay().plan(store.storeId()).parts()) {

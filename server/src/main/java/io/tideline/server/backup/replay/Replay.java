@@ -203,6 +203,21 @@ public final class Replay implements Closeable {
         PartitionHost.optionsFor(options, store.options().getTtlMs()));
   }
 
+  /**
+   * If the backup could not read a store: the newest time that earlier ones and the archive have of
+   * it, or 0 for none.
+   */
+  OptionalLong lastTimeOfFailed(StoreDescriptor store) throws IOException {
+    if (!backup.getFailedStoreIdsList().contains(store.storeId())) {
+      return OptionalLong.empty();
+    }
+    BackupManifest base = baseOf(store);
+    long archived = Coverage.of(base, archive(), store.storeId()).throughMillis();
+    boolean isInBase = !Coverage.of(base, store.storeId()).ends().isEmpty();
+    return OptionalLong.of(
+        Math.max(isInBase ? base.getTimeMs() : 0, Math.min(archived, backup.getTimeMs() - 1)));
+  }
+
   /** A backup leaves out a store that is dropped at its time, so an earlier one may have it. */
   private BackupManifest baseOf(StoreDescriptor store) throws IOException {
     for (String id : backupIds.reversed()) {

@@ -1,5 +1,6 @@
 package io.tideline.server.backup.replay;
 
+import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.backup.repository.Repository;
@@ -9,6 +10,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -26,33 +28,71 @@ public record RestorePoint(Replay replay, List<StoreDescriptor> stores) implemen
   }
 
   /**
-   * @param name of the wanted store; empty for all
+   * The stores that a restore asks for.
+   *
+   * @param name of one; empty for all
+   * @param withTargets whether its inbox and membership stores come with it
    */
-  public static RestorePoint at(long timeMillis, String name, Replays replays) throws IOException {
-    Replay replay = replays.at(timeMillis);
-    return new RestorePoint(
-        replay,
-        replay.catalog().storesByName().stream()
-            .filter(store -> store.state() == StoreState.LIVE)
-            .filter(store -> name.isEmpty() || store.name().equals(name))
-            .toList());
+  public record Wanted(String name, boolean withTargets) {
+
+    public static final Wanted ALL = new Wanted("", false);
+
+    private boolean includes(StoreDescriptor store, CatalogImage catalog) {
+      return name.isEmpty()
+          || store.name().equals(name)
+          || (withTargets
+              && catalog
+                  .find(name)
+                  .map(StoreDescriptor::deliveryTargets)
+                  .orElse(List.of())
+                  .contains(store.name()));
+    }
   }
 
-  /**
-   * @param name of the wanted store; empty for all
-   */
+  /** Of all stores, it leaves out those that the time's backup could not read. */
+  public static RestorePoint at(
+      long timeMillis, Wanted wanted, Replays replays, Consumer<String> warnings)
+      throws IOException {
+    Replay replay = replays.at(timeMillis);
+    List<StoreDescriptor> stores = new ArrayList<>();
+    for (StoreDescriptor store : replay.catalog().storesByName()) {
+      if (store.state() == StoreState.LIVE && wanted.includes(store, replay.catalog())) {
+        OptionalLong last =
+            wanted.equals(Wanted.ALL) ? replay.lastTimeOfFailed(store) : OptionalLong.empty();
+        if (last.isEmpty()) {
+          stores.add(store);
+        } else {
+          warnings.accept(
+              "store %s is LEFT OUT, because the backup could not read it; restore it by itself"
+                  .formatted(store.name()));
+        }
+      }
+    }
+    return new RestorePoint(replay, stores);
+  }
+
   public static RestorePoint newest(
-      Repository repository, String name, Replays replays, Consumer<String> warnings)
+      Repository repository, Wanted wanted, Replays replays, Consumer<String> warnings)
       throws IOException {
     List<History> histories = History.all(repository);
     History history =
-        histories.size() == 1 ? histories.getFirst() : choose(histories, name, replays);
+        histories.size() == 1 ? histories.getFirst() : choose(histories, wanted, replays);
     histories.stream()
         .filter(other -> !other.equals(history))
         .map(RestorePoint::describeOther)
         .forEach(warnings);
-    RestorePoint newest = at(history.newestMillis(), name, replays);
-    RestorePoint covered = newest.covered(history, name, replays, warnings);
+    RestorePoint newest = at(history.newestMillis(), wanted, replays, warnings);
+    for (StoreDescriptor store : newest.stores) {
+      long lastMillis = newest.replay.lastTimeOfFailed(store).orElse(0);
+      if (lastMillis != 0) {
+        warnings.accept(
+            "later writes are missing, because backups could not read store %s after %s"
+                .formatted(store.name(), Instant.ofEpochMilli(lastMillis)));
+        newest.close();
+        return at(lastMillis, wanted, replays, warnings);
+      }
+    }
+    RestorePoint covered = newest.covered(history, wanted, replays, warnings);
     for (StoreDescriptor store : newest.stores) {
       if (covered.stores.stream().noneMatch(kept -> kept.storeId() == store.storeId())) {
         warnings.accept(
@@ -68,11 +108,11 @@ public record RestorePoint(Replay replay, List<StoreDescriptor> stores) implemen
   }
 
   /** The only one with a wanted store. One that has restored stores supersedes those before it. */
-  private static History choose(List<History> histories, String name, Replays replays)
+  private static History choose(List<History> histories, Wanted wanted, Replays replays)
       throws IOException {
     List<History> candidates = new ArrayList<>();
     for (History history : histories.reversed()) {
-      try (RestorePoint point = at(history.newestMillis(), name, replays)) {
+      try (RestorePoint point = at(history.newestMillis(), wanted, replays, _ -> {})) {
         if (!point.stores.isEmpty()) {
           candidates.addFirst(history);
         }
@@ -97,7 +137,8 @@ public record RestorePoint(Replay replay, List<StoreDescriptor> stores) implemen
 
   /** Goes back until the log of every store reaches the time. The result takes this one's place. */
   private RestorePoint covered(
-      History history, String name, Replays replays, Consumer<String> warnings) throws IOException {
+      History history, Wanted wanted, Replays replays, Consumer<String> warnings)
+      throws IOException {
     List<StoreDescriptor> kept =
         stores.stream().filter(store -> !history.hasNothingOf(store.storeId())).toList();
     if (kept.isEmpty()) {
@@ -119,7 +160,7 @@ public record RestorePoint(Replay replay, List<StoreDescriptor> stores) implemen
                   gap.isEmpty() ? "" : ": " + gap,
                   Instant.ofEpochMilli(replay.timeMillis())));
       close();
-      return at(timeMillis, name, replays).covered(history, name, replays, warnings);
+      return at(timeMillis, wanted, replays, _ -> {}).covered(history, wanted, replays, warnings);
     }
     return new RestorePoint(replay, kept);
   }

@@ -11,6 +11,7 @@ import io.tideline.server.job.TaskGroup;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -29,8 +30,8 @@ public final class Prune {
   private static final long ABANDONED_UPLOAD_MILLIS = 3_600_000;
 
   /**
-   * Which backups go. The newest one that has all its tables always stays. Those of an earlier
-   * founding go only by their ids.
+   * Which backups go. The newest one that has all its tables always stays, and so does the last one
+   * of a store that later ones could not read. Those of an earlier founding go only by their ids.
    *
    * @param keepCount so many of the newest stay; 0 for no such rule
    * @param keepSinceMillis those of this time and later stay; {@link Long#MAX_VALUE} for no such
@@ -189,10 +190,15 @@ public final class Prune {
     Predicate<BackupManifest> isWhole = backup -> filesOf(backup).allMatch(isPresent);
     List<BackupManifest> kept = new ArrayList<>();
     List<BackupManifest> inherited = Foundings.inherited(backups);
+    Set<Long> failedStores =
+        new HashSet<>(backups.isEmpty() ? List.of() : backups.getLast().getFailedStoreIdsList());
     int wholeCount = 0;
     for (BackupManifest backup : backups.reversed()) {
+      boolean isLastOfAStore =
+          failedStores.removeIf(id -> !backup.getFailedStoreIdsList().contains(id));
       boolean isWanted =
           !choice.hasRule()
+              || isLastOfAStore
               || inherited.contains(backup)
               || wholeCount < Math.max(1, choice.keepCount())
               || backup.getTimeMs() >= choice.keepSinceMillis();

@@ -11,8 +11,6 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.server.backup.restore.PlannedStore.Piece;
 import io.tideline.server.command.RestoredPartition;
 import io.tideline.server.command.format.RecordTables;
-import io.tideline.server.erasure.ErasedUsers;
-import io.tideline.server.erasure.Erasures;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.SeededPartitions;
@@ -32,27 +30,20 @@ final class PartitionPreparation {
   private final SeededPartitions engines;
   private final PlannedStore planned;
   private final StoreDescriptor store;
-  private final Erasures erasures;
-  private final ErasedUsers users;
+  private final StoreErasures erasures;
   private final long floorMillis;
-  private final boolean isDeliveredTo;
 
   /**
    * @param store as it is registered
    * @param floorMillis the same for all partitions, so that their timelines have one epoch
-   * @param isDeliveredTo whether the store has inboxes or memberships
    */
   PartitionPreparation(
       SeededPartitions engines,
       PlannedStore planned,
       StoreDescriptor store,
-      Erasures erasures,
-      ErasedUsers users,
-      long floorMillis,
-      boolean isDeliveredTo) {
-    this.isDeliveredTo = isDeliveredTo;
+      StoreErasures erasures,
+      long floorMillis) {
     this.erasures = erasures;
-    this.users = users;
     this.engines = engines;
     this.planned = planned;
     this.store = store;
@@ -67,8 +58,7 @@ final class PartitionPreparation {
       throws IOException, InterruptedException {
     try (Engine engine = engines.openEngine(replayed, store)) {
       RestoredPartition.complete(engine, CatalogFollower.optionsOf(store), floorMillis);
-      var _ = erasures.applyTo(engine, isDeliveredTo);
-      users.removeCursors(engine);
+      erasures.applyTo(engine);
       if (piece.isOneTimeline()) {
         requireTimeline(engine, Objects.requireNonNull(piece.range().start()));
       }

@@ -31,7 +31,6 @@ import io.tideline.server.backup.restore.PlannedStore.Piece;
 import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.controller.StoreRestores;
-import io.tideline.server.erasure.ErasedUsers;
 import io.tideline.server.erasure.Erasures;
 import io.tideline.server.erasure.UsedTargets;
 import io.tideline.server.failpoint.Failpoint;
@@ -147,9 +146,12 @@ final class RestoreJob {
   private RestorePoint point() throws IOException {
     RestoreRequest request = order.request();
     RestorePoint.Replays replays = time -> replay(time, "replay");
+    RestorePoint.Wanted wanted =
+        new RestorePoint.Wanted(
+            request.getStore(), request.getWithDeliveryStores() && !request.getStore().isEmpty());
     return request.getTimeMs() == 0
-        ? RestorePoint.newest(repository, request.getStore(), replays, plan::addWarnings)
-        : RestorePoint.at(request.getTimeMs(), request.getStore(), replays);
+        ? RestorePoint.newest(repository, wanted, replays, plan::addWarnings)
+        : RestorePoint.at(request.getTimeMs(), wanted, replays, plan::addWarnings);
   }
 
   private Replay replay(long timeMillis, String name) throws IOException {
@@ -292,20 +294,14 @@ final class RestoreJob {
     try (TaskGroup steps = new TaskGroup(Thread.ofVirtual().name("restore-step"), SEEDED_AT_ONCE)) {
       for (int i = 0; i < stores.size(); i++) {
         StoreDescriptor store = registered.get(i);
-        Erasures erasures = Erasures.of(erased, stores.get(i).source().facts(), store.name());
-        String source = stores.get(i).source().name();
-        boolean isDeliveredTo =
-            replay.catalog().stores().stream()
-                .anyMatch(other -> RestoredOptions.targets(other.options()).contains(source));
-        ErasedUsers users = ErasedUsers.of(erased, stores.get(i).source(), replay.catalog());
-        if (users.anyAfter(replay.timeMillis())) {
+        StoreErasures erasures = new StoreErasures(erased, stores.get(i), replay);
+        if (erasures.mayMissMessages()) {
           plan.addWarnings(
-              "store %s may again have reactions and messages of users who were erased after that time; repeat `tideline messenger erase-user` for them"
+              "store %s may again have messages of users whom version 0.5 erased after that time; repeat `tideline messenger erase-user --with-messages` for them"
                   .formatted(store.name()));
         }
         PartitionPreparation preparation =
-            new PartitionPreparation(
-                node.seeded(), stores.get(i), store, erasures, users, floorMillis, isDeliveredTo);
+            new PartitionPreparation(node.seeded(), stores.get(i), store, erasures, floorMillis);
         Iterator<Piece> pieces = stores.get(i).pieces().iterator();
         for (PartitionDescriptor partition : store.partitions()) {
           Piece piece = pieces.next();

@@ -62,7 +62,7 @@ final class StorePlanner {
   List<PlannedStore> plan() throws IOException {
     List<PlannedStore> stores = new ArrayList<>();
     for (StoreDescriptor source : sources()) {
-      String name = request.getStore().isEmpty() ? source.name() : request.getNewName();
+      String name = source.name().equals(request.getStore()) ? request.getNewName() : source.name();
       Optional<StoreDescriptor> holder = live.image().find(name);
       if (holder.isPresent()) {
         if (!goesBeside(holder.get())) {

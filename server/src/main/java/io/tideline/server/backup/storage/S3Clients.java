@@ -1,9 +1,19 @@
 package io.tideline.server.backup.storage;
 
+import io.tideline.server.tls.Pem;
+import io.tideline.server.tls.TlsException;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.awscore.client.builder.AwsClientBuilder;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
@@ -23,11 +33,11 @@ import software.amazon.awssdk.services.sts.StsClient;
  */
 final class S3Clients {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
 
   private S3Clients() {}
 
-  static S3Client s3(TargetSettings settings, AwsCredentialsProvider credentials) {
+  static S3Client s3(TargetSettings settings, AwsCredentialsProvider credentials)
+      throws TargetException {
     return pinned(S3Client.builder(), settings.endpoint(), settings.region(), credentials)
         .crossRegionAccessEnabled(false)
         .disableS3ExpressSessionAuth(true)
@@ -36,13 +46,25 @@ final class S3Clients {
         .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
         .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
         .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
-        .httpClientBuilder(http())
+        .httpClientBuilder(http(settings.transport()))
         .build();
   }
 
-  static StsClient sts(String endpoint, String region) {
+  /**
+   * A socket's timeout covers only reads, so a server that stops reading would hold an upload for
+   * ever.
+   */
+  static AwsRequestOverrideConfiguration ofUpload(TargetSettings.Transport transport, int bytes) {
+    return AwsRequestOverrideConfiguration.builder()
+        .apiCallAttemptTimeout(
+            Duration.ofMillis(transport.timeoutMillis()).multipliedBy(2L + (bytes >> 20)))
+        .build();
+  }
+
+  static StsClient sts(String endpoint, String region, TargetSettings.Transport transport)
+      throws TargetException {
     return pinned(StsClient.builder(), endpoint, region, AnonymousCredentialsProvider.create())
-        .httpClientBuilder(http())
+        .httpClientBuilder(http(transport))
         .build();
   }
 
@@ -63,15 +85,41 @@ final class S3Clients {
                     .retryStrategy(AwsRetryStrategy.doNotRetry()));
   }
 
-  private static UrlConnectionHttpClient.Builder http() {
-    ProxyConfiguration noProxy =
+  private static UrlConnectionHttpClient.Builder http(TargetSettings.Transport transport)
+      throws TargetException {
+    ProxyConfiguration.Builder proxy =
         ProxyConfiguration.builder()
             .useSystemPropertyValues(false)
-            .useEnvironmentVariablesValues(false)
-            .build();
-    return UrlConnectionHttpClient.builder()
-        .proxyConfiguration(noProxy)
-        .connectionTimeout(CONNECT_TIMEOUT)
-        .socketTimeout(SILENCE_MAX);
+            .useEnvironmentVariablesValues(false);
+    if (!transport.proxy().isEmpty()) {
+      proxy.endpoint(URI.create(transport.proxy()));
+    }
+    UrlConnectionHttpClient.Builder http =
+        UrlConnectionHttpClient.builder()
+            .proxyConfiguration(proxy.build())
+            .connectionTimeout(CONNECT_TIMEOUT)
+            .socketTimeout(Duration.ofMillis(transport.timeoutMillis()));
+    if (transport.caFile() != null) {
+      TrustManager[] trusted = trusting(transport.caFile());
+      http.tlsTrustManagersProvider(() -> trusted);
+    }
+    return http;
+  }
+
+  private static TrustManager[] trusting(Path caFile) throws TargetException {
+    try {
+      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+      store.load(null, null);
+      for (X509Certificate certificate : Pem.certificates(caFile)) {
+        store.setCertificateEntry("ca-" + store.size(), certificate);
+      }
+      TrustManagerFactory factory =
+          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      factory.init(store);
+      return factory.getTrustManagers();
+    } catch (TlsException | GeneralSecurityException | IOException e) {
+      throw new TargetException(
+          TargetException.Kind.INVALID, "backup.s3_ca_file: " + e.getMessage(), e);
+    }
   }
 }

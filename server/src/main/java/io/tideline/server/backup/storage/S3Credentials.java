@@ -57,7 +57,8 @@ final class S3Credentials implements AutoCloseable {
   static S3Credentials of(String location, TargetSettings settings) throws TargetException {
     return switch (settings.credentials().provider()) {
       case KEYS -> ofKeys(location, settings.credentials());
-      case WEB_IDENTITY -> ofWebIdentity(settings.credentials(), settings.region());
+      case WEB_IDENTITY ->
+          ofWebIdentity(settings.credentials(), settings.region(), settings.transport());
       case CONTAINER -> {
         ContainerCredentialsProvider agent = ContainerCredentialsProvider.builder().build();
         yield new S3Credentials("the container's agent", agent::resolveCredentials, agent::close);
@@ -107,7 +108,8 @@ final class S3Credentials implements AutoCloseable {
     closing.run();
   }
 
-  private static S3Credentials ofWebIdentity(TargetSettings.Credentials settings, String region)
+  private static S3Credentials ofWebIdentity(
+      TargetSettings.Credentials settings, String region, TargetSettings.Transport transport)
       throws TargetException {
     Map<String, String> environment = settings.environment();
     String endpoint =
@@ -119,7 +121,7 @@ final class S3Credentials implements AutoCloseable {
         required(
             environment.get("AWS_WEB_IDENTITY_TOKEN_FILE"),
             "the variable AWS_WEB_IDENTITY_TOKEN_FILE");
-    StsClient sts = S3Clients.sts(endpoint, region);
+    StsClient sts = S3Clients.sts(endpoint, region, transport);
     StsWebIdentityTokenFileCredentialsProvider provider =
         StsWebIdentityTokenFileCredentialsProvider.builder()
             .stsClient(sts)

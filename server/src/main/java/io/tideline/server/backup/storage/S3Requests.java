@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLHandshakeException;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.exception.SdkServiceException;
@@ -87,7 +88,13 @@ final class S3Requests {
     String reason = credentials.quote(Throwables.getRootCause(cause).toString());
     return new TargetException(
         Kind.UNAVAILABLE,
-        attempt(verb, name) + " fails with " + reason + "; check backup.s3_endpoint",
+        attempt(verb, name)
+            + " fails with "
+            + reason
+            + (Throwables.getCausalChain(cause).stream()
+                    .anyMatch(SSLHandshakeException.class::isInstance)
+                ? "; a private CA needs backup.s3_ca_file"
+                : "; check backup.s3_endpoint"),
         cause);
   }
 

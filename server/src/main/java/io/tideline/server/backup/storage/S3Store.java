@@ -34,6 +34,7 @@ import software.amazon.awssdk.services.s3.model.MultipartUpload;
 import software.amazon.awssdk.services.s3.model.Part;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 
 /**
@@ -54,6 +55,9 @@ final class S3Store implements ObjectStore {
 
   private final S3Credentials credentials;
   private final S3Client client;
+  private final TargetSettings.Transport transport;
+  private final @Nullable String kmsKeyId;
+  private final @Nullable ServerSideEncryption encryption;
   private final Retries retries;
   private final S3Requests requests;
   private final String bucket;
@@ -78,6 +82,9 @@ final class S3Store implements ObjectStore {
     this.prefix = target.prefix();
     this.location = target.toString();
     this.pageKeys = pageKeys;
+    this.transport = settings.transport();
+    this.kmsKeyId = Strings.emptyToNull(transport.kmsKeyId());
+    this.encryption = kmsKeyId == null ? null : ServerSideEncryption.AWS_KMS;
     this.credentials = S3Credentials.of(location, settings);
     this.client = S3Clients.s3(settings, credentials::current);
     this.retries = new Retries(scheduler, settings.retryMillis());
@@ -338,7 +345,16 @@ final class S3Store implements ObjectStore {
         requests.call(
             "write",
             name,
-            () -> client.putObject(put -> put.bucket(bucket).key(key).contentMD5(md5), body()));
+            () ->
+                client.putObject(
+                    put ->
+                        put.bucket(bucket)
+                            .key(key)
+                            .contentMD5(md5)
+                            .serverSideEncryption(encryption)
+                            .ssekmsKeyId(kmsKeyId)
+                            .overrideConfiguration(S3Clients.ofUpload(transport, filled)),
+                    body()));
         return;
       }
       long size = (long) parts.size() * buffer.length + filled;
@@ -372,7 +388,13 @@ final class S3Store implements ObjectStore {
                 .call(
                     "write",
                     name,
-                    () -> client.createMultipartUpload(c -> c.bucket(bucket).key(key)))
+                    () ->
+                        client.createMultipartUpload(
+                            c ->
+                                c.bucket(bucket)
+                                    .key(key)
+                                    .serverSideEncryption(encryption)
+                                    .ssekmsKeyId(kmsKeyId)))
                 .uploadId();
         if (uploadId == null) {
           throw lacking("write", name, "UploadId");
@@ -386,6 +408,7 @@ final class S3Store implements ObjectStore {
               .uploadId(uploadId)
               .partNumber(number)
               .contentMD5(md5())
+              .overrideConfiguration(S3Clients.ofUpload(transport, filled))
               .build();
       String tag = requests.call("write", name, () -> client.uploadPart(part, body())).eTag();
       parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());

@@ -18,6 +18,7 @@ public record TargetSettings(
     String region,
     boolean isVirtualHosted,
     Credentials credentials,
+    Transport transport,
     long retryMillis) {
 
   private static final long JOB_RETRY_MILLIS = 5 * 60_000;
@@ -30,7 +31,22 @@ public record TargetSettings(
           "us-east-1",
           false,
           new Credentials(Provider.KEYS, null, false, "", Map.of()),
+          Transport.DEFAULTS,
           0);
+
+  /**
+   * How requests reach S3.
+   *
+   * @param caFile has the certificates to trust in place of the JVM's; null for those
+   * @param proxy URL of an HTTP proxy; empty for none
+   * @param kmsKeyId with which the server encrypts new objects; empty for the bucket's default
+   * @param timeoutMillis for the server's silence, and for each MiB of an upload
+   */
+  public record Transport(
+      @Nullable Path caFile, String proxy, String kmsKeyId, long timeoutMillis) {
+
+    public static final Transport DEFAULTS = new Transport(null, "", "", 30_000);
+  }
 
   /** The values of backup.s3_credentials_provider. */
   public enum Provider {
@@ -66,7 +82,8 @@ public record TargetSettings(
   }
 
   public TargetSettings withKeyFile(@Nullable Path file) {
-    return new TargetSettings(file, endpoint, region, isVirtualHosted, credentials, retryMillis);
+    return new TargetSettings(
+        file, endpoint, region, isVirtualHosted, credentials, transport, retryMillis);
   }
 
   /**
@@ -75,6 +92,6 @@ public record TargetSettings(
    */
   public TargetSettings forJob() {
     return new TargetSettings(
-        keyFile, endpoint, region, isVirtualHosted, credentials, JOB_RETRY_MILLIS);
+        keyFile, endpoint, region, isVirtualHosted, credentials, transport, JOB_RETRY_MILLIS);
   }
 }

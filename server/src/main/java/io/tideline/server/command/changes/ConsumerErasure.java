@@ -45,7 +45,7 @@ public final class ConsumerErasure {
       List<ChangeRange> ranges = withoutNames(share.getPosition().getRangesList());
       share.getPositionBuilder().clearRanges().addAllRanges(ranges);
       long leaseId = result.getLastLeaseId() + 1;
-      result.setLastLeaseId(leaseId).addShares(share.setLeaseId(leaseId));
+      result.setLastLeaseId(leaseId).addShares(share.setLeaseId(leaseId).clearFailure());
     }
     return result.build();
   }

@@ -126,4 +126,17 @@ public final class ExpiryRecords {
     }
     return found;
   }
+
+  /** When the first message with a TTL of its own ends; {@link #NEVER} for none. */
+  public static long firstEnd(ReadView view, byte[] conversation) throws IOException {
+    try (RecordCursor records =
+        view.records(
+            RecordTables.TAGGED,
+            TaggedKeys.expiry(conversation, 0, 0),
+            TaggedKeys.expiry(conversation, NEVER, 1))) {
+      return records.next()
+          ? ByteBuffer.wrap(records.key()).getLong(conversation.length + 1)
+          : NEVER;
+    }
+  }
 }

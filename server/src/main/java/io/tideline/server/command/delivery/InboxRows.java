@@ -185,7 +185,8 @@ public record InboxRows(List<String> identifierFields) {
     };
   }
 
-  private static Optional<IdentifierValue> identifierOf(Value value) {
+  /** A message field as an identifier field, if its type can be one. */
+  public static Optional<IdentifierValue> identifierOf(Value value) {
     IdentifierValue.Builder field = IdentifierValue.newBuilder();
     if (value.hasStringValue()) {
       return Optional.of(field.setStringValue(value.getStringValue()).build());

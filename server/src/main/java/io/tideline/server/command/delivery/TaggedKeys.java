@@ -106,6 +106,10 @@ public final class TaggedKeys {
     return key(conversation, REACTION, rest);
   }
 
+  public static boolean isReaction(byte[] conversation, byte[] key) {
+    return key[conversation.length] == (byte) REACTION;
+  }
+
   public static boolean isMark(byte[] inbox, byte[] key) {
     return key[inbox.length] == (byte) MARK;
   }

@@ -1,7 +1,18 @@
 package io.tideline.server.command.result;
 
 /** What an append gave. Everything but {@link Appended} wrote nothing. */
-public sealed interface AppendResult extends CommandResult {
+public sealed interface AppendResult extends CommandResult
+    permits AppendResult.Appended,
+        AppendResult.ConditionFailed,
+        AppendResult.MessageKeyReused,
+        AppendResult.DedupWindowExpired,
+        AppendResult.TimeExpired,
+        AppendResult.IdRequired,
+        AppendResult.NotAMember,
+        AppendResult.Ended,
+        AppendResult.Backlogged,
+        AppendResult.TooManyEntries,
+        Restoring {
 
   /**
    * The entry is in the timeline.

@@ -1,7 +1,8 @@
 package io.tideline.server.command.result;
 
 /** What a {@code Command.DeleteTimeline} gave. {@link TimelineNotFound} changed nothing. */
-public sealed interface DeleteTimelineResult extends CommandResult {
+public sealed interface DeleteTimelineResult extends CommandResult
+    permits DeleteTimelineResult.Done, DeleteTimelineResult.TimelineNotFound, Restoring {
 
   /**
    * Entries and meta are gone.

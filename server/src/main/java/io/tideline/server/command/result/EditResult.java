@@ -4,7 +4,12 @@ package io.tideline.server.command.result;
  * What a {@code Command.ReplaceEntry} or {@code Command.DeleteEntry} gave. Everything but {@link
  * Done} changed nothing.
  */
-public sealed interface EditResult extends CommandResult {
+public sealed interface EditResult extends CommandResult
+    permits EditResult.Done,
+        EditResult.Missing,
+        EditResult.Conflict,
+        EditResult.NoIdForAnnouncement,
+        Restoring {
 
   /**
    * The entry is changed or gone.

@@ -62,6 +62,7 @@ public final class ResultFormat {
   private static final int CONSUMER_WRITTEN = 52;
   private static final int NOT_A_MEMBER = 53;
   private static final int ENDED = 70;
+  private static final int RESTORING = 71;
   private static final int BACKLOGGED = 54;
 
   private ResultFormat() {}
@@ -154,6 +155,7 @@ public final class ResultFormat {
           out.putByte(TIME_EXPIRED).putLong(r.appendTimeMillis()).putLong(r.expireBeforeMillis());
       case AppendResult.IdRequired r -> out.putByte(ID_REQUIRED);
       case AppendResult.Ended r -> out.putByte(ENDED);
+      case Restoring r -> out.putByte(RESTORING);
       case AppendResult.NotAMember r -> out.putByte(NOT_A_MEMBER);
       case AppendResult.Backlogged r ->
           out.putByte(BACKLOGGED).putLong(r.entries()).putLong(r.entriesMax());
@@ -185,6 +187,7 @@ public final class ResultFormat {
       case TrimResult.BeyondLast r ->
           out.putByte(BEYOND_LAST).putLong(r.throughSequenceId()).putLong(r.lastSequenceId());
       case TrimResult.TimelineNotFound r -> out.putByte(TIMELINE_NOT_FOUND);
+      case Restoring r -> out.putByte(RESTORING);
     }
   }
 
@@ -194,6 +197,7 @@ public final class ResultFormat {
         out.putByte(r.effect() == Effect.UNKNOWN ? EDIT_DONE : EDIT_DONE_WITH_EFFECT);
         writeEffect(out.putLong(r.changeSequenceId()), r.effect());
       }
+      case Restoring r -> out.putByte(RESTORING);
       case EditResult.Missing r -> out.putByte(EDIT_MISSING);
       case EditResult.Conflict r -> out.putByte(EDIT_CONFLICT);
       case EditResult.NoIdForAnnouncement r -> out.putByte(NO_ID_FOR_ANNOUNCEMENT);
@@ -259,6 +263,7 @@ public final class ResultFormat {
       case TIME_EXPIRED -> new AppendResult.TimeExpired(in.readLong(), in.readLong());
       case ID_REQUIRED -> new AppendResult.IdRequired();
       case ENDED -> new AppendResult.Ended();
+      case RESTORING -> new Restoring();
       case NOT_A_MEMBER -> new AppendResult.NotAMember();
       case BACKLOGGED -> new AppendResult.Backlogged(in.readLong(), in.readLong());
       case CONVERSATION_WRITTEN ->

@@ -1,7 +1,8 @@
 package io.tideline.server.command.result;
 
 /** What a {@code Command.Trim} gave. Everything but {@link Done} changed nothing. */
-public sealed interface TrimResult extends CommandResult {
+public sealed interface TrimResult extends CommandResult
+    permits TrimResult.Done, TrimResult.BeyondLast, TrimResult.TimelineNotFound, Restoring {
 
   /**
    * All entries up to the given id are gone.

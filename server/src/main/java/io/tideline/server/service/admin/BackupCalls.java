@@ -13,6 +13,7 @@ import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.Need;
 import io.tideline.server.backup.create.BackupDuty;
 import io.tideline.server.backup.create.Backups;
+import io.tideline.server.backup.create.IncompleteBackupException;
 import io.tideline.server.backup.create.RunningBackup;
 import io.tideline.server.backup.storage.TargetName;
 import io.tideline.server.service.call.CallContext;
@@ -154,6 +155,9 @@ public final class BackupCalls {
   }
 
   private static Failure failed(IOException cause) {
-    return Failure.of(ERROR_REASON_BACKUP_FAILED, "no backup was made: " + cause.getMessage());
+    return Failure.of(
+        ERROR_REASON_BACKUP_FAILED,
+        (cause instanceof IncompleteBackupException ? "" : "no backup was made: ")
+            + cause.getMessage());
   }
 }

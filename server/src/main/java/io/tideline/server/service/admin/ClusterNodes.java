@@ -101,7 +101,7 @@ public final class ClusterNodes {
   }
 
   /** Ids of the nodes that answer, this one included. */
-  List<String> answering() throws InterruptedException {
+  public List<String> answering() throws InterruptedException {
     List<String> answering = new ArrayList<>(List.of(self()));
     answering.addAll(Broadcast.ask(members.others(), peers::describe).await().answers().keySet());
     return answering;

@@ -59,10 +59,7 @@ final class DeliveryRules {
 
   /** Other stores would lack the members, and recalls would miss the copies in the present ones. */
   static void requireSameTargets(StoreDescriptor store, DeliveryOptions asked) {
-    DeliveryOptions present =
-        store.options().hasDelivery()
-            ? store.options().getDelivery()
-            : store.facts().getLastDelivery();
+    DeliveryOptions present = store.lastDelivery();
     requireSame(DeliverySchemas.INBOX_STORE, present.getInboxStore(), asked.getInboxStore());
     requireSame(
         DeliverySchemas.MEMBERSHIP_STORE, present.getMembershipStore(), asked.getMembershipStore());

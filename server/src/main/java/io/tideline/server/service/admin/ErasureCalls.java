@@ -13,6 +13,8 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.ClearFilesRequest;
 import io.tideline.proto.internal.v1.Erasure;
+import io.tideline.proto.internal.v1.ErasureChange;
+import io.tideline.proto.internal.v1.OpenCleanup;
 import io.tideline.proto.internal.v1.OpenErasure;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.EraseRequest;
@@ -77,6 +79,31 @@ public final class ErasureCalls {
   public boolean isRecorded(StoreDescriptor store, String requestId) {
     stores.awaitCurrent();
     return catalog.image().erasures().findRequest(store.storeId(), requestId).isPresent();
+  }
+
+  /** Has the catalog record the work before an erasure, so that it outlives this node. */
+  public void open(OpenCleanup cleanup, CallContext context) throws Exception {
+    ErasureImage known = catalog.image().erasures();
+    if (!catalog.image().activeVersion().isAtLeast(ClusterVersion.V0_6)) {
+      return;
+    }
+    String requestId = cleanup.getLast().getRequestId();
+    Optional<OpenCleanup> open = known.findCleanup(cleanup.getStoreId(), requestId);
+    if (open.isPresent() && !open.get().getLast().equals(cleanup.getLast())) {
+      throw RequestIds.reused(requestId, "another erasure").toException();
+    }
+    if (open.isEmpty()
+        && context
+            .awaitApplied(eraser.change(ErasureChange.newBuilder().setOpenCleanup(cleanup)))
+            .result()
+            .outcome()
+            .hasInvalid()) {
+      throw Failure.of(
+              ERROR_REASON_TOO_MANY,
+              "too many erasures are not complete, and this one was not begun; repeat it when some have ended")
+          .withLimit("2 MiB of identifiers")
+          .toException();
+    }
   }
 
   /** Has the catalog record an erasure, which the cluster then completes. Returns its id. */

@@ -89,7 +89,10 @@ public final class ChangeCalls {
           if (!request.getPosition().isEmpty()) {
             round.failIfStuck();
           }
-          return Reply.of(round.reply(), context);
+          // The node that the reader has called filters, and ends the filter for all ranges.
+          return Reply.of(
+              mayForward ? EventFilters.apply(round.reply(), round.position()) : round.reply(),
+              context);
         }
         position = round.position();
         // The position must not expire meanwhile.

@@ -2,15 +2,21 @@ package io.tideline.server.service.changes;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONSUMER_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
 
 import com.google.common.util.concurrent.Striped;
 import com.google.protobuf.MessageLite;
 import io.tideline.lsm.ReadView;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConsumerState;
 import io.tideline.proto.internal.v1.ConsumerWrite;
+import io.tideline.proto.v1.AlterConsumerRequest;
+import io.tideline.proto.v1.AlterConsumerResponse;
+import io.tideline.proto.v1.ChangeEvent;
+import io.tideline.proto.v1.ChangeStart;
 import io.tideline.proto.v1.ConsumerServiceGrpc;
 import io.tideline.proto.v1.DeleteConsumerRequest;
 import io.tideline.proto.v1.DeleteConsumerResponse;
@@ -18,7 +24,9 @@ import io.tideline.proto.v1.LeaseSharesRequest;
 import io.tideline.proto.v1.LeaseSharesResponse;
 import io.tideline.proto.v1.ListConsumersRequest;
 import io.tideline.proto.v1.ListConsumersResponse;
+import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.ReadOptions;
+import io.tideline.server.access.Caller;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.changes.ConsumerRecords;
 import io.tideline.server.replica.Partition;
@@ -30,9 +38,11 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.ChangeValidator;
 import io.tideline.server.service.validate.StoreValidator;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 
@@ -54,6 +64,7 @@ public final class ConsumerCalls {
   }
 
   private final Stores stores;
+  private final VersionGate versions;
   private final Forwarding forwarding;
   private final ChangeCalls changes;
   private final InstantSource clock;
@@ -62,14 +73,23 @@ public final class ConsumerCalls {
   private final Striped<Lock> turns = Striped.lazyWeakLock(1 << 16);
 
   public ConsumerCalls(
-      Stores stores, Forwarding forwarding, ChangeCalls changes, InstantSource clock) {
+      Stores stores,
+      VersionGate versions,
+      Forwarding forwarding,
+      ChangeCalls changes,
+      InstantSource clock) {
+    this.versions = versions;
     this.stores = stores;
     this.forwarding = forwarding;
     this.changes = changes;
     this.clock = clock;
   }
 
-  public Reply lease(LeaseSharesRequest request, CallContext context) throws Exception {
+  public Reply lease(LeaseSharesRequest asked, CallContext context) throws Exception {
+    LeaseSharesRequest request =
+        context.isForwarded() && context.permit().isOfANode()
+            ? asked
+            : asked.toBuilder().setAccount(context.permit().callerName()).build();
     StoreDescriptor store = stores.require(request.getStore(), context);
     ChangeValidator.validate(request);
     Optional<Reply> elsewhere =
@@ -93,12 +113,14 @@ public final class ConsumerCalls {
       return Optional.of(LeaseSharesResponse.getDefaultInstance());
     }
     ConsumerState before = stored.isPresent() ? stored.get() : create(first, request, context);
+    requireOwner(before, request.getConsumer(), request.getAccount());
     Leases.Outcome outcome =
         Leases.apply(
             before,
             request,
             Ranges.boundaries(stores.require(request.getStore(), context)),
-            clock.millis());
+            clock.millis(),
+            versions.isActiveHere(ClusterVersion.V0_6));
     Check.bytes(
         FieldPath.of("shares"),
         outcome.state().getSerializedSize(),
@@ -123,6 +145,13 @@ public final class ConsumerCalls {
           "a consumer of the store",
           name + " was deleted; a new worker creates it anew");
     }
+    return create(first, request.getStore(), name, request.getStart(), context);
+  }
+
+  private ConsumerState create(
+      Partition first, String store, String name, ChangeStart start, CallContext context)
+      throws Exception {
+    FieldPath path = FieldPath.of("consumer");
     try (ReadView view = view(first, context)) {
       if (ConsumerRecords.names(view).size() >= CONSUMERS_MAX) {
         throw Check.refuse(
@@ -134,26 +163,113 @@ public final class ConsumerCalls {
                 .formatted(name, CONSUMERS_MAX));
       }
     }
-    return Leases.initial(
-        changes.start(request.getStore(), request.getStart(), context), clock.millis());
+    return Leases.initial(changes.start(store, start, context), clock.millis());
+  }
+
+  /** A cluster without accounts knows no caller, so anybody may work there. */
+  private static void requireOwner(ConsumerState state, String name, String caller) {
+    if (!state.getOwner().isEmpty()
+        && !caller.equals(Caller.ANONYMOUS)
+        && !caller.equals(state.getOwner())) {
+      throw Check.refuse(
+          ERROR_REASON_PERMISSION_DENIED,
+          FieldPath.of("consumer"),
+          name,
+          "a consumer of " + caller,
+          "%s belongs to account %s; use another name, or have `tideline consumer own` change that"
+              .formatted(name, state.getOwner()));
+    }
+  }
+
+  public Reply alter(AlterConsumerRequest request, CallContext context) throws Exception {
+    StoreDescriptor store = stores.require(request.getStore(), context);
+    ChangeValidator.validate(request, store.schema());
+    versions.require(ClusterVersion.V0_6, "AlterConsumer");
+    Optional<Reply> elsewhere =
+        forwarding.write(
+            store.partitions().getFirst(),
+            ConsumerServiceGrpc.getAlterConsumerMethod(),
+            request,
+            context);
+    return elsewhere.isPresent()
+        ? elsewhere.get()
+        : change(
+            store,
+            request.getConsumer(),
+            context,
+            first -> tryAlter(first, store, request, context));
+  }
+
+  private Optional<AlterConsumerResponse> tryAlter(
+      Partition first, StoreDescriptor store, AlterConsumerRequest request, CallContext context)
+      throws Exception {
+    String name = request.getConsumer();
+    Optional<ConsumerState> stored = read(first, name, context);
+    if (stored.isEmpty() && !request.hasCreate()) {
+      throw Check.refuse(
+          ERROR_REASON_CONSUMER_NOT_FOUND,
+          FieldPath.of("consumer"),
+          name,
+          "a consumer of the store",
+          name + " does not exist; `tideline consumer list` shows those that do");
+    }
+    ConsumerState before =
+        stored.isPresent()
+            ? stored.get()
+            : create(first, store.name(), name, request.getCreate(), context);
+    List<ChangeEvent> skipped =
+        request.getSkipFailed()
+            ? ConsumerAlterations.failedEvents(before)
+            : request.hasSkip() ? List.of(EventFilters.named(request.getSkip())) : List.of();
+    ConsumerState.Builder state =
+        (request.hasMoveToTimeMs()
+                ? ConsumerAlterations.move(
+                    before,
+                    changes.start(store.name(), ChangeStart.CHANGE_START_NOW, context),
+                    request.getMoveToTimeMs(),
+                    store.options().getChanges(),
+                    clock.millis())
+                : ConsumerAlterations.skip(before, skipped, clock.millis()))
+            .toBuilder();
+    if (request.hasOwner()) {
+      state.setOwner(request.getOwner());
+    }
+    return write(first, replacing(name, before).setState(state), context)
+        ? Optional.of(AlterConsumerResponse.newBuilder().addAllSkipped(skipped).build())
+        : Optional.empty();
   }
 
   public Reply list(ListConsumersRequest request, CallContext context) throws Exception {
     StoreValidator.validateName(FieldPath.of("store"), request.getStore());
     StoreDescriptor store = stores.requireCurrent(request.getStore(), context);
     PartitionDescriptor first = store.partitions().getFirst();
-    Optional<Reply> elsewhere =
-        forwarding.read(first, ConsumerServiceGrpc.getListConsumersMethod(), request, context);
-    if (elsewhere.isPresent()) {
-      return elsewhere.get();
+    ListConsumersResponse.Builder reply;
+    if (context.isForwarded() || forwarding.hasReplica(first)) {
+      try (ReadView view = view(stores.partition(store, first), context)) {
+        reply =
+            ListConsumersResponse.newBuilder()
+                .addAllConsumers(ConsumerLags.describe(store, view, clock.millis()));
+      }
+    } else {
+      reply =
+          forwarding
+              .read(
+                  first,
+                  ConsumerServiceGrpc.getListConsumersMethod(),
+                  request,
+                  ListConsumersResponse.parser(),
+                  context)
+              .toBuilder();
     }
-    try (ReadView view = view(stores.partition(store, first), context)) {
-      return Reply.of(
-          ListConsumersResponse.newBuilder()
-              .addAllConsumers(ConsumerLags.describe(store, view, clock.millis()))
-              .build(),
-          context);
+    if (!context.permit().allows(Need.NEED_READ, store.name())) {
+      reply
+          .getConsumersBuilderList()
+          .forEach(
+              one ->
+                  one.getFailuresBuilderList()
+                      .forEach(failure -> failure.clearError().clearEvent()));
     }
+    return Reply.of(reply.build(), context);
   }
 
   public Reply delete(DeleteConsumerRequest request, CallContext context) throws Exception {

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Tags;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ChangeRange;
+import io.tideline.proto.internal.v1.ConsumerShare;
 import io.tideline.proto.internal.v1.ConsumerState;
 import io.tideline.proto.v1.ConsumerStatus;
 import io.tideline.server.catalog.Catalog;
@@ -21,6 +22,8 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.ToDoubleFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +36,13 @@ import org.slf4j.LoggerFactory;
 public final class ConsumerLags implements AutoCloseable {
 
   private static final long SAMPLE_MILLIS = 2_000;
+
+  private static final int FAILURES_SHOWN = 10;
+
+  /** A handler that fails for less may just wait for a service that restarts. */
+  private static final long FAILING_MILLIS_MAX = 5_000;
+
+  private static final long BUSY_MILLIS_MAX = 5 * 60_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(ConsumerLags.class);
 
@@ -82,6 +92,19 @@ public final class ConsumerLags implements AutoCloseable {
                           .filter(end -> end > nowMillis)
                           .count())
               .setShares(state.getSharesCount())
+              .setOwner(state.getOwner())
+              .addAllFailures(
+                  state.getSharesList().stream()
+                      .filter(ConsumerShare::hasFailure)
+                      .map(ConsumerShare::getFailure)
+                      .limit(FAILURES_SHOWN)
+                      .toList())
+              .setBusyMs(
+                  state.getBusySinceMsMap().entrySet().stream()
+                      .filter(busy -> state.getWorkersOrDefault(busy.getKey(), 0) > nowMillis)
+                      .mapToLong(busy -> Math.max(0, nowMillis - busy.getValue()))
+                      .max()
+                      .orElse(0))
               .setLagMs(lagMillis)
               .setInSnapshot(ranges.stream().anyMatch(ChangeRange::hasSnapshot))
               .setSlowestPartitionId(PartitionChanges.partitionOf(store, slowest).partitionId())
@@ -120,24 +143,49 @@ public final class ConsumerLags implements AutoCloseable {
     }
   }
 
-  /** Of the consumers that have used up half of the retention. */
+  /** Of the consumers that are stuck, or have used up half of the retention. */
   public List<String> warnings() {
     return samples.stream()
-        .filter(
-            one -> one.consumer.getExpired() || one.consumer.getLagMs() > one.retentionMillis / 2)
-        .map(ConsumerLags::warning)
+        .flatMap(
+            one ->
+                problem(one)
+                    .map(
+                        text ->
+                            "consumer %s of store %s %s"
+                                .formatted(one.consumer.getName(), one.store, text))
+                    .stream())
         .toList();
   }
 
-  private static String warning(Sample sample) {
-    String name = sample.consumer.getName();
-    String problem =
-        sample.consumer.getExpired()
-            ? "has missed changes; run `tideline consumer delete %s %s`, and begin it with a snapshot"
-                .formatted(sample.store, name)
-            : "is %d s behind, and changes are kept for %d s; start workers, or delete it"
-                .formatted(sample.consumer.getLagMs() / 1000, sample.retentionMillis / 1000);
-    return "consumer " + name + " of store " + sample.store + " " + problem;
+  /** It names no timeline and no error, for more accounts see health than may read the store. */
+  private Optional<String> problem(Sample sample) {
+    ConsumerStatus consumer = sample.consumer;
+    String names = sample.store + " " + consumer.getName();
+    if (consumer.getExpired()) {
+      return Optional.of(
+          "has missed changes; run `tideline consumer delete %s`, and begin it with a snapshot"
+              .formatted(names));
+    } else if (failingMillis(consumer) > FAILING_MILLIS_MAX) {
+      return Optional.of(
+          "waits for a handler that has failed for %d s; `tideline consumer list %s` names the event, and `tideline consumer skip %s` leaves it out"
+              .formatted(failingMillis(consumer) / 1000, sample.store, names));
+    } else if (consumer.getBusyMs() > BUSY_MILLIS_MAX) {
+      return Optional.of(
+          "has a worker that has been in one page for %d s, and holds up its shares; restart it"
+              .formatted(consumer.getBusyMs() / 1000));
+    } else if (consumer.getLagMs() > sample.retentionMillis / 2) {
+      return Optional.of(
+          "is %d s behind, and changes are kept for %d s; start workers, or delete it"
+              .formatted(consumer.getLagMs() / 1000, sample.retentionMillis / 1000));
+    }
+    return Optional.empty();
+  }
+
+  private long failingMillis(ConsumerStatus consumer) {
+    return consumer.getFailuresList().stream()
+        .mapToLong(one -> clock.millis() - one.getSinceMs())
+        .max()
+        .orElse(0);
   }
 
   public void bindTo(NodeMetrics metrics) {
@@ -147,16 +195,26 @@ public final class ConsumerLags implements AutoCloseable {
                 "Age of the oldest position that a consumer of a change stream has committed")
             .baseUnit("seconds")
             .register(metrics.registry());
+    MultiGauge troubled =
+        MultiGauge.builder("tideline.consumer.troubled")
+            .description(
+                "1 while a consumer's handler fails or hangs, or it has used up half of the retention")
+            .register(metrics.registry());
     metrics.beforeScrape(
-        () ->
-            lags.register(
-                samples.stream().<MultiGauge.Row<?>>map(ConsumerLags::row).toList(), true));
+        () -> {
+          lags.register(rows(one -> one.consumer.getLagMs() / 1000.0), true);
+          troubled.register(rows(one -> problem(one).isPresent() ? 1 : 0), true);
+        });
   }
 
-  private static MultiGauge.Row<?> row(Sample sample) {
-    return MultiGauge.Row.of(
-        Tags.of("store", sample.store, "consumer", sample.consumer.getName()),
-        sample.consumer.getLagMs() / 1000.0);
+  private List<MultiGauge.Row<?>> rows(ToDoubleFunction<Sample> value) {
+    return samples.stream()
+        .<MultiGauge.Row<?>>map(
+            one ->
+                MultiGauge.Row.of(
+                    Tags.of("store", one.store, "consumer", one.consumer.getName()),
+                    value.applyAsDouble(one)))
+        .toList();
   }
 
   @Override

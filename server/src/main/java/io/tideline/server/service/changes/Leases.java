@@ -7,11 +7,13 @@ import io.tideline.proto.internal.v1.ChangePosition;
 import io.tideline.proto.internal.v1.ChangeRange;
 import io.tideline.proto.internal.v1.ConsumerShare;
 import io.tideline.proto.internal.v1.ConsumerState;
+import io.tideline.proto.v1.HandlerFailure;
 import io.tideline.proto.v1.LeaseSharesRequest;
 import io.tideline.proto.v1.LeaseSharesResponse;
 import io.tideline.proto.v1.Share;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.validate.ChangeValidator;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +36,8 @@ final class Leases {
   static final long LEASE_MILLIS = 10_000;
   static final int WORKERS_MAX = 256;
 
+  private static final int ERROR_CHARS_MAX = 300;
+
   /** Workers rely on a lease for so long after each call. */
   private static final long PROMISED_MILLIS = 6_000;
 
@@ -42,13 +46,21 @@ final class Leases {
    */
   record Outcome(ConsumerState state, LeaseSharesResponse reply) {}
 
+  private final ConsumerState before;
+  private final long nowMillis;
+  private final boolean keepsTrouble;
+  private final Map<String, Long> busySince;
   private final String worker;
   private final Map<String, Long> workers;
   private final LeaseSharesResponse.Builder reply = LeaseSharesResponse.newBuilder();
   private List<ConsumerShare.Builder> shares;
   private long lastLeaseId;
 
-  private Leases(ConsumerState state, String worker) {
+  private Leases(ConsumerState state, String worker, long nowMillis, boolean keepsTrouble) {
+    this.before = state;
+    this.nowMillis = nowMillis;
+    this.keepsTrouble = keepsTrouble;
+    this.busySince = new TreeMap<>(state.getBusySinceMsMap());
     this.worker = worker;
     this.workers = new TreeMap<>(state.getWorkersMap());
     this.shares = state.getSharesList().stream().map(ConsumerShare::toBuilder).toList();
@@ -65,23 +77,26 @@ final class Leases {
 
   /**
    * @param boundaries of the store's partitions
+   * @param keepsTrouble whether the cluster's version has room for failures and busy workers
    */
   static Outcome apply(
       ConsumerState state,
       LeaseSharesRequest request,
       NavigableSet<ByteString> boundaries,
-      long nowMillis) {
-    Leases leases = new Leases(state, request.getWorker());
+      long nowMillis,
+      boolean keepsTrouble) {
+    Leases leases = new Leases(state, request.getWorker(), nowMillis, keepsTrouble);
     for (int i = 0; i < request.getSharesCount(); i++) {
       leases.commit(FieldPath.of("shares").index(i).field("position"), request.getShares(i));
     }
-    leases.updateWorkers(request.getLeave(), nowMillis);
+    leases.updateWorkers(request.getLeave());
+    leases.noteBusy(request.getBusy());
     leases.dropFormerWorkers(request.getBusy());
     if (!request.getLeave() && !request.getBusy()) {
       leases.reshape(thinned(boundaries));
       leases.balance();
     }
-    return leases.outcome(state.getVersion());
+    return leases.outcome();
   }
 
   private void commit(FieldPath path, Share handled) {
@@ -91,6 +106,7 @@ final class Leases {
     if (share.isEmpty()) {
       reply.addRefusedLeaseIds(handled.getLeaseId());
     } else if (extent(position).equals(extent(share.get().getPosition()))) {
+      noteFailure(share.get(), position, handled);
       share.get().setPosition(position);
     } else {
       throw Positions.invalid(
@@ -98,11 +114,41 @@ final class Leases {
     }
   }
 
+  /** A failure lasts until the share moves on, also under another worker. */
+  private void noteFailure(ConsumerShare.Builder share, ChangePosition position, Share handled) {
+    boolean hasMoved = !position.equals(share.getPosition());
+    if (hasMoved) {
+      busySince.remove(worker);
+    }
+    if (handled.hasFailure() && keepsTrouble) {
+      HandlerFailure told = handled.getFailure();
+      long sinceMillis = share.hasFailure() ? share.getFailure().getSinceMs() : nowMillis;
+      share.setFailure(
+          HandlerFailure.newBuilder()
+              .setError(Texts.shorten(told.getError(), ERROR_CHARS_MAX))
+              .setEvent(EventFilters.named(told.getEvent()))
+              .setEvents(told.getEvents())
+              .setSinceMs(sinceMillis));
+    } else if (hasMoved) {
+      share.clearFailure();
+    }
+  }
+
+  private void noteBusy(boolean isBusy) {
+    if (isBusy && keepsTrouble) {
+      busySince.putIfAbsent(worker, nowMillis);
+    } else {
+      busySince.remove(worker);
+    }
+    busySince.keySet().retainAll(workers.keySet());
+  }
+
   /** The stream and the bounds of a position. */
   private static ChangePosition extent(ChangePosition position) {
     List<ChangeRange> ranges = position.getRangesList();
     return position.toBuilder()
         .clearTurn()
+        .clearFilter()
         .clearRanges()
         .addRanges(
             ChangeRange.newBuilder()
@@ -111,7 +157,7 @@ final class Leases {
         .build();
   }
 
-  private void updateWorkers(boolean leaves, long nowMillis) {
+  private void updateWorkers(boolean leaves) {
     // An end that is far ahead comes from a clock that was wrong.
     workers.values().removeIf(end -> end <= nowMillis || end > nowMillis + 2 * LEASE_MILLIS);
     if (leaves) {
@@ -204,10 +250,12 @@ final class Leases {
     return shares.stream().filter(share -> share.getWorker().equals(holder)).toList();
   }
 
-  private Outcome outcome(long version) {
+  private Outcome outcome() {
     ConsumerState.Builder state =
         ConsumerState.newBuilder()
-            .setVersion(version)
+            .setVersion(before.getVersion())
+            .setOwner(before.getOwner())
+            .putAllBusySinceMs(busySince)
             .setLastLeaseId(lastLeaseId)
             .putAllWorkers(workers);
     shares.forEach(state::addShares);

@@ -43,6 +43,11 @@ final class Excerpt {
         : event.getKind() != DeviceEventKind.DEVICE_EVENT_KIND_MESSAGE;
   }
 
+  private boolean beginsWithRewind() {
+    return read.getEventsCount() > 0
+        && read.getEvents(0).getEvent().getKind() == DeviceEventKind.DEVICE_EVENT_KIND_REWOUND;
+  }
+
   private boolean take(long through, Predicate<DeviceEvent> fits) {
     if (read.hasError()) {
       page.fail(read.getError());
@@ -56,10 +61,14 @@ final class Excerpt {
     if (position.idOf(conversation) == 0) {
       position.passRemovals(conversation, read.getRemovalsThrough()); // It has nothing to remove.
     }
+    if (taken == 0 && read.getKnown() && !beginsWithRewind()) {
+      position.takeFrom(conversation, read);
+    }
     for (; taken < read.getEventsCount(); taken++) {
       MemberEvent next = read.getEvents(taken);
       boolean isAfterLeaving = next.getSequenceId() > read.getLastSequenceId();
-      if (next.getSequenceId() > through && !isAfterLeaving) {
+      boolean rewinds = taken == 0 && beginsWithRewind();
+      if (next.getSequenceId() > through && !isAfterLeaving && !rewinds) {
         return true;
       }
       if (!fits.test(next.getEvent())
@@ -69,8 +78,9 @@ final class Excerpt {
       if (state != null && (!position.knows(conversation) || changesRow(next.getEvent()))) {
         state.outdate(conversation);
       }
-      if (state != null && next.getEvent().getKind() == DeviceEventKind.DEVICE_EVENT_KIND_REWOUND) {
-        position.forgetRemovals(conversation);
+      if (rewinds) {
+        position.rewind(conversation);
+        position.takeFrom(conversation, read);
       }
       if (isAfterLeaving) {
         position.passRemovals(conversation, next.getSequenceId());

@@ -22,9 +22,11 @@ import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.ChangeIndex;
+import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.delivery.ConversationRecords;
+import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberNotices;
 import io.tideline.server.command.delivery.ReactionRecords;
@@ -192,6 +194,14 @@ final class MemberView {
   }
 
   private MemberPage.Builder read(MemberRead read) throws IOException, InterruptedException {
+    if (state.getRestoring().getCleared()) {
+      // It has no news until it is whole again. Then every device reads it.
+      return page.setGeneration(read.getGeneration())
+          .setCoveredThrough(read.getAfter())
+          .setLastSequenceId(Long.MAX_VALUE - 1)
+          .setFollowed(state.hasLargeAfter());
+    }
+    page.setGeneration(generation(isOdd(read.getGeneration()) || missesRemoved(read)));
     boolean isComplete =
         read.getTargetSequenceIdsCount() > 0
             ? readWithdrawn(read.getTargetSequenceIdsList())
@@ -230,11 +240,16 @@ final class MemberView {
   }
 
   private boolean readRange(MemberRead read) throws IOException, InterruptedException {
-    long start = floor(read.getAfter());
-    if (start < read.getAfter() || (read.hasState() && hasLostRemovals(read))) {
-      // The lost entries may have changed any earlier message.
-      start = read.hasState() ? 0 : start;
-      page.addEvents(rewound(conversation, start));
+    long start = read.getAfter();
+    if (start > 0 && isOfAnotherHistory(read)) {
+      // What is lost may have changed any earlier message, and a later restore may bring it back.
+      start =
+          read.getSinceMs() == 0
+              ? 0
+              : floor(
+                  ExpiryRecords.lastRowUntil(facts.view(), facts.timeline(), 1, read.getSinceMs()));
+      page.addEvents(rewound(conversation, start))
+          .setGeneration(generation(missesRemoved(read.toBuilder().setAfter(0).build())));
     }
     page.setCoveredThrough(start);
     long end = Math.max(start, floor(read.getThrough()));
@@ -264,10 +279,36 @@ final class MemberView {
         });
   }
 
-  /** Whether a restore has lost changes that the device got after its user had left. */
-  private boolean hasLostRemovals(MemberRead read) throws IOException {
-    long id = read.getRemovalsAfter();
-    return read.getAfter() > 0 && id > 0 && id != facts.lastSequenceId() && existing(id) < id;
+  /** Whether a restore or a recovery has undone anything that the device has got. */
+  private boolean isOfAnotherHistory(MemberRead read) throws IOException {
+    return floor(read.getAfter()) < read.getAfter()
+        || read.getGeneration() != generation(isOdd(read.getGeneration()))
+        || isLost(read.getRemovalsAfter())
+        || isLost(read.getSeenThrough());
+  }
+
+  /** As {@link MemberPage#getGeneration}. */
+  private long generation(boolean missesRemoved) {
+    return missesRemoved
+        ? 2 * (state.getGeneration() + IdFloor.of(facts.view()).timeMillis()) + 1
+        : 2 * state.getGeneration();
+  }
+
+  private static boolean isOdd(long generation) {
+    return (generation & 1) != 0;
+  }
+
+  /** A device without state keeps what it has got, and misses only what goes before it reads. */
+  private boolean missesRemoved(MemberRead read) {
+    long kept = read.hasState() ? 0 : read.getAfter();
+    var head = facts.head();
+    return (head != null && head.trimmedThrough() > Math.max(kept, member.getPeriods(0).getAfter()))
+        || member.getHiddenList().stream().anyMatch(range -> range.getThrough() > kept)
+        || state.getTtlMs() != 0;
+  }
+
+  private boolean isLost(long id) throws IOException {
+    return id > 0 && id != facts.lastSequenceId() && existing(id) < id;
   }
 
   /** The user receives no id through this one. */
@@ -473,14 +514,14 @@ final class MemberView {
         .build();
   }
 
-  private static MemberEvent rewound(TimelineId conversation, long sequenceId) {
+  /** The device drops all messages, and goes on after an id. */
+  private static MemberEvent rewound(TimelineId conversation, long after) {
     return MemberEvent.newBuilder()
-        .setSequenceId(sequenceId)
+        .setSequenceId(after)
         .setEvent(
             DeviceEvent.newBuilder()
                 .setKind(DEVICE_EVENT_KIND_REWOUND)
-                .setConversation(conversation)
-                .setSequenceId(sequenceId))
+                .setConversation(conversation))
         .build();
   }
 
@@ -493,6 +534,9 @@ final class MemberView {
       return false;
     }
     told.add(event.getSequenceId());
+    if (event.getEntry().getRevision() > 0 && sight.isMember()) {
+      page.setSeenThrough(facts.lastSequenceId());
+    }
     page.addEvents(
         MemberEvent.newBuilder().setEvent(event).setSequenceId(causeId).setTimeMs(timeMillis));
     return true;

@@ -71,7 +71,12 @@ final class Position {
   }
 
   /** The numbers of a conversation. */
-  private record Places(Place messages, Place removals, Place state) {}
+  private record Places(Place messages, Place removals, Place state, Place generation, Place seen) {
+
+    List<Place> all() {
+      return List.of(messages, removals, state, generation, seen);
+    }
+  }
 
   /** Spares a tail's next read the work for each of its large groups. Immutable. */
   record Parsed(ByteString bytes, DevicePosition fields, SequencedSet<ByteString> followed) {
@@ -121,19 +126,21 @@ final class Position {
    */
   static Position resume(
       ByteString bytes, @Nullable Parsed known, StoreDescriptor conversations, byte[] user) {
-    long deliveryId = conversations.options().getDeliveryId();
-    long owner = TaggedKeys.hash(deliveryId, user).asLong();
+    List<Long> deliveryIds = DeliveryIds.of(conversations.options());
     if (bytes.isEmpty()) {
+      long owner = TaggedKeys.hash(deliveryIds.getFirst(), user).asLong();
       return new Position(
-          deliveryId, new Parsed(bytes, DevicePosition.newBuilder().setOwner(owner).build()));
+          deliveryIds.getFirst(),
+          new Parsed(bytes, DevicePosition.newBuilder().setOwner(owner).build()));
     }
     Parsed given =
         known != null && known.bytes.equals(bytes) ? known : new Parsed(bytes, parse(bytes));
-    if (given.fields.getOwner() != owner) {
-      throw invalid(bytes, "belongs to another user or another store");
+    for (long deliveryId : deliveryIds) {
+      if (given.fields.getOwner() == TaggedKeys.hash(deliveryId, user).asLong()) {
+        return new Position(deliveryId, given);
+      }
     }
-
-    return new Position(deliveryId, given);
+    throw invalid(bytes, "belongs to another user or another store");
   }
 
   private static DevicePosition parse(ByteString bytes) {
@@ -245,7 +252,10 @@ final class Position {
             .setConversation(conversation)
             .setAfter(idOf(conversation))
             .setThrough(through)
-            .setRemovalsAfter(removalsAfter(conversation));
+            .setRemovalsAfter(removalsAfter(conversation))
+            .setGeneration(placesOf(conversation).generation().id)
+            .setSeenThrough(placesOf(conversation).seen().id)
+            .setSinceMs(state == null ? next.getSinceMs() : 0);
     return state == null ? read : read.setState(state.read(false, false));
   }
 
@@ -277,8 +287,7 @@ final class Position {
   }
 
   void forget(ByteString conversation) {
-    Places all = placesOf(conversation);
-    List.of(all.messages(), all.removals(), all.state()).forEach(place -> move(place, 0));
+    placesOf(conversation).all().forEach(place -> move(place, 0));
     unfollow(conversation);
   }
 
@@ -310,12 +319,36 @@ final class Position {
     }
   }
 
-  void forgetRemovals(ByteString conversation) {
-    move(placesOf(conversation).removals(), 0);
+  /** The device has dropped all that it had of a conversation. */
+  void rewind(ByteString conversation) {
+    Places all = placesOf(conversation);
+    List.of(all.removals(), all.seen()).forEach(place -> keep(place, 0));
+  }
+
+  /** Notes what the device's entries are of. It has none yet, or this page's generation. */
+  void takeFrom(ByteString conversation, MemberPage page) {
+    Places all = placesOf(conversation);
+    keep(all.generation(), page.getGeneration());
+    keep(all.seen(), Math.max(all.seen().id, page.getSeenThrough()));
+  }
+
+  private void keep(Place place, long id) {
+    if (place.id != id) {
+      move(place, id);
+    }
+  }
+
+  /** Notes when a device began that wants no earlier messages. */
+  void beginAt(long timeMillis) {
+    next.setSinceMs(timeMillis);
   }
 
   void move(ByteString conversation, long id) {
-    move(placesOf(conversation).messages(), id);
+    Places all = placesOf(conversation);
+    move(all.messages(), id);
+    if (all.seen().id <= id) {
+      keep(all.seen(), 0);
+    }
   }
 
   private void move(Place place, long id) {
@@ -330,7 +363,13 @@ final class Position {
     Places found = places.get(conversation);
     if (found == null) {
       long hash = TaggedKeys.hash(deliveryId, conversation.toByteArray()).asLong();
-      found = new Places(givenAt(hash), givenAt(~hash), givenAt(hash ^ 1));
+      found =
+          new Places(
+              givenAt(hash),
+              givenAt(~hash),
+              givenAt(hash ^ 1),
+              givenAt(hash ^ 2),
+              givenAt(hash ^ 4));
       places.put(conversation, found);
     }
     return found;
@@ -404,8 +443,10 @@ final class Position {
   }
 
   /** False for a new device, and after a restore. */
-  boolean isOf(long storesHash) {
-    return next.getStores() == storesHash;
+  boolean isOf(Device device) {
+    return next.getStores() == device.storesHash()
+        && next.getConversationRestores()
+            == device.stores().conversations().facts().getConversationRestores();
   }
 
   /** Whether a read after {@link #inboxAfter} leaves out nothing that the device lacks. */
@@ -428,6 +469,7 @@ final class Position {
             && next.getInboxEpoch() == inbox.getEpoch()
             && inboxAfter() <= inbox.getLastSequenceId();
     next.setStores(device.storesHash())
+        .setConversationRestores(device.stores().conversations().facts().getConversationRestores())
         .setInboxStoreTimeMs(createdMillis)
         .setInboxEpoch(inbox.getEpoch())
         .setDoubtedThrough(inbox.getLastSequenceId())

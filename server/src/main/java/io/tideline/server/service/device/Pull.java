@@ -93,6 +93,7 @@ final class Pull {
 
   /** Moves a new device past all that has been sent. */
   void skipToNow() throws Exception {
+    position.beginAt(device.nowMillis());
     position.passInbox(restart().getLastSequenceId());
     while (position.isFallingBack()) {
       List<ByteString> conversations = nextConversations();
@@ -102,6 +103,7 @@ final class Pull {
         if (head.hasError()) {
           throw Sources.failure("a conversation", head.getError()).toException();
         }
+        position.takeFrom(conversations.get(i), head);
         position.move(conversations.get(i), head.getLastSequenceId());
         position.passRemovals(conversations.get(i), head.getRemovalsThrough());
         if (head.getFollowed()) {
@@ -114,7 +116,7 @@ final class Pull {
   /** Fails only if it cannot get on at all. What cannot be read leaves {@code has_more} set. */
   PullReply next(Room room) throws Exception {
     position.dropState();
-    if (!position.isOf(device.storesHash())) {
+    if (!position.isOf(device)) {
       restart();
     }
     EventPage page = new EventPage(room, true);

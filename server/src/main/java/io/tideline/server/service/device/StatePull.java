@@ -65,7 +65,7 @@ final class StatePull {
 
   /** As {@link Pull#next}. */
   PullReply next() throws Exception {
-    if (!position.isOf(device.storesHash())) {
+    if (!position.isOf(device)) {
       pull.restart();
     }
     boolean hasNews = true;

@@ -2,24 +2,56 @@ package io.tideline.server.service.erase;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 
+import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.OpenCleanup;
 import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.EraseUserRequest;
+import io.tideline.server.service.admin.ErasureCalls;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.DeliveryStores;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a job works on.
  *
- * @param last the erasure in {@code lastStore} that ends the job. Its request id names the job
+ * @param last the erasure in {@link #lastStore} that ends the job. Its request id names the job
+ * @param user null if conversations are erased
  */
 record Cleanup(
-    Handlers handlers, DeliveryStores stores, StoreDescriptor lastStore, EraseRequest last) {
+    Handlers handlers, DeliveryStores stores, EraseRequest last, @Nullable EraseUserRequest user) {
+
+  StoreDescriptor lastStore() {
+    return user == null ? stores.conversations() : stores.memberships();
+  }
+
+  /** Removes all that the last erasure would not reach. */
+  void run(Steps steps) throws Exception {
+    if (user == null) {
+      new ConversationErasure(steps, ErasureCalls.keys(last, lastStore())).run();
+    } else {
+      new UserErasure(
+              steps, user, ByteString.copyFrom(stores.user(FieldPath.of("user"), user.getUser())))
+          .run();
+    }
+  }
+
+  OpenCleanup toRecord(String nodeId) {
+    OpenCleanup.Builder record =
+        OpenCleanup.newBuilder()
+            .setConversationStoreId(stores.conversations().storeId())
+            .setStoreId(lastStore().storeId())
+            .setLast(last)
+            .setNodeId(nodeId);
+    return (user == null ? record : record.setUser(user)).build();
+  }
 
   /** Whether a job has done the work, on whichever node. The names may be in use again. */
   boolean isDone() {
-    return handlers.erasures().isRecorded(lastStore, last.getRequestId());
+    return handlers.erasures().isRecorded(lastStore(), last.getRequestId());
   }
 
   /** The stores with their present partitions. Refuses namesakes that have replaced them. */

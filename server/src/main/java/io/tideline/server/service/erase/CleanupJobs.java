@@ -5,6 +5,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_RUNNING;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import io.tideline.proto.v1.JobKind;
+import io.tideline.server.clock.Periodic;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.job.Job;
@@ -14,9 +15,11 @@ import io.tideline.server.service.call.CallMemory;
 import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.RequestIds;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -29,18 +32,18 @@ public final class CleanupJobs implements AutoCloseable {
   private static final int RUNNING_MAX = 64;
 
   private static final long POLL_MILLIS = 100;
-
-  interface Work {
-    void run(Steps steps) throws Exception;
-  }
+  private static final long LOOK_MILLIS = 1_000;
 
   private record Key(long storeId, String requestId) {}
 
   private record Running(Steps steps, Job<Boolean> job) {}
 
+  private final String nodeId;
   private final Jobs jobs;
   private final CallMemory memory;
   private final Scheduler scheduler;
+
+  private final List<Periodic> watches = new CopyOnWriteArrayList<>();
 
   /** Gets entries only under this object's lock. */
   private final Map<Key, Running> running = new ConcurrentHashMap<>();
@@ -48,18 +51,20 @@ public final class CleanupJobs implements AutoCloseable {
   /** Guarded by this. */
   private boolean isStopped;
 
-  public CleanupJobs(Jobs jobs, CallMemory memory, Scheduler scheduler) {
+  public CleanupJobs(String nodeId, Jobs jobs, CallMemory memory, Scheduler scheduler) {
+    this.nodeId = nodeId;
     this.jobs = jobs;
     this.memory = memory;
     this.scheduler = scheduler;
   }
 
   /** Returns once the last erasure is recorded. If the call ends before, the job goes on. */
-  void await(Cleanup cleanup, Work work, CallContext context) throws InterruptedException {
+  void await(Cleanup cleanup, CallContext context) throws Exception {
     if (cleanup.isDone()) {
       return;
     }
-    Running one = findOrStart(cleanup, work);
+    cleanup.handlers().erasures().open(cleanup.toRecord(nodeId), context);
+    Running one = findOrStart(cleanup);
     String store = cleanup.stores().conversations().name();
     // Half, so that the answer says why it is not complete before the caller gives up.
     Timeout end = scheduler.after(context.millisLeft() / 2, TimeUnit.MILLISECONDS);
@@ -89,7 +94,12 @@ public final class CleanupJobs implements AutoCloseable {
     }
   }
 
-  private synchronized Running findOrStart(Cleanup cleanup, Work work) {
+  /** Starts the job unless it runs. */
+  void resume(Cleanup cleanup) {
+    var _ = findOrStart(cleanup);
+  }
+
+  private synchronized Running findOrStart(Cleanup cleanup) {
     if (isStopped) {
       throw Steps.stopped();
     }
@@ -117,21 +127,21 @@ public final class CleanupJobs implements AutoCloseable {
             jobs.start(
                 JobKind.JOB_KIND_ERASURE,
                 "store " + cleanup.stores().conversations().name(),
-                job -> run(job, steps, work)));
+                job -> run(job, steps)));
     running.put(key, begun);
     var _ = begun.job().outcome().thenRun(() -> running.remove(key));
     return begun;
   }
 
   /** Returns false if a job on another node was faster. */
-  private static boolean run(Job<Boolean> job, Steps steps, Work work) throws Exception {
+  private static boolean run(Job<Boolean> job, Steps steps) throws Exception {
     job.beginCommit("an erasure cannot be undone");
     job.reportFrom(() -> Job.Progress.of(steps.progress()));
     // A failure's own text may name what is erased.
     job.explainFailure("the erasure is not complete; repeat the call, which tells the cause");
     try {
-      work.run(steps);
       Cleanup cleanup = steps.cleanup();
+      cleanup.run(steps);
       steps.run(
           context ->
               cleanup.handlers().erasures().record(cleanup.lastStore(), cleanup.last(), context));
@@ -143,15 +153,27 @@ public final class CleanupJobs implements AutoCloseable {
     }
   }
 
+  /** From now on, takes up the cleanups that a stopped or silent node has left. */
+  public void watch(OrphanedCleanups orphans) {
+    watches.add(
+        scheduler.repeat(
+            Thread.ofVirtual().name("erasure-orphans"),
+            LOOK_MILLIS,
+            LOOK_MILLIS,
+            () -> orphans.resume(this)));
+  }
+
   /** Begins no further step. It interrupts nothing, because steps read the engine's files. */
   public synchronized void stop() {
     isStopped = true;
+    watches.forEach(Periodic::cancel);
     running.values().forEach(one -> one.steps().stop());
   }
 
   @Override
   public void close() {
     stop();
+    watches.forEach(Periodic::close);
     running.values().forEach(one -> one.job().outcome().join());
   }
 }

@@ -13,6 +13,7 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.delivery.InboxRows;
+import io.tideline.server.erasure.ErasedUsers;
 import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.messenger.UserNames;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -27,7 +28,6 @@ import java.util.Set;
 
 /** Removes a user's reactions from one conversation and its copies, and their messages if asked. */
 final class Contributions {
-  private static final String REACTION_PREFIX_DEFAULT = "reaction:";
 
   private final ConversationSteps conversation;
   private final Steps steps;
@@ -43,12 +43,13 @@ final class Contributions {
     this.timeline = Identifiers.decode(conversation.key().toByteArray());
     this.reactionPrefix =
         request.getReactionPrefix().isEmpty()
-            ? REACTION_PREFIX_DEFAULT
+            ? ErasedUsers.REACTION_PREFIX
             : request.getReactionPrefix();
   }
 
   /** Waits until that, and all before it, is delivered. */
   void remove(boolean wasMember) throws Exception {
+    conversation.awaitRestore();
     StaleCopies copies = new StaleCopies(conversation);
     Coverage covered = Coverage.newBuilder().setNextSequenceId(1).build();
     do {
@@ -141,7 +142,7 @@ final class Contributions {
       }
       ImportedReaction rest =
           reaction.without(
-              name, Set.copyOf(strings(entry, REACTION_PREFIX_DEFAULT + reaction.emoji())));
+              name, Set.copyOf(strings(entry, ErasedUsers.REACTION_PREFIX + reaction.emoji())));
       if (!rest.equals(reaction)) {
         stale.addValues(text);
         if (rest.count() > 0) {
@@ -217,6 +218,6 @@ final class Contributions {
         fields,
         field ->
             field.startsWith(reactionPrefix)
-                || (isImported && field.startsWith(REACTION_PREFIX_DEFAULT)));
+                || (isImported && field.startsWith(ErasedUsers.REACTION_PREFIX)));
   }
 }

@@ -21,6 +21,7 @@ import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.write.TimelineWrites;
 import java.util.List;
 
 /** The steps that read and change the members of one conversation. */
@@ -47,6 +48,22 @@ record ConversationSteps(Steps steps, ByteString key) {
 
   ConversationState state() throws Exception {
     return roster(ByteString.EMPTY, 1).getState();
+  }
+
+  /** A restore in place shows only some entries, and then brings back those of its backup. */
+  void awaitRestore() throws Exception {
+    ReadRosterRequest request =
+        ReadRosterRequest.newBuilder()
+            .setStore(steps.store())
+            .setConversation(key)
+            .setLimit(1)
+            .build();
+    steps.run(
+        context -> {
+          if (steps.handlers().rosters().read(request, context).getState().hasRestoring()) {
+            throw TimelineWrites.restoring().toException();
+          }
+        });
   }
 
   /** Whether the user is or was a member. */
@@ -91,6 +108,9 @@ record ConversationSteps(Steps steps, ByteString key) {
               context.awaitApplied(partition.write(command)).result().outcome();
           if (outcome.getStatus() == ConversationOutcome.Status.NO_DELIVERY) {
             throw Stores.noDelivery(steps.store()).toException();
+          }
+          if (outcome.getStatus() == ConversationOutcome.Status.RESTORING) {
+            throw TimelineWrites.restoring().toException();
           }
           return outcome;
         });

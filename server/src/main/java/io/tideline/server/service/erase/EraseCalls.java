@@ -3,7 +3,6 @@ package io.tideline.server.service.erase;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 
 import com.google.common.hash.Hashing;
-import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.EraseResponse;
@@ -41,15 +40,12 @@ public final class EraseCalls {
       return Reply.of(complete(store, request, context));
     }
     DeliveryStores all = requireManaged(store, context);
-    List<byte[]> keys = ErasureCalls.keys(request, store);
+    var _ = ErasureCalls.keys(request, store);
     EraseRequest named =
         request.getRequestId().isEmpty()
             ? request.toBuilder().setRequestId(UUID.randomUUID().toString()).build()
             : request;
-    jobs.await(
-        new Cleanup(handlers, all, store, named),
-        steps -> new ConversationErasure(steps, keys).run(),
-        context);
+    jobs.await(new Cleanup(handlers, all, named, null), context);
     return Reply.of(withRelated(complete(store, named, context), all, context));
   }
 
@@ -78,16 +74,13 @@ public final class EraseCalls {
     UserValidator.validate(request);
     DeliveryStores all =
         requireManaged(erasures.requireStore(request.getStore(), context), context);
-    byte[] user = all.user(FieldPath.of("user"), request.getUser());
+    var _ = all.user(FieldPath.of("user"), request.getUser());
     EraseRequest last =
         EraseRequest.newBuilder()
             .addPrefixes(TimelineId.newBuilder().addFields(request.getUser()))
             .setRequestId(idOf(request))
             .build();
-    jobs.await(
-        new Cleanup(handlers, all, all.memberships(), last),
-        steps -> new UserErasure(steps, request, ByteString.copyFrom(user)).run(),
-        context);
+    jobs.await(new Cleanup(handlers, all, last, request), context);
     return Reply.of(
         EraseUserResponse.newBuilder()
             .setErasure(withRelated(complete(all.memberships(), last, context), all, context))

@@ -132,7 +132,10 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
                       ERROR_REASON_CONDITION_FAILED,
                       "the conversation is being erased; wait for the erasure, or repeat it if it has failed")
                   .withField("timeline"));
-      case NOT_A_MEMBER -> throw stranger();
+      case NOT_A_MEMBER ->
+          throw write.hasRestore()
+              ? refuse(ConversationRestores.refusal(outcome.getStatus()))
+              : stranger();
       case STILL_A_MEMBER ->
           throw refuse(
               Failure.of(
@@ -149,6 +152,9 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
                   .withField("sequence_ids")
                   .withValue(outcome.getChangedCount() + " ranges")
                   .withLimit(MemberPeriods.HIDDEN_MAX + " ranges"));
+      case RESTORING -> throw refuse(TimelineWrites.restoring());
+      case UNDELIVERED, NOT_RESTORING, TOO_MANY_RECORDS ->
+          throw refuse(ConversationRestores.refusal(outcome.getStatus()));
       case UNRECOGNIZED ->
           throw new IllegalStateException(
               "a conversation answers status " + outcome.getStatusValue());

@@ -24,6 +24,7 @@ import io.tideline.server.service.user.SightedPages;
 import io.tideline.server.service.user.UserGate;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.UserValidator;
+import io.tideline.server.service.write.TimelineWrites;
 import java.time.InstantSource;
 import java.util.List;
 
@@ -103,6 +104,12 @@ public final class UserHistory {
           .withStore(request.getStore())
           .withTimeline(request.getTimeline())
           .withField(USER.toString())
+          .toException();
+    }
+    if (roster.getState().hasRestoring()) {
+      throw TimelineWrites.restoring()
+          .withStore(request.getStore())
+          .withTimeline(request.getTimeline())
           .toException();
     }
     return Sight.of(roster.getMembers(0).getState());

@@ -28,7 +28,7 @@ import java.util.function.Consumer;
  *
  * <p>A partition that nobody serves ends no tail: its own timelines wait, and the others go on. But
  * a node that reaches no majority of the members cannot know who serves what, so it ends these
- * tails once a minute: their readers may reach more.
+ * tails, and then new ones at once: their readers may reach more.
  *
  * <p>Threading: safe for many threads; nothing blocks. One look at a time, under the lock of this;
  * answers come without it, for those who answer may hold locks of their own.
@@ -66,8 +66,8 @@ public final class TailedReplicas {
   /** A replica that stands still for more looks than that is no election's: ten seconds. */
   static final int STALE_LOOKS_MAX = 5;
 
-  /** After so many, a minute, it matters whether there is a majority. */
-  static final int CUT_OFF_LOOKS = 30;
+  /** For so many, a minute, a node that has missed the majority doubts new tails at once. */
+  private static final int CUT_OFF_LOOKS = 30;
 
   private static final long ANSWER_MILLIS_MAX = 10_000;
 
@@ -75,6 +75,11 @@ public final class TailedReplicas {
   private final Tails.Threads threads;
 
   private final Map<Long, Tailed> partitions = new ConcurrentHashMap<>();
+
+  /** The same of partitions without a replica here. */
+  private final Map<Long, Tailed> remote = new ConcurrentHashMap<>();
+
+  private final AtomicInteger cutOffLooksLeft = new AtomicInteger();
 
   private static final class Tailed {
     final PartitionDescriptor partition;
@@ -201,6 +206,19 @@ public final class TailedReplicas {
    * @return for when the tail has ended, however that came
    */
   Runnable watch(PartitionDescriptor partition, HeadsRequest read, Consumer<Failure> tail) {
+    return watch(partitions, partition, read, tail);
+  }
+
+  /** As above, of a partition on other nodes: when this node has lost them and the majority. */
+  Runnable watchRemote(PartitionDescriptor partition, HeadsRequest read, Consumer<Failure> tail) {
+    return watch(remote, partition, read, tail);
+  }
+
+  private static Runnable watch(
+      Map<Long, Tailed> partitions,
+      PartitionDescriptor partition,
+      HeadsRequest read,
+      Consumer<Failure> tail) {
     partitions.compute(
         partition.partitionId(),
         (id, known) -> {
@@ -219,7 +237,9 @@ public final class TailedReplicas {
 
   /** Called by {@link #begin}. */
   synchronized void look() {
+    cutOffLooksLeft.updateAndGet(left -> Math.max(0, left - 1));
     partitions.values().forEach(this::look);
+    remote.values().forEach(this::lookAtRemote);
   }
 
   private void look(Tailed tailed) {
@@ -245,24 +265,48 @@ public final class TailedReplicas {
         tailed.staleLooks.set(0);
       }
     }
-    if (tailed.staleLooks.get() > STALE_LOOKS_MAX && tailed.askedElsewhere.isDone()) {
+    if (tailed.staleLooks.get() > patience() && tailed.askedElsewhere.isDone()) {
+      // Either answer is enough, and either may take long.
       tailed.askedElsewhere =
-          isBetterElsewhere(tailed)
-              .orTimeout(ANSWER_MILLIS_MAX, TimeUnit.MILLISECONDS)
-              .thenAccept(isBetter -> noteElsewhere(tailed, isBetter));
+          CompletableFuture.allOf(
+                  questions
+                      .isServedElsewhere(tailed.partition, tailed.read)
+                      .thenAccept(isServed -> noteElsewhere(tailed, isServed)),
+                  isCutOff().thenAccept(isCutOff -> noteElsewhere(tailed, isCutOff)))
+              .orTimeout(ANSWER_MILLIS_MAX, TimeUnit.MILLISECONDS);
     }
   }
 
-  private CompletableFuture<Boolean> isBetterElsewhere(Tailed tailed) {
-    boolean mayBeCutOff = tailed.staleLooks.get() > CUT_OFF_LOOKS;
+  private void lookAtRemote(Tailed tailed) {
+    if (tailed.staleLooks.incrementAndGet() > patience() && tailed.askedElsewhere.isDone()) {
+      tailed.askedElsewhere =
+          isCutOff()
+              .thenCompose(
+                  isCutOff ->
+                      isCutOff
+                          ? questions.isServedElsewhere(tailed.partition, tailed.read)
+                          : CompletableFuture.completedFuture(true))
+              .orTimeout(ANSWER_MILLIS_MAX, TimeUnit.MILLISECONDS)
+              .thenAccept(
+                  isServed -> {
+                    noteElsewhere(tailed, !isServed);
+                    tailed.staleLooks.set(0);
+                  });
+    }
+  }
+
+  /** The looks for which a replica may stand still. */
+  private int patience() {
+    return cutOffLooksLeft.get() > 0 ? 0 : STALE_LOOKS_MAX;
+  }
+
+  private CompletableFuture<Boolean> isCutOff() {
     return questions
-        .isServedElsewhere(tailed.partition, tailed.read)
-        .thenCompose(
-            isServed -> {
-              if (isServed || !mayBeCutOff) {
-                return CompletableFuture.completedFuture(isServed);
-              }
-              return questions.isInMajority().thenApply(isInMajority -> !isInMajority);
+        .isInMajority()
+        .thenApply(
+            isInMajority -> {
+              cutOffLooksLeft.set(isInMajority ? 0 : CUT_OFF_LOOKS);
+              return !isInMajority;
             });
   }
 
@@ -273,7 +317,7 @@ public final class TailedReplicas {
   }
 
   private void noteElsewhere(Tailed tailed, boolean isBetter) {
-    if (!isBetter || tailed.staleLooks.getAndSet(0) <= STALE_LOOKS_MAX) {
+    if (!isBetter || tailed.staleLooks.getAndSet(0) <= patience()) {
       return;
     }
     end(tailed, "is stuck on this node; tail on another node, from the last ids");

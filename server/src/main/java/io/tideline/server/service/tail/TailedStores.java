@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ends the tails of dropped stores, and has those of a store with a new TTL read soon. No timeline
- * has news then, so no read would notice either.
+ * Ends the tails of dropped stores, and has those of a store with a new TTL or a restored
+ * conversation read soon. No timeline has news then, so no read would notice either.
  *
  * <p>Threading: safe for many threads; nothing blocks.
  */
@@ -28,7 +28,7 @@ public final class TailedStores {
   private final Map<Tailed, Set<TailStream>> tails = new ConcurrentHashMap<>();
 
   /** Of each store that has tails, as of the last look or its first tail. */
-  private final Map<Tailed, Integer> ttlChanges = new ConcurrentHashMap<>();
+  private final Map<Tailed, Integer> silentChanges = new ConcurrentHashMap<>();
 
   public TailedStores(Catalog catalog, Tails.Threads threads) {
     this.catalog = catalog;
@@ -51,7 +51,7 @@ public final class TailedStores {
         (_, known) -> {
           Set<TailStream> streams = known == null ? ConcurrentHashMap.newKeySet() : known;
           streams.add(stream);
-          ttlChanges.putIfAbsent(tailed, store.facts().getTtlChanges());
+          silentChanges.putIfAbsent(tailed, silentChangesOf(store));
           return streams;
         });
     return () ->
@@ -62,7 +62,7 @@ public final class TailedStores {
               if (!streams.isEmpty()) {
                 return streams;
               }
-              ttlChanges.remove(tailed);
+              silentChanges.remove(tailed);
               return null;
             });
   }
@@ -78,15 +78,19 @@ public final class TailedStores {
           if (isDropped(store.storeId())) {
             Failure gone = Stores.notFound(store.name());
             threads.workers().execute(() -> streams.forEach(stream -> stream.close(gone)));
-          } else if (hasNewTtl(store)) {
+          } else if (hasSilentChange(store)) {
             threads.workers().execute(() -> streams.forEach(TailStream::readAllAtNextTick));
           }
         });
   }
 
-  private boolean hasNewTtl(Tailed store) {
-    int changes = catalog.find(store.storeId()).map(it -> it.facts().getTtlChanges()).orElse(0);
-    Integer known = ttlChanges.replace(store, changes);
+  private boolean hasSilentChange(Tailed store) {
+    int changes = catalog.find(store.storeId()).map(TailedStores::silentChangesOf).orElse(0);
+    Integer known = silentChanges.replace(store, changes);
     return known != null && known != changes;
+  }
+
+  private static int silentChangesOf(StoreDescriptor store) {
+    return store.facts().getTtlChanges() + store.facts().getConversationRestores();
   }
 }

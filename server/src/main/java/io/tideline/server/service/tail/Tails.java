@@ -255,14 +255,15 @@ public final class Tails {
           watchers.watch(partition.partitionId(), keys.get(place), watcher, place);
       held.add(watch::end);
     }
+    HeadsRequest read =
+        HeadsRequest.newBuilder()
+            .setStore(subject.store().name())
+            .addTimelines(subject.timelines().get(places.nextSetBit(0)))
+            .build();
     if (!forwarding.hasReplica(partition)) {
       held.add(elsewhere.follow(partition, places.stream().mapToObj(keys::get).toList()));
+      held.add(replicas.watchRemote(partition, read, stream::close));
     } else {
-      HeadsRequest read =
-          HeadsRequest.newBuilder()
-              .setStore(subject.store().name())
-              .addTimelines(subject.timelines().get(places.nextSetBit(0)))
-              .build();
       held.add(replicas.watch(partition, read, stream::close));
     }
   }

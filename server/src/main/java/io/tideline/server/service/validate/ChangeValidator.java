@@ -2,12 +2,16 @@ package io.tideline.server.service.validate;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 
+import io.tideline.proto.v1.AlterConsumerRequest;
+import io.tideline.proto.v1.ChangeEventKind;
 import io.tideline.proto.v1.ChangeStart;
+import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.LeaseSharesRequest;
 import io.tideline.proto.v1.ReadChangesRequest;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /** Checks the requests of the change stream and its consumers. */
@@ -19,6 +23,8 @@ public final class ChangeValidator {
   private static final int WAIT_MILLIS_MAX = 30_000;
   private static final int WORKER_BYTES_MAX = 128;
   private static final Pattern CONSUMER = Pattern.compile("[a-z][a-z0-9_-]{0,62}");
+
+  private static final int OWNER_BYTES_MAX = 128;
 
   private ChangeValidator() {}
 
@@ -65,5 +71,33 @@ public final class ChangeValidator {
 
   private static void validateStart(ChangeStart start, int number) {
     Check.known(FieldPath.of("start"), start, number, ChangeStart.CHANGE_START_SNAPSHOT_VALUE);
+  }
+
+  /**
+   * @param schema of the store
+   */
+  public static void validate(AlterConsumerRequest request, List<IdentifierField> schema) {
+    validateConsumer(request.getConsumer());
+    Check.required(
+        request.getChangeCase() != AlterConsumerRequest.ChangeCase.CHANGE_NOT_SET
+            || request.hasOwner(),
+        FieldPath.of("change"),
+        "name one, or an owner");
+    validateStart(request.getCreate(), request.getCreateValue());
+    Check.bytes(
+        FieldPath.of("owner"), request.getOwnerBytes().size(), OWNER_BYTES_MAX, "name an account");
+    if (request.hasSkip()) {
+      FieldPath skip = FieldPath.of("skip");
+      Check.required(
+          request.getSkip().getKind() != ChangeEventKind.CHANGE_EVENT_KIND_UNSPECIFIED,
+          skip.field("kind"),
+          "name the event's");
+      var _ =
+          Identifiers.encode(
+              skip.field("timeline"),
+              request.getSkip().hasTimeline(),
+              request.getSkip().getTimeline(),
+              schema);
+    }
   }
 }

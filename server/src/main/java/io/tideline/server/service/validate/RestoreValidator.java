@@ -1,5 +1,6 @@
 package io.tideline.server.service.validate;
 
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.server.service.error.Check;
@@ -43,6 +44,15 @@ public final class RestoreValidator {
             request.getStore() + (request.getTimelinesCount() > 0 ? "_restored" : ""));
       }
       StoreValidator.validateName(FieldPath.of("new_name"), settled.getNewName());
+    }
+    if (request.getWithDeliveryStores()
+        && (request.getTimelinesCount() > 0 || !settled.getNewName().equals(request.getStore()))) {
+      throw Check.refuse(
+          ErrorReason.ERROR_REASON_MALFORMED_REQUEST,
+          FieldPath.of("with_delivery_stores"),
+          "true",
+          "false",
+          "excludes new_name and timelines: a copy gets no delivery");
     }
     if (request.getTtlMs() != 0) {
       Check.range(

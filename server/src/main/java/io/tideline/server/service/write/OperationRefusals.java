@@ -18,6 +18,9 @@ public final class OperationRefusals {
   private OperationRefusals() {}
 
   static Failure of(Refusal refusal, Map<String, FieldOperation> operations) {
+    if (refusal.getReason() == ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE) {
+      return TimelineWrites.restoring();
+    }
     if (refusal.getReason() == ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED) {
       return RequestIds.reused(refusal.getValue(), "other operations, or another edit");
     }
@@ -31,6 +34,9 @@ public final class OperationRefusals {
 
   /** Of operations that were made of set_fields and remove_fields. */
   static Failure ofFields(Refusal refusal, List<String> removeFields) {
+    if (refusal.getReason() == ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE) {
+      return TimelineWrites.restoring();
+    }
     String name = refusal.getFieldName();
     if (removeFields.contains(name)) {
       return of(refusal, FieldPath.of("remove_fields").index(removeFields.indexOf(name)));

@@ -33,6 +33,7 @@ import io.tideline.server.command.RememberedEdit;
 import io.tideline.server.command.result.DeleteTimelineResult;
 import io.tideline.server.command.result.EditResult;
 import io.tideline.server.command.result.Effect;
+import io.tideline.server.command.result.Restoring;
 import io.tideline.server.fields.FieldTimes;
 import io.tideline.server.fields.Recalls;
 import io.tideline.server.fields.UpdateModes;
@@ -359,6 +360,7 @@ public final class TimelineEdits {
             applied ->
                 switch (applied.result()) {
                   case EditResult.Done done -> deleteReply(done, target.token(applied.position()));
+                  case Restoring _ -> throw TimelineWrites.restoring().toException();
                   case EditResult.NoIdForAnnouncement _ ->
                       throw cannotAnnounce(target).toException();
                   case EditResult.Missing _ -> {
@@ -387,6 +389,7 @@ public final class TimelineEdits {
         context.awaitApplied(
             partition.write(new Command.DeleteTimeline(key, stores.guardsDeletes(store))));
     return switch (applied.result()) {
+      case Restoring _ -> throw TimelineWrites.restoring().toException();
       case DeleteTimelineResult.Done done -> {
         DeleteTimelineResponse.Builder reply =
             DeleteTimelineResponse.newBuilder()
@@ -507,6 +510,7 @@ public final class TimelineEdits {
                           done.changeSequenceId(),
                           done.effect(),
                           target.token(applied.position()));
+                  case Restoring _ -> throw TimelineWrites.restoring().toException();
                   case EditResult.NoIdForAnnouncement _ ->
                       throw cannotAnnounce(target).toException();
                   // Edited or removed since it was read, perhaps by an earlier attempt of this

@@ -8,6 +8,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_RETAINED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_ID_EXISTS;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
@@ -27,6 +28,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.PutResult;
+import io.tideline.server.command.result.Restoring;
 import io.tideline.server.command.result.TrimResult;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.Refusal;
@@ -242,6 +244,7 @@ public final class TimelineWrites {
                       "the sender is not a member of the conversation, or it is being erased; nothing was written. Join the sender first")
                   .withField(SENDER.toString());
           case AppendResult.Ended _ -> closed();
+          case Restoring _ -> restoring();
           case AppendResult.Backlogged backlog ->
               backlogged(backlog.entries(), backlog.entriesMax());
           case AppendResult.TooManyEntries hot -> Outcomes.toFailure(Refusal.of(hot));
@@ -254,6 +257,13 @@ public final class TimelineWrites {
             ERROR_REASON_CONVERSATION_CLOSED,
             "the conversation is closed, and takes no more members or messages; nothing was written. Begin one with another name")
         .withField("timeline");
+  }
+
+  public static Failure restoring() {
+    return Failure.of(
+            ERROR_REASON_PARTITION_UNAVAILABLE,
+            "the conversation is being restored; retry. If `tideline restore --in-place` was interrupted, repeat that")
+        .withRetryAfterMillis(BACKLOG_RETRY_AFTER_MILLIS);
   }
 
   public static Failure backlogged(long entries, long entriesMax) {
@@ -372,6 +382,7 @@ public final class TimelineWrites {
               .withStore(store.name())
               .withTimeline(request.getTimeline())
               .toException();
+      case Restoring _ -> throw restoring().toException();
       case TrimResult.TimelineNotFound missing ->
           throw Failure.of(
                   ERROR_REASON_TIMELINE_NOT_FOUND,

@@ -91,7 +91,8 @@ public final class S3Server implements AutoCloseable {
         Map.of("AWS_ACCESS_KEY_ID", KEY_ID, "AWS_SECRET_ACCESS_KEY", secret);
     TargetSettings.Credentials keys =
         new TargetSettings.Credentials(TargetSettings.Provider.KEYS, null, false, "", environment);
-    return new TargetSettings(null, endpoint, "us-east-1", false, keys, 0);
+    return new TargetSettings(
+        null, endpoint, "us-east-1", false, keys, TargetSettings.Transport.DEFAULTS, 0);
   }
 
   /** For a node's configuration, with the credentials in a file. */

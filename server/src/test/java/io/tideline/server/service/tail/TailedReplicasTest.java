@@ -130,7 +130,7 @@ final class TailedReplicasTest {
   void aPartitionThatNobodyServesEndsNone() {
     isFresh = false;
     isServedElsewhere = false;
-    look(10 * TailedReplicas.CUT_OFF_LOOKS);
+    look(60 * TailedReplicas.STALE_LOOKS_MAX);
     assertThat(ended).isEmpty();
     isServedElsewhere = true;
     look(1);
@@ -138,15 +138,18 @@ final class TailedReplicasTest {
   }
 
   @Test
-  void aNodeThatIsCutOffLetsItsReadersTryTheOthersNowAndThen() {
+  void aNodeThatIsCutOffLetsItsReadersTryTheOthers() {
     isFresh = false;
     isServedElsewhere = false;
     isInMajority = false;
-    look(TailedReplicas.CUT_OFF_LOOKS);
+    look(TailedReplicas.STALE_LOOKS_MAX);
     assertThat(ended).isEmpty();
     look(1);
     assertThat(ended).hasSize(1);
-    look(TailedReplicas.CUT_OFF_LOOKS);
-    assertThat(ended).hasSize(1);
+    look(1);
+    assertThat(ended).as("a reader who comes back is sent on at once").hasSize(2);
+    isInMajority = true;
+    look(10 * TailedReplicas.STALE_LOOKS_MAX);
+    assertThat(ended).hasSize(2);
   }
 }

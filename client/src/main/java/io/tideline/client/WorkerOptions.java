@@ -1,0 +1,48 @@
+package io.tideline.client;
+
+import java.time.Duration;
+
+/**
+ * How a worker of a consumer meets a handler that throws or hangs. Only the share of that page
+ * waits: the worker repeats its events one by one, logs and reports the one that fails, and tries
+ * that again with growing pauses. The other shares go on. Immutable.
+ */
+public final class WorkerOptions {
+
+  private static final WorkerOptions RETRYING =
+      new WorkerOptions(ChangePosition.NOW, Duration.ofSeconds(30));
+
+  final ChangePosition start;
+  final Duration patience;
+
+  private WorkerOptions(ChangePosition start, Duration patience) {
+    this.start = start;
+    this.patience = patience;
+  }
+
+  /** A new consumer begins now, and a page may take 30 seconds. */
+  public static WorkerOptions retrying() {
+    return RETRYING;
+  }
+
+  /** A new consumer begins with a snapshot. */
+  public WorkerOptions withSnapshot() {
+    return new WorkerOptions(ChangePosition.SNAPSHOT, patience);
+  }
+
+  /**
+   * A call of the handler that takes longer counts as failed. It is not interrupted, so the handler
+   * then runs on two threads at once.
+   */
+  public WorkerOptions withPatience(Duration time) {
+    if (time.isNegative() || time.isZero()) {
+      throw new IllegalArgumentException("patience is " + time + ", but must be positive");
+    }
+    return new WorkerOptions(start, time);
+  }
+
+  @Override
+  public String toString() {
+    return "WorkerOptions[start=" + start + ", patience=" + patience + "]";
+  }
+}

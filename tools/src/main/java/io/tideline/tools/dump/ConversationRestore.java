@@ -1,0 +1,190 @@
+package io.tideline.tools.dump;
+
+import com.google.common.collect.Iterables;
+import com.google.common.hash.Hashing;
+import io.tideline.client.ConversationHistory;
+import io.tideline.client.Cursor;
+import io.tideline.client.Entry;
+import io.tideline.client.Identifier;
+import io.tideline.client.InPlaceRestore;
+import io.tideline.client.StoreDefinition;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineHead;
+import io.tideline.client.TimelineKey;
+import io.tideline.client.TimelinePiece;
+import io.tideline.client.Value;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolException;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Puts the messages of one conversation back as a backup has them. Later messages stay.
+ *
+ * <p>The conversation is restored into a scratch store, which also gets the later messages. Only
+ * then is the live one cleared, and loaded from there. So a run that ends anywhere can be repeated.
+ */
+public final class ConversationRestore {
+
+  /** What is left of a store's name beside the suffix. */
+  private static final int NAME_CHARS_MAX = 45;
+
+  private final TidelineClient client;
+  private final String store;
+  private final Identifier conversation;
+  private final String scratch;
+  private final InPlaceRestore steps;
+
+  /**
+   * @param restored how many entries the conversation has now
+   * @param isResumed whether an earlier run had chosen the backup
+   */
+  public record Result(long restored, boolean isResumed) {}
+
+  public ConversationRestore(TidelineClient client, String store, Identifier conversation) {
+    this.client = client;
+    this.store = store;
+    this.conversation = conversation;
+    this.scratch =
+        "%s_in_place_%s"
+            .formatted(
+                store.substring(0, Math.min(store.length(), NAME_CHARS_MAX)),
+                Hashing.crc32c().hashUnencodedChars(store + "/" + conversation));
+    this.steps = client.history().conversations(store).inPlace(conversation);
+  }
+
+  /**
+   * @param restorer restores the conversation into a new store of the name that it is given
+   */
+  public Result run(Consumer<String> restorer) throws IOException {
+    boolean isResumed = steps.isCleared() && exists(scratch);
+    if (!isResumed) {
+      removeScratch();
+      restorer.accept(scratch);
+      prepare();
+      steps.clear();
+    }
+    long count = copy(scratch, store, 0, true);
+    steps.finish();
+    copyMissingRecords();
+    removeScratch();
+    return new Result(count, isResumed);
+  }
+
+  /** Freezes the conversation, and adds what the backup lacks to the scratch store. */
+  private void prepare() throws IOException {
+    boolean wasCleared = steps.isCleared();
+    boolean isPrepared = false;
+    try {
+      TimelineHead backup = client.head(new TimelineKey(scratch, conversation));
+      StoreDefinition restored = client.stores().definition(scratch);
+      steps.freeze(restored.info().createTime());
+      if (!wasCleared) {
+        requireEarlierState(restored, backup);
+        var _ = copy(store, scratch, backup.lastSequenceId(), false);
+      }
+      isPrepared = true;
+    } finally {
+      if (!isPrepared && !wasCleared) {
+        steps.finish();
+        removeScratch();
+      }
+    }
+  }
+
+  private void requireEarlierState(StoreDefinition restored, TimelineHead backup) {
+    TimelineHead live = client.head(new TimelineKey(store, conversation));
+    long last = backup.lastSequenceId();
+    if (restored.deliveryId() != client.stores().definition(store).deliveryId()
+        || last > live.lastSequenceId()
+        || live.skippedIds().stream()
+            .anyMatch(lost -> lost.after() < last && last <= lost.through())) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          "the backup is no earlier state of this conversation: its store was replaced, or has gone back to before that time",
+          "Nothing was changed. Choose an earlier --time, or restore the whole messenger.");
+    }
+  }
+
+  /** Copies all reactions, and the entries after an id. Returns how many entries those are. */
+  private long copy(String from, String to, long after, boolean withTrim) throws IOException {
+    PieceBatches batches = new PieceBatches(client, to);
+    TimelinePiece piece = TimelinePiece.of(conversation);
+    TimelineHead head = null;
+    long count = 0;
+    try (StoreSource source = read(from)) {
+      for (StoreItem item = source.next(); item != null; item = source.next()) {
+        if (item instanceof StoreItem.Head given) {
+          head = given.head();
+        } else if (item instanceof StoreItem.Entries page) {
+          List<Entry> later =
+              page.entries().stream().filter(entry -> entry.sequenceId() > after).toList();
+          batches.add(piece.withEntries(later), page.extras());
+          count += later.size();
+        } else if (item instanceof StoreItem.Reactions page) {
+          page.reactions().forEach(one -> batches.changeReaction(conversation, one, true));
+        }
+      }
+    }
+    if (withTrim && head != null && head.trimmedThroughSequenceId().isPresent()) {
+      batches.add(piece.withHead(withoutRestore(head)));
+    }
+    var _ = batches.flush();
+    return count;
+  }
+
+  /** The epoch and the skipped ids of a scratch store are its own. */
+  private static TimelineHead withoutRestore(TimelineHead head) {
+    return new TimelineHead(
+        head.timeline(),
+        head.lastSequenceId(),
+        head.firstRetainedSequenceId(),
+        head.trimmedThroughSequenceId(),
+        head.appendedCount(),
+        0,
+        head.lastAppendTime(),
+        true,
+        head.trimmedUntil(),
+        List.of());
+  }
+
+  /** A load leaves newer meta and cursors as they are. */
+  private void copyMissingRecords() {
+    PieceBatches batches = new PieceBatches(client, store);
+    TimelineKey backup = new TimelineKey(scratch, conversation);
+    if (client.meta().get(new TimelineKey(store, conversation)).isEmpty()) {
+      client
+          .meta()
+          .get(backup)
+          .ifPresent(meta -> batches.add(TimelinePiece.of(conversation).withMeta(meta)));
+    }
+    for (List<Cursor> some :
+        Iterables.partition(client.cursors().list(backup), ClusterSource.PAGE_SIZE)) {
+      batches.add(TimelinePiece.of(conversation).withCursors(some));
+    }
+    var _ = batches.flush();
+  }
+
+  private StoreSource read(String name) {
+    List<Value> prefix = conversation.values();
+    ConversationHistory history = client.history().conversations(name);
+    StoreSource timelines =
+        new ClusterSource(client, client.stores().describe(name).store(), prefix, null);
+    return new ReactionSource(
+        new ConversationSource(timelines, history, prefix, null), history, prefix);
+  }
+
+  private boolean exists(String name) {
+    return client.stores().list().stream().anyMatch(one -> one.name().equals(name));
+  }
+
+  private void removeScratch() {
+    if (exists(scratch)) {
+      var _ = client.stores().drop(scratch);
+    }
+    if (client.stores().listWithDropped().stream().anyMatch(one -> one.name().equals(scratch))) {
+      client.stores().purge(scratch);
+    }
+  }
+}

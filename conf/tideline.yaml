@@ -134,6 +134,9 @@ reads:
   # How old the answer to a read of consistency SESSION may be. A replica that may be further behind asks
   # its leader. 0: each read asks the leader.
   session_staleness_ms: 10s
+  # Whether sync, list, history, feed and search use leases, which saves them a round trip between regions: true or
+  # false. It needs raft.lease_reads. Edits, erasure and repair stay linearizable.
+  by_lease: false
 
 http:
   # Port for calls by HTTP (docs/coding/http.md), the console (/console/), metrics (/metrics) and health (/health/live,

@@ -264,3 +264,43 @@ groups:
           summary: >-
             {{ $labels.instance }} may hold removed data for longer than its settings allow.
             'tideline cluster health' says why; see docs/operating/erasure.md#removed-data-leaves-the-disks.
+
+      - alert: TidelineTooFewReplicas
+        expr: tideline_partitions_under_replicated > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $value }} partitions led by {{ $labels.instance }} have too few replicas that answer, so the next loss may
+            stop them. 'tideline cluster health' names them, and 'tideline cluster plan' says what is in the way.
+
+      - alert: TidelineClockWrong
+        expr: tideline_clock_error_seconds > 5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}. Run a time daemon there.
+            'tideline cluster health' says what follows from it.
+
+      - alert: TidelineConsumerStuck
+        expr: tideline_consumer_troubled > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Consumer {{ $labels.consumer }} of {{ $labels.store }} has a handler that fails or hangs, or is far behind.
+            'tideline cluster health' says which; see docs/coding/changes.md#a-handler-that-fails.
+
+      - alert: TidelineErasureBlocked
+        expr: tideline_erasure_age_seconds > 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} knows of an erasure that began {{ $value | humanizeDuration }} ago and is not complete.
+            'tideline cluster health' says what it waits for.

@@ -107,3 +107,25 @@ def test_an_erasure_matches_identifiers_by_their_leading_fields():
     assert replace(erasure, _range=(encoded, b"")).erases(fields)
     assert not replace(erasure, _range=(b"", encoded)).erases(fields)
     assert not other.erases(fields)
+
+
+def test_with_retry_only_the_event_that_fails_waits(client):
+    jobs = client.create_store(
+        f"python-{secrets.token_hex(4)}", {"name": str}, change_retention=timedelta(hours=1)
+    )
+    changes = client.changes(jobs.name)
+    changes.consume("push", print).close()
+    for n in range(3):
+        jobs.append("a", {"n": n})
+    told, failures = queue.Queue(), []
+
+    def fail_twice_at_the_second(page):
+        ids = [event.id for event in page.events]
+        if 2 in ids and len(failures) < 2:
+            failures.append(ids)
+            raise KeyError("no such template")
+        told.put(ids)
+
+    with changes.consume("push", fail_twice_at_the_second, retry=True):
+        assert [told.get(timeout=120) for _ in range(3)] == [[1], [2], [3]]
+    assert failures == [[1, 2, 3], [2]]

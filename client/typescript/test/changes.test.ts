@@ -115,3 +115,30 @@ test("an erasure matches its timelines, whatever their fields", async () => {
     erased.push(...((await event.erasedAmong?.(timelines)) ?? []));
   assert.deepEqual(new Set(erased), new Set(timelines.slice(0, 3)));
 });
+
+test("with retry, only the event that fails waits, and it is named", async () => {
+  const jobs = await newStore({ changeRetentionMs });
+  const events = new EventEmitter();
+  const handled: bigint[] = [];
+  let isMended = false;
+  const first = await tideline.changes(jobs.name).consume("push", () => undefined);
+  await first.close();
+  for (const n of [1, 2, 3]) await jobs.append("a", { n });
+
+  const failed = once(events, "failed");
+  const worker = await tideline.changes(jobs.name).consume(
+    "push",
+    (page) => {
+      if (!isMended && page.events.some(({ id }) => id === 2n)) throw new Error("no such template");
+      handled.push(...page.events.map(({ id }) => id));
+      if (handled.includes(3n)) events.emit("done");
+    },
+    { retry: true, onFailure: (_, page) => page.events.length === 1 && events.emit("failed", page.events[0]?.id) },
+  );
+  assert.deepEqual(await failed, [2n]);
+  assert.deepEqual(handled, [1n]);
+  isMended = true;
+  await once(events, "done");
+  await worker.close();
+  assert.deepEqual(handled, [1n, 2n, 3n]);
+});

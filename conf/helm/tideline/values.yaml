@@ -1,5 +1,9 @@
 # docs/operating/containers.md has the steps. The StatefulSet and the service for clients are named after the release.
 
+# Another name for them, for a subchart or a second cluster in one release: "{{ .Release.Name }}-tideline".
+# Set it before the installation. The pods' names and volumes follow from it, so a change begins an empty cluster.
+fullnameOverride: ""
+
 image:
   # No image is published. Build conf/Containerfile, and push it to your registry.
   repository: ""
@@ -31,6 +35,17 @@ storage:
   size: 100Gi
   # Empty: the default class. With zones, it needs volumeBindingMode: WaitForFirstConsumer.
   className: ""
+# A second volume for each pod, which counts as its HDD. Stores with --cold-after keep old rows there.
+coldStorage:
+  # Empty: none.
+  size: ""
+  className: ""
+
+networkPolicy:
+  # true: only the nodes reach each other's Raft port, and only `clients` reach the others.
+  enabled: false
+  # Peers as in a NetworkPolicy's `from`; name Prometheus too. Empty: all pods of this namespace.
+  clients: []
 
 # true: the pods must spread evenly over zones, and a pod without the label topology.kubernetes.io/zone does not start.
 # false: they spread where possible, and use the label if they have it. Kubernetes sets it from version 1.35 on.
@@ -84,6 +99,9 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 env: []
+# For example, for backup.s3_ca_file.
+extraVolumes: []
+extraVolumeMounts: []
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001

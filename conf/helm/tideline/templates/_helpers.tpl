@@ -1,6 +1,11 @@
+{{/* Of the StatefulSet, its pods and services. */}}
+{{- define "tideline.name" -}}
+{{ tpl (.Values.fullnameOverride | default "") . | default .Release.Name }}
+{{- end }}
+
 {{- define "tideline.selector" -}}
 app.kubernetes.io/name: tideline
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
+app.kubernetes.io/instance: {{ include "tideline.name" . | quote }}
 {{- end }}
 
 {{- define "tideline.labels" -}}
@@ -11,7 +16,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{/* Ends with the labels, so that a caller can add more. */}}
 {{- define "tideline.metadata" -}}
-name: {{ .Release.Name | quote }}
+name: {{ include "tideline.name" . | quote }}
 namespace: {{ .Release.Namespace | quote }}
 labels:
   {{- include "tideline.labels" . | nindent 2 }}
@@ -19,7 +24,7 @@ labels:
 
 {{/* The headless service. Each pod has a name below it. */}}
 {{- define "tideline.domain" -}}
-{{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{ include "tideline.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
 {{- define "tideline.clientPorts" -}}
@@ -49,7 +54,7 @@ node.zone: {{ ternary "${POD_ZONE}" "${POD_ZONE:-}" .Values.requireZones }}
 network.advertised_address: ${POD_NAME}.{{ $domain }}
 cluster.members:
   {{- range until 3 }}
-  - {{ $.Release.Name }}-{{ . }}={{ $.Release.Name }}-{{ . }}.{{ $domain }}:7421/7420
+  - {{ include "tideline.name" $ }}-{{ . }}={{ include "tideline.name" $ }}-{{ . }}.{{ $domain }}:7421/7420
   {{- end }}
 cluster.join: {{ $domain }}:7420
 grpc.port: 7420
@@ -70,8 +75,11 @@ backup.s3_credentials_file: /secrets/s3/credentials
 {{- if .Values.backup.keySecret }}
 backup.key_file: /secrets/backup-key/backup.key
 {{- end }}
+{{- if (.Values.coldStorage).size }}
+node.disks: hdd=/cold
+{{- end }}
 {{- if .Values.backup.claim }}
-backup.target: /backups/{{ .Release.Namespace }}.{{ .Release.Name }}
+backup.target: /backups/{{ .Release.Namespace }}.{{ include "tideline.name" . }}
 {{- end }}
 {{- end }}
 

@@ -1,7 +1,7 @@
 {{- /* Refuses what values.schema.json cannot express or explain. Renders nothing. */}}
 
-{{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" .Release.Name) }}
-  {{- fail (printf "the release is named %s, but its services and pods need a letter and then at most 51 of a-z, 0-9 and -" .Release.Name) }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" (include "tideline.name" .)) }}
+  {{- fail (printf "the release is named %s, or fullnameOverride is, but its services and pods need a letter and then at most 51 of a-z, 0-9 and -" (include "tideline.name" .)) }}
 {{- end }}
 
 {{- if not .Values.image.repository }}
@@ -34,9 +34,9 @@
 {{- end }}
 
 {{- /* A removed node exits, so a ready pod is still a member. `helm template` looks nothing up. */}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "tideline.name" .) }}
   {{- range untilStep (int $.Values.replicas) (int .spec.replicas) 1 }}
-    {{- $pod := printf "%s-%d" $.Release.Name . }}
+    {{- $pod := printf "%s-%d" (include "tideline.name" $) . }}
     {{- range lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" "conditions" list }}
       {{- if and (eq .type "Ready") (eq .status "True") }}
         {{- fail (printf "replicas is %v, but %s still serves; first run `tideline node remove %s`" $.Values.replicas $pod $pod) }}

@@ -17,7 +17,7 @@ spec:
       relabelings:
         # The alerts need a job for each cluster, whose name begins with "tideline".
         - targetLabel: job
-          replacement: tideline/{{ .Release.Namespace }}/{{ .Release.Name }}
+          replacement: tideline/{{ .Release.Namespace }}/{{ include "tideline.name" . }}
         # A pod keeps its name, but not its address.
         - targetLabel: instance
           sourceLabels: [__meta_kubernetes_pod_name]
@@ -25,7 +25,7 @@ spec:
       scheme: https
       tlsConfig:
         # Prometheus calls addresses, and all pods show the same certificate.
-        serverName: {{ .Release.Name }}-0.{{ include "tideline.domain" . }}
+        serverName: {{ include "tideline.name" . }}-0.{{ include "tideline.domain" . }}
         ca:
           secret:
             name: {{ .Values.tls.secret | quote }}

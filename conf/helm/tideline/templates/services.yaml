@@ -16,7 +16,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-nodes
+  name: {{ include "tideline.name" . }}-nodes
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "tideline.labels" . | nindent 4 }}

@@ -5,7 +5,7 @@ kind: StatefulSet
 metadata:
   {{- include "tideline.metadata" . | nindent 2 }}
 spec:
-  serviceName: {{ .Release.Name }}-nodes
+  serviceName: {{ include "tideline.name" . }}-nodes
   replicas: {{ .Values.replicas }}
   # No pod becomes ready alone. Updates still go one by one.
   podManagementPolicy: Parallel
@@ -23,7 +23,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      serviceAccountName: {{ .Release.Name | quote }}
+      serviceAccountName: {{ include "tideline.name" . | quote }}
       # A service named tideline-http would set TIDELINE_HTTP_PORT to a URL, which stops the node.
       enableServiceLinks: false
       # A node hands its leaderships over and flushes.
@@ -132,10 +132,17 @@ spec:
             - name: backups
               mountPath: /backups
             {{- end }}
+            {{- if (.Values.coldStorage).size }}
+            - name: cold
+              mountPath: /cold
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: configuration
           configMap:
-            name: {{ .Release.Name | quote }}
+            name: {{ include "tideline.name" . | quote }}
         - name: tmp
           emptyDir: {}
         {{- range $folder, $secret := $secrets }}
@@ -149,6 +156,9 @@ spec:
           persistentVolumeClaim:
             claimName: {{ quote . }}
         {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -160,3 +170,15 @@ spec:
         resources:
           requests:
             storage: {{ .Values.storage.size }}
+    {{- if (.Values.coldStorage).size }}
+    - metadata:
+        name: cold
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.coldStorage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.coldStorage.size }}
+    {{- end }}

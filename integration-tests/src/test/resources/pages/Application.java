@@ -1,7 +1,20 @@
 import static io.tideline.client.search.Query.*;
 
-import io.tideline.client.*;
-import io.tideline.client.search.*;
+import io.tideline.client.AppendItem;
+import io.tideline.client.AppendResult;
+import io.tideline.client.Entry;
+import io.tideline.client.Identifier;
+import io.tideline.client.IdentifierType;
+import io.tideline.client.InboxEvent;
+import io.tideline.client.InboxState;
+import io.tideline.client.Membership;
+import io.tideline.client.Message;
+import io.tideline.client.StoreInfo;
+import io.tideline.client.StoreSpec;
+import io.tideline.client.TailEvent;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
+import io.tideline.client.search.SearchSpec;
 import java.time.*;
 import java.util.*;
 import java.util.concurrent.*;

@@ -1,4 +1,7 @@
-import io.tideline.client.*;
+import io.tideline.client.Message;
+import io.tideline.client.Messenger;
+import io.tideline.client.StoreAlteration;
+import io.tideline.client.TidelineClient;
 import java.time.*;
 import java.util.*;
 import java.util.concurrent.*;

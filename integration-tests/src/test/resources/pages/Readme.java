@@ -1,4 +1,3 @@
-import io.tideline.client.*;
 import java.util.*;
 import java.util.concurrent.*;
 

@@ -24,6 +24,7 @@ import io.tideline.proto.v1.PlanClusterResponse;
 import io.tideline.proto.v1.ReloadConfigRequest;
 import io.tideline.proto.v1.RemoveNodeRequest;
 import io.tideline.proto.v1.SetBalanceRequest;
+import io.tideline.proto.v1.SetHomeRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.SplitPartitionResponse;
 import io.tideline.proto.v1.TransferLeaderRequest;
@@ -561,6 +562,21 @@ public final class AdminClient {
       throw new IllegalArgumentException("duration is " + duration + ", allowed is 1 ms or more");
     }
     sendBalance(SetBalanceRequest.newBuilder().setOffForMs(duration.toMillis()).build());
+  }
+
+  /**
+   * Gives the cluster a home. Leaders live in the first listed zone that answers, and spare
+   * replicas go there. {@link ClusterHealth#regions} tells the list.
+   *
+   * @param zones at most 8 values of {@code node.zone}; empty for no home
+   */
+  public void setHome(List<String> zones) {
+    SetHomeRequest request = SetHomeRequest.newBuilder().addAllZones(zones).build();
+    var unused =
+        Caller.await(
+            caller.call(
+                AdminServiceGrpc.getSetHomeMethod(), request, WriteKind.REPEATABLE, "", settings),
+            true);
   }
 
   private void sendBalance(SetBalanceRequest request) {

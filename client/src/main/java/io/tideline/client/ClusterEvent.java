@@ -2,6 +2,7 @@ package io.tideline.client;
 
 import static io.tideline.proto.v1.ClusterEventKind.CLUSTER_EVENT_KIND_CLUSTER;
 import static io.tideline.proto.v1.ClusterEventKind.CLUSTER_EVENT_KIND_CRASH;
+import static io.tideline.proto.v1.ClusterEventKind.CLUSTER_EVENT_KIND_DISK;
 import static io.tideline.proto.v1.ClusterEventKind.CLUSTER_EVENT_KIND_ELECTION;
 import static io.tideline.proto.v1.ClusterEventKind.CLUSTER_EVENT_KIND_ERASURE;
 import static io.tideline.proto.v1.ClusterEventKind.CLUSTER_EVENT_KIND_JOB;
@@ -52,7 +53,9 @@ public record ClusterEvent(
     /** The members, balancing or the cluster version changed. */
     CLUSTER(CLUSTER_EVENT_KIND_CLUSTER),
     /** One that this client does not know. In a query it matches nothing. */
-    UNKNOWN(CLUSTER_EVENT_KIND_UNSPECIFIED);
+    UNKNOWN(CLUSTER_EVENT_KIND_UNSPECIFIED),
+    /** A disk began or ceased to hang, or a node went on without a disk or its data. */
+    DISK(CLUSTER_EVENT_KIND_DISK);
 
     final ClusterEventKind wire;
 

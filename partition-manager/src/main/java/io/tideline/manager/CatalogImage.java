@@ -354,6 +354,7 @@ public final class CatalogImage {
           case COPY_RENEWED -> new DiskChanges(edit).renewed(change.getCopyRenewed());
           case BACKUP_MADE_MS -> members.backupMade(change.getBackupMadeMs());
           case BACKUP_MADE -> members.backupMade(change.getBackupMade());
+          case HOME -> members.home(change.getHome());
           case BALANCE -> members.balance(change.getBalance());
           case PAUSE_BALANCE_MS ->
               members.pauseBalance(entryTimeMillis + change.getPauseBalanceMs());

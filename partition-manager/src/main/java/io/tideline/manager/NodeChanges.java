@@ -7,6 +7,7 @@ import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.DrainNode;
 import io.tideline.proto.internal.v1.DrainedNodes;
+import io.tideline.proto.internal.v1.HomeZones;
 import io.tideline.proto.internal.v1.LabelNode;
 import io.tideline.proto.internal.v1.RemoveNode;
 import java.util.List;
@@ -153,6 +154,15 @@ final class NodeChanges {
 
   CatalogOutcome balance(boolean isOn) {
     edit.setNodes(edit.nodes().toBuilder().setBalanceOff(!isOn).clearBalanceOffUntilMs().build());
+    return Outcomes.nodes(edit.nodes());
+  }
+
+  CatalogOutcome home(HomeZones home) {
+    String problem = new Home(home.getZonesList()).problem(edit.nodes());
+    if (!problem.isEmpty()) {
+      return Outcomes.invalid("zones", problem);
+    }
+    edit.setNodes(edit.nodes().toBuilder().clearHome().addAllHome(home.getZonesList()).build());
     return Outcomes.nodes(edit.nodes());
   }
 

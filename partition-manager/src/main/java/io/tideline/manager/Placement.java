@@ -51,6 +51,9 @@ final class Placement {
   /** The same by zone, the emptiest first. */
   private final Map<String, TreeSet<Candidate>> zones = new TreeMap<>();
 
+  /** Those of the most preferred zone; all without a home. */
+  private final List<Candidate> leaders;
+
   private final boolean hasLabels;
 
   /**
@@ -66,6 +69,8 @@ final class Placement {
       nodes.add(node);
       zones.computeIfAbsent(place.zone(), zone -> new TreeSet<>(EMPTIEST)).add(node);
     }
+    int most = nodes.stream().mapToInt(node -> node.place.preference()).max().orElse(0);
+    this.leaders = nodes.stream().filter(node -> node.place.preference() == most).toList();
   }
 
   /** One node of each place, then the next one of each; in each round zone after zone. */
@@ -100,7 +105,7 @@ final class Placement {
     for (int i = 0; i < replicas && !nodes.isEmpty(); i++) {
       Candidate node =
           i == 0 || !hasLabels
-              ? nodes.get((int) ((partitionId + i) % nodes.size()))
+              ? leaders.get((int) ((partitionId + i) % leaders.size()))
               : apart(chosen, taken);
       TreeSet<Candidate> ofZone = Objects.requireNonNull(zones.get(node.place.zone()));
       ofZone.remove(node);

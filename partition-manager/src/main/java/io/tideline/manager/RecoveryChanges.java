@@ -71,7 +71,9 @@ final class RecoveryChanges {
             .setGeneration(Math.max(recovery.getTimeMs(), earlier.getGeneration() + 1))
             .addAllLostNodes(recovery.getLostNodesList())
             .addAllGroups(forced.values());
-    edit.setNodes(edit.nodes().toBuilder().setRecovery(done).build());
+    Home home = Home.of(edit.nodes()).afterLossOf(recovery.getLostZonesList(), edit.nodes());
+    edit.setNodes(
+        edit.nodes().toBuilder().setRecovery(done).clearHome().addAllHome(home.zones()).build());
     return Outcomes.nodes(edit.nodes());
   }
 

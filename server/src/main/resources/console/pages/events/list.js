@@ -23,6 +23,7 @@ export const KINDS = new Map([
   ["CLUSTER_EVENT_KIND_STORE", "Store"],
   ["CLUSTER_EVENT_KIND_ERASURE", "Erasure"],
   ["CLUSTER_EVENT_KIND_CLUSTER", "Cluster"],
+  ["CLUSTER_EVENT_KIND_DISK", "Disk"],
 ]);
 
 /** One crash can cause hundreds of elections, which would hide it. */

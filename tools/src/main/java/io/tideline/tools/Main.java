@@ -22,6 +22,7 @@ import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cluster.ClusterCommands;
 import io.tideline.tools.cluster.ConfigCommands;
 import io.tideline.tools.cluster.EventsCommand;
+import io.tideline.tools.cluster.HomeCommand;
 import io.tideline.tools.cluster.JobCommands;
 import io.tideline.tools.cluster.NodeCommands;
 import io.tideline.tools.cluster.OperatorCommands;
@@ -380,6 +381,7 @@ public final class Main implements Runnable {
             new ClusterCommands.Health(context),
             new ClusterCommands.Plan(context),
             new ClusterCommands.Balance(context),
+            new HomeCommand(context),
             new UnsafeRecoverCommand(context),
             new UpgradeCommands.Finalize(context)),
         CommandTree.of(new ConfigCommands.Group(), new ConfigCommands.Reload(context)),

@@ -64,6 +64,10 @@ final class ChartValuesTest {
         tolerations: [{key: databases, operator: Exists}]
         priorityClassName: high
         env: [{name: AWS_PROFILE, value: backups}]
+        coldStorage: {size: 4Ti, className: slow}
+        networkPolicy: {enabled: true}
+        extraVolumes: [{name: ca, configMap: {name: ca}}]
+        extraVolumeMounts: [{name: ca, mountPath: /ca}]
         """);
   }
 
@@ -92,6 +96,58 @@ final class ChartValuesTest {
     assertThat(config.publicTlsDirectory()).hasValue(Path.of("/secrets/public-tls"));
     assertThat(config.securityMode()).isEqualTo(SecurityMode.ENFORCE);
     assertThat(render("Service", "--values many.yaml").findValuesAsText("port")).contains("7423");
+  }
+
+  @Test
+  void coldVolumesMountsAndThePolicyAreThere() throws Exception {
+    JsonNode pods = render("StatefulSet", "--values many.yaml");
+
+    assertThat(pods.findValuesAsText("mountPath")).contains("/cold", "/ca");
+    assertThat(pods.findValuesAsText("storage")).containsExactly("1.5Ti", "4Ti");
+    assertThat(configuration("--values many.yaml").text(ConfigKey.NODE_DISKS))
+        .isEqualTo("hdd=/cold");
+    assertThat(
+            render("NetworkPolicy", "--values many.yaml")
+                .at("/spec/ingress/1")
+                .findValuesAsText("port"))
+        .containsExactlyInAnyOrder("grpc", "http", "tablestore");
+  }
+
+  @Test
+  void twoClustersAreSubchartsOfOneRelease() throws IOException {
+    shell.run("mkdir -p app/charts && cp -rL conf/helm/tideline app/charts/");
+    Files.writeString(
+        directory.resolve("app/Chart.yaml"),
+        """
+        apiVersion: v2
+        name: app
+        version: 1.0.0
+        dependencies:
+          - {name: tideline, alias: one, version: ">0.0.0", condition: one.enabled}
+          - {name: tideline, alias: two, version: ">0.0.0", condition: two.enabled}
+        """);
+    Files.writeString(
+        directory.resolve("app/values.yaml"),
+        """
+        global: {team: chat}
+        one: &one {enabled: true, fullnameOverride: "{{ .Release.Name }}-one", image: {repository: t}, tls: {secret: s}}
+        two: {<<: *one, fullnameOverride: "{{ .Release.Name }}-two"}
+        """);
+
+    List<JsonNode> all =
+        YAML.readerFor(JsonNode.class)
+            .<JsonNode>readValues(shell.run("helm template shop app"))
+            .readAll();
+
+    assertThat(all)
+        .map(one -> one.path("kind").asText() + " " + one.at("/metadata/name").asText())
+        .doesNotHaveDuplicates()
+        .contains("StatefulSet shop-one", "Service shop-two-nodes")
+        .noneMatch(one -> one.endsWith(" shop"));
+    assertThat(all)
+        .filteredOn(one -> one.path("kind").asText().equals("StatefulSet"))
+        .map(one -> one.at("/spec/selector"))
+        .doesNotHaveDuplicates();
   }
 
   @Test

@@ -1,8 +1,6 @@
 package io.tideline.it.clients;
 
-import io.tideline.it.harness.PythonPackage;
 import io.tideline.it.harness.ServerProcess;
-import io.tideline.it.harness.TypeScriptPackage;
 import io.tideline.server.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -81,7 +79,7 @@ class ClientBehavioursIT {
   @ParameterizedTest(name = "{0}, {1}", quoteTextArguments = false)
   @MethodSource("table")
   void behaves(String client, Behaviour behaviour) throws Exception {
-    Driver driver = DRIVERS.computeIfAbsent(client, ClientBehavioursIT::driver);
+    Driver driver = DRIVERS.computeIfAbsent(client, name -> Driver.of(name, directory));
     // New ones for each case: a gRPC server may hold its port for a moment after it has terminated.
     List<Integer> ports = List.of(FreePorts.take(), FreePorts.take());
     Placeholders placeholders = new Placeholders("-" + ++runs);
@@ -92,19 +90,6 @@ class ClientBehavioursIT {
     try (FaultProxy proxy = new FaultProxy(open.channel(), ports)) {
       new Steps(driver, open, secured, proxy, placeholders).run(behaviour.steps());
     }
-  }
-
-  private static Driver driver(String client) {
-    Path errors = directory.resolve(client + ".err");
-    return switch (client) {
-      case "java" -> new JavaDriver();
-      case "typescript" -> new ProcessDriver(TypeScriptPackage.driver(), errors);
-      case "python" -> new ProcessDriver(PythonPackage.driver(false, "auto"), errors);
-      case "asyncio" -> new ProcessDriver(PythonPackage.driver(true, "auto"), errors);
-      case "python-sockets" -> new ProcessDriver(PythonPackage.driver(false, "sockets"), errors);
-      case "asyncio-sockets" -> new ProcessDriver(PythonPackage.driver(true, "sockets"), errors);
-      default -> throw new IllegalArgumentException(client + " is none of " + CLIENTS);
-    };
   }
 
   private static String address(int port) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A store is dropped and purged before the archive has its last write. */
-@Tag("slow")
+@Tag("long")
 final class PurgedStoreArchiveTest {
 
   private static final String CHAT = "chat";

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -182,13 +183,27 @@ final class ClusterState {
     for (NodeState node : inOrder) {
       zones.computeIfAbsent(node.place.zone(), zone -> new ArrayList<>()).add(node);
     }
+    for (List<NodeState> alike :
+        inOrder.stream().collect(Collectors.groupingBy(node -> node.place.preference())).values()) {
+      Mean ofThese = Mean.of(alike);
+      double leaders =
+          alike.stream()
+              .filter(NodeState::isUsable)
+              .mapToInt(node -> node.led.size())
+              .average()
+              .orElse(0);
+      for (NodeState node : alike) {
+        node.peers = ofThese;
+        node.dueLeaders = leaders;
+      }
+    }
     zoneMeans.clear();
     zones.forEach(
         (zone, ofZone) -> {
           Mean ofThis = Mean.of(ofZone);
           zoneMeans.put(zone, ofThis);
           for (NodeState node : ofZone) {
-            node.dueLoad = Math.min(mean.load(), ofThis.load());
+            node.dueLoad = Math.min(node.peers.load(), ofThis.load());
             node.mayFill = Math.max(mean.fill(), ofThis.fill());
           }
         });
@@ -202,8 +217,9 @@ final class ClusterState {
       places = NodePlace.of(labels);
       media = Media.of(labels);
       for (NodeState node : nodes.values()) {
+        boolean isPreferredAlike = node.place.preference() == place(node.id).preference();
         node.place = place(node.id);
-        if (!node.media.equals(media(node.id))) {
+        if (!node.media.equals(media(node.id)) || !isPreferredAlike) {
           node.media = media(node.id);
           turned.add(node);
         }
@@ -219,6 +235,7 @@ final class ClusterState {
     }
     areSame &= alive.equals(answering);
     answering = alive;
+    spareSilentZones();
     for (NodeState node : inOrder) {
       boolean left = node.leaves();
       node.hear(areSame ? node.answers : alive.contains(node.id), nowMillis, replaceAfterMillis);
@@ -234,6 +251,20 @@ final class ClusterState {
       updateDisks(load);
     }
     return turned;
+  }
+
+  /** A zone that is wholly silent keeps its copies: they may be the only distant ones. */
+  private void spareSilentZones() {
+    if (labels.getHomeCount() == 0) {
+      return;
+    }
+    Set<String> heard = new HashSet<>();
+    answering.forEach(id -> heard.add(place(id).zone()));
+    for (NodeState node : inOrder) {
+      if (!heard.contains(node.place.zone()) && !image.drained().contains(node.id)) {
+        node.sparedMillis = nowMillis;
+      }
+    }
   }
 
   private void updateDisks(ClusterLoad load) {
@@ -560,6 +591,9 @@ final class ClusterState {
       isOnDrained |= node.isDrained;
       isOnOtherMedium |= !node.has(partition.storage);
     }
+    if (partition.nodes.stream().anyMatch(partition::needsAsLeader)) {
+      return Due.LEADER;
+    }
     if (silent > 0) {
       return 2 * (copies - silent - 1) > copies ? Due.SILENT : Due.AT_RISK;
     }
@@ -666,7 +700,8 @@ final class ClusterState {
 
   /** How long a silent node has until its copies are made elsewhere. */
   long untilReplacedMillis(NodeState node) {
-    return Math.max(0, replaceAfterMillis - silentMillis(node));
+    return Math.max(
+        0, replaceAfterMillis - (nowMillis - Math.max(node.heardMillis, node.sparedMillis)));
   }
 
   /** Whether there is a node for another copy of a partition, now or later. */

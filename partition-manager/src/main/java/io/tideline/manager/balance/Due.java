@@ -10,6 +10,8 @@ public enum Due {
   NUMBER,
   /** A copy is on a node without a disk of the kind that its store asks for. */
   MEDIUM,
+  /** The node that should lead it is farther from home than another one with a copy. */
+  LEADER,
   /** Its copies could be spread better over zones and racks. */
   SPREAD,
   /** A node is to be empty. */

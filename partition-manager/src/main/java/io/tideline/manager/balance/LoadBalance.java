@@ -73,14 +73,10 @@ final class LoadBalance {
   private final Proposals proposals;
   private final List<NodeState> nodes;
 
-  /** Partitions that each node would lead if all led as many. */
-  private final double dueLeaders;
-
   LoadBalance(ClusterState state, Proposals proposals) {
     this.state = state;
     this.proposals = proposals;
     this.nodes = state.usableNodes();
-    this.dueLeaders = nodes.stream().mapToInt(node -> node.led.size()).average().orElse(0);
   }
 
   void decide() {
@@ -141,6 +137,9 @@ final class LoadBalance {
 
   /** Returns whether the node that leads a partition is the one that should from now on. */
   private boolean keep(PartitionState partition, NodeState leader) {
+    if (!partition.isHomeOn(leader)) {
+      return false;
+    }
     partition.nodes.getFirst().leadsAgainMillis = state.nowMillis() + PASSED_OVER_MILLIS;
     String first = partition.nodes.getFirst().id;
     String reason = "%s still leads it: %s does not take over".formatted(leader.id, first);
@@ -177,7 +176,7 @@ final class LoadBalance {
   }
 
   private boolean isSwamped(NodeState node) {
-    return node.served > state.mean().bearableServed();
+    return node.served > node.peers.bearableServed();
   }
 
   /** A node that has got new load may give up what it has had all along, too. */
@@ -299,10 +298,11 @@ final class LoadBalance {
   private boolean isAbove(NodeState node, double factor) {
     double burden = burden(node);
     return burden > factor * node.dueLoad
-        && (burden > node.dueLoad + FLOOR || node.led.size() > HOT * dueLeaders + LEADERS_FLOOR);
+        && (burden > node.dueLoad + FLOOR
+            || node.led.size() > HOT * node.dueLeaders + LEADERS_FLOOR);
   }
 
   private double burden(NodeState node) {
-    return state.mean().burden(node);
+    return node.peers.burden(node);
   }
 }

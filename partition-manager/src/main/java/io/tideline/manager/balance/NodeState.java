@@ -88,6 +88,18 @@ final class NodeState {
    */
   final List<PartitionState> led = new ArrayList<>();
 
+  /** Of the nodes that its load is compared with: those that the cluster's home prefers as much. */
+  Mean peers = Mean.NOTHING;
+
+  /** The partitions that each of those would lead if all led as many. */
+  double dueLeaders;
+
+  /**
+   * When it was last silent with its whole zone, in a cluster with a home. That time does not
+   * count.
+   */
+  long sparedMillis = Long.MIN_VALUE;
+
   /** What it would have if all nodes had as much, or all of its zone if that is less. */
   double dueLoad;
 
@@ -163,8 +175,10 @@ final class NodeState {
     if (now && nowMillis - Math.max(backMillis, startedMillis) >= STEADY_MILLIS) {
       heardMillis = nowMillis;
       isSilent = false;
+    } else if (sparedMillis == nowMillis) {
+      isSilent = false;
     } else if (replaceAfterMillis > 0) {
-      long silent = nowMillis - heardMillis;
+      long silent = nowMillis - Math.max(heardMillis, sparedMillis);
       boolean isGone =
           !now
               && silent >= replaceAfterMillis

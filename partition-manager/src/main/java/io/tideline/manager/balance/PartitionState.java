@@ -186,6 +186,21 @@ final class PartitionState {
     return !nodes.isEmpty() && nodes.getFirst() == node;
   }
 
+  /** Whether none of its copies is in a zone that the cluster prefers to that of a node. */
+  boolean isHomeOn(NodeState node) {
+    for (NodeState other : nodes) {
+      if (other.place.preference() > node.place.preference()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Whether one of its nodes is at home, and the one that should lead is not. */
+  boolean needsAsLeader(NodeState node) {
+    return node.place.preference() > nodes.getFirst().place.preference() && isHomeOn(node);
+  }
+
   boolean isNew(long nowMillis) {
     return nowMillis - madeMillis < NEW_MILLIS;
   }
@@ -289,7 +304,8 @@ final class PartitionState {
    * @param noReturnMillis how long it does not lead again what it gave up
    */
   boolean mayBeLedBy(NodeState node, long noReturnMillis, long nowMillis) {
-    return !remarks.absentMembers().contains(node.id)
+    return isHomeOn(node)
+        && !remarks.absentMembers().contains(node.id)
         && mayReturn(ledRests, noReturnMillis, node, nowMillis);
   }
 

@@ -259,7 +259,7 @@ final class Relief {
   private @Nullable Transfer bestPair(NodeState hot, List<PartitionState> led) {
     // The other node may take over before it has given something up. That moment must not be far
     // worse than what is mended: more than twice as much above what is bearable.
-    double bearable = state.mean().bearableServed();
+    double bearable = hot.peers.bearableServed();
     double meanwhileMax = bearable + 2 * Math.max(0, hot.served - bearable);
     Transfer best = null;
     for (PartitionState partition : busiest(led)) {
@@ -333,7 +333,7 @@ final class Relief {
     if (proposals.isFull()) {
       return false;
     }
-    double tooMuch = burden(hot) - (isSwamped() ? state.mean().served() : hot.dueLoad);
+    double tooMuch = burden(hot) - (isSwamped() ? hot.peers.served() : hot.dueLoad);
     long least = leastOfCopies(hot);
     List<Copy> copies = new ArrayList<>();
     for (PartitionState partition : hot.copies) {
@@ -424,25 +424,25 @@ final class Relief {
 
   // --- Burdens ---
 
-  private double burden(double load, double served) {
-    return isSwamped() ? served : state.mean().burden(load, served);
+  private double burden(NodeState node, double load, double served) {
+    return isSwamped() ? served : node.peers.burden(load, served);
   }
 
   private double burden(NodeState node) {
-    return burden(node.load, node.served);
+    return burden(node, node.load, node.served);
   }
 
   private double burdenWith(NodeState node, Share more) {
-    return burden(node.load + more.load(), node.served + more.served());
+    return burden(node, node.load + more.load(), node.served + more.served());
   }
 
   private double burdenWithout(NodeState node, Share less) {
-    return burden(node.load - less.load(), node.served - less.served());
+    return burden(node, node.load - less.load(), node.served - less.served());
   }
 
   /** How much a node has yet to give up. */
   private double excess(NodeState node) {
-    return burden(node) - (isSwamped() ? state.mean().bearableServed() : RELIEVED * node.dueLoad);
+    return burden(node) - (isSwamped() ? node.peers.bearableServed() : RELIEVED * node.dueLoad);
   }
 
   private static double square(double burden) {
@@ -454,7 +454,7 @@ final class Relief {
    * that helps too little.
    */
   private double gain(NodeState from, NodeState to, Share share) {
-    if (state.mean().swamps(to, share.served(), from)) {
+    if (to.peers.swamps(to, share.served(), from)) {
       return 0;
     }
     double left = burdenWithout(from, share);
@@ -483,7 +483,7 @@ final class Relief {
   String tooMuch(NodeState node) {
     return isSwamped()
         ? "%s serves a load of %s a second, and the mean is %s"
-            .formatted(node.id, Texts.number(node.served), Texts.number(state.mean().served()))
+            .formatted(node.id, Texts.number(node.served), Texts.number(node.peers.served()))
         : "%s has a load of %s a second, and the mean is %s"
             .formatted(node.id, Texts.number(node.load), Texts.number(node.dueLoad));
   }

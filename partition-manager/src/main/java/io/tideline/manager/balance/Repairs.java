@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +53,7 @@ final class Repairs {
    */
   void decide(boolean withSpread) {
     cancelStuck();
+    leadFromHome();
     List<Due> kinds =
         KINDS.stream()
             .filter(due -> !state.queue(due).isEmpty())
@@ -63,6 +65,27 @@ final class Repairs {
     }
   }
 
+  /** Chooses nodes at home, whether they answer or not: the leaders hand over when they do. */
+  private void leadFromHome() {
+    for (PartitionState partition :
+        state.queue(Due.LEADER).stream().limit(Proposals.DECISIONS_MAX).toList()) {
+      Optional<NodeState> home =
+          partition.nodes.stream()
+              .filter(partition::needsAsLeader)
+              .min(
+                  Comparator.comparing((NodeState node) -> !node.id.equals(partition.leader))
+                      .thenComparing(node -> !node.isUsable())
+                      .thenComparingInt(node -> node.led.size()));
+      // The first leader of a new part is about to tell of itself.
+      boolean isAwaited = partition.leader.isEmpty() && partition.isNew(state.nowMillis());
+      if (home.isPresent() && !isAwaited && !proposals.isFull()) {
+        String first = partition.nodes.getFirst().id;
+        String reason = "the cluster's home prefers the zone " + home.get().place.zone();
+        var _ = proposals.decide(new Decision.Lead(partition.id, first, home.get().id, reason));
+      }
+    }
+  }
+
   /** Says what becomes of the copies of nodes that do not answer. */
   void tellSilent() {
     for (NodeState node : state.nodes()) {
@@ -71,7 +94,14 @@ final class Repairs {
       }
       boolean isStuck = node.copies.stream().anyMatch(copy -> !state.mayBeElsewhere(copy));
       String what;
-      if (isStuck) {
+      if (node.sparedMillis == state.nowMillis()) {
+        proposals.awaitNode(
+            node,
+            true,
+            "does not answer, like all of zone %s; its copies stay where they are: start it, or drain it"
+                .formatted(node.place.zone()));
+        continue;
+      } else if (isStuck) {
         what = "no other node may have all its copies: start it, or add a node";
       } else if (node.leaves()) {
         what = "its copies are made on other nodes";
@@ -321,6 +351,9 @@ final class Repairs {
     all.add(added);
     long zones = all.stream().map(NodePlace::zone).distinct().count();
     long racks = all.stream().distinct().count();
+    if (added.preference() > 0) {
+      return "the zones " + all.stream().map(NodePlace::zone).sorted().toList();
+    }
     return zones > 1 ? zones + " zones" : racks + " racks";
   }
 }

@@ -344,7 +344,7 @@ final class SizeBalance {
       if (size > difference / 2
           || (onlySmall && !partition.isSmall())
           || burdenWith(partition, from, to) > loadMax
-          || (partition.isLedBy(from) && state.mean().swamps(to, partition.served(), from))
+          || (partition.isLedBy(from) && to.peers.swamps(to, partition.served(), from))
           || !mayMove(partition, from, to)) {
         continue;
       }
@@ -375,17 +375,15 @@ final class SizeBalance {
   }
 
   private double burdenWith(PartitionState partition, NodeState from, NodeState to) {
-    return state
-        .mean()
-        .burden(
-            to.load + partition.loadOn(from),
-            to.served + (partition.isLedBy(from) ? partition.served() : 0));
+    return to.peers.burden(
+        to.load + partition.loadOn(from),
+        to.served + (partition.isLedBy(from) ? partition.served() : 0));
   }
 
   /** What a node may have because of a copy that comes from another one. */
   private double loadMax(NodeState from) {
     return Math.max(
-        state.mean().burden(from), LoadBalance.VERY_HOT * state.mean().load() + LoadBalance.FLOOR);
+        from.peers.burden(from), LoadBalance.VERY_HOT * from.peers.load() + LoadBalance.FLOOR);
   }
 
   private boolean move(

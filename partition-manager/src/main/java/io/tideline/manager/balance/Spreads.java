@@ -42,7 +42,10 @@ final class Spreads {
     if (arePartlyKnown(nodes)) {
       return 0;
     }
-    Set<String> small = tooSmall(copies.count(), nodes);
+    // With a home, the copy in another zone is what outlives its loss, however little room is
+    // there.
+    boolean hasHome = nodes.stream().anyMatch(node -> node.place.preference() > 0);
+    Set<String> small = hasHome ? Set.of() : tooSmall(copies.count(), nodes);
     Map<NodePlace, Integer> free = new HashMap<>();
     for (NodeState node : nodes) {
       if (node.isUsable() && node.has(copies.storage()) && !small.contains(node.place.zone())) {
@@ -124,12 +127,11 @@ final class Spreads {
 
   /** Whether the copies of a partition are as far apart as before if one goes. */
   static boolean areKept(PartitionState partition, NodeState from, NodeState to) {
-    long gain = 0;
-    for (NodeState other : partition.nodes) {
-      if (other != from) {
-        gain += to.place.apartFrom(other.place) - from.place.apartFrom(other.place);
-      }
+    if (from.place.equals(to.place)) {
+      return true;
     }
+    List<NodePlace> others = places(partition.nodes, from);
+    long gain = to.place.apartFrom(others) - from.place.apartFrom(others);
     return gain >= 0;
   }
 }

@@ -43,6 +43,7 @@ public final class Members {
   private final MemberBook book;
   private final PeerTransport transport;
   private volatile List<Member> all;
+  private volatile Zones zones = Zones.NONE;
 
   /** Whether the last list was one that may be old. Guarded by this. */
   private boolean isRecalled;
@@ -104,6 +105,10 @@ public final class Members {
     return transport;
   }
 
+  public Zones zones() {
+    return zones;
+  }
+
   /** Every node, by id. */
   public List<Member> all() {
     return all;
@@ -147,6 +152,7 @@ public final class Members {
    */
   public void follow(ClusterNodes nodes) {
     book.activated(ClusterVersion.of(nodes.getActiveVersion()));
+    zones = Zones.of(nodes, self.nodeId());
     take(nodes, false);
   }
 
@@ -217,6 +223,9 @@ public final class Members {
   /** As {@link #follow}, of a list that may be older than what is known: nobody is forgotten. */
   public void recall(ClusterNodes stored) {
     book.activated(ClusterVersion.of(stored.getActiveVersion()));
+    if (stored.getHomeCount() > 0) {
+      zones = Zones.of(stored, self.nodeId());
+    }
     if (stored.getNodesCount() == 0) {
       return;
     }

@@ -19,6 +19,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -64,6 +65,10 @@ public final class PeerCalls {
    */
   public static final Metadata.Key<String> ONLY_IF_SMALL =
       Metadata.Key.of("tideline-only-if-small", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** Header of a read that was passed on as a part of a call that may use leases. */
+  public static final Metadata.Key<String> BY_LEASE =
+      Metadata.Key.of("tideline-by-lease", Metadata.ASCII_STRING_MARSHALLER);
 
   /** In place of {@link #ENTRY_BYTES_MAX}: the method's own limits alone. */
   public static final int NO_LIMIT = Integer.MAX_VALUE;
@@ -149,13 +154,13 @@ public final class PeerCalls {
       byte[] request,
       long millis,
       int entryBytesMax) {
-    return call(target, method, request, millis, entryBytesMax, false);
+    return call(target, method, request, millis, entryBytesMax, List.of());
   }
 
   /**
    * As above.
    *
-   * @param onlyIfSmall see {@link #ONLY_IF_SMALL}
+   * @param flags of {@link #ONLY_IF_SMALL} and {@link #BY_LEASE}
    */
   public CompletableFuture<byte[]> call(
       Member target,
@@ -163,15 +168,13 @@ public final class PeerCalls {
       byte[] request,
       long millis,
       int entryBytesMax,
-      boolean onlyIfSmall) {
+      List<Metadata.Key<String>> flags) {
     Metadata headers = new Metadata();
     headers.put(FORWARDED_BY, self);
     if (entryBytesMax != NO_LIMIT) {
       headers.put(ENTRY_BYTES_MAX, Integer.toString(entryBytesMax));
     }
-    if (onlyIfSmall) {
-      headers.put(ONLY_IF_SMALL, "1");
-    }
+    flags.forEach(flag -> headers.put(flag, "1"));
     SentFlag sent = new SentFlag();
     return Answers.of(
             ClientCalls.futureUnaryCall(

@@ -65,6 +65,7 @@ public enum ConfigKey {
   RAFT_LEASE_READS("raft.lease_reads", "false", TextForm.BOOLEAN),
 
   READS_SESSION_STALENESS("reads.session_staleness_ms", ConfigType.MILLIS, 10_000, 0, 3_600_000),
+  READS_BY_LEASE("reads.by_lease", "false", TextForm.BOOLEAN),
 
   HTTP_PORT("http.port", ConfigType.NUMBER, 7422, 0, 65_535),
   HTTP_ORIGINS("http.origins", "", TextForm.ORIGINS),

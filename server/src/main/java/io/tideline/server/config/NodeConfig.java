@@ -336,6 +336,16 @@ public final class NodeConfig {
         text(ConfigKey.NODE_ID), host, count(ConfigKey.RAFT_PORT), count(ConfigKey.GRPC_PORT));
   }
 
+  /** Refuses settings that are right alone, and wrong together. */
+  public void requireConsistent() throws ConfigException {
+    requireRoomInLog();
+    if (Boolean.parseBoolean(text(ConfigKey.READS_BY_LEASE))
+        && !Boolean.parseBoolean(text(ConfigKey.RAFT_LEASE_READS))) {
+      throw new ConfigException(
+          "reads.by_lease is true, but raft.lease_reads is false; set both, on every node");
+    }
+  }
+
   private void requirePort(ConfigKey key, int asMember) throws ConfigException {
     if (number(key) != asMember) {
       throw new ConfigException(
@@ -435,7 +445,7 @@ public final class NodeConfig {
    * Refuses a log that could not have the files it needs: one is always reserved in advance, one is
    * written, and those before wait for a flush.
    */
-  public void requireRoomInLog() throws ConfigException {
+  private void requireRoomInLog() throws ConfigException {
     long backlog = number(ConfigKey.LOG_BACKLOG_BYTES_MAX);
     long segment = number(ConfigKey.LOG_SEGMENT_BYTES);
     if (backlog < LOG_SEGMENTS_MIN * segment) {

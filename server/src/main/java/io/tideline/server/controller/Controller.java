@@ -21,6 +21,7 @@ import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DrainNode;
 import io.tideline.proto.internal.v1.DropStore;
 import io.tideline.proto.internal.v1.ErasureChange;
+import io.tideline.proto.internal.v1.HomeZones;
 import io.tideline.proto.internal.v1.MoveStage;
 import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.v1.PlannedMove;
@@ -208,6 +209,11 @@ public final class Controller {
   /** Has copies and leaders spread over the nodes by themselves, or not. May be repeated. */
   public CompletableFuture<WriteOutcome<Changed>> balance(boolean enabled) {
     return change(CatalogChange.newBuilder().setBalance(enabled));
+  }
+
+  /** Takes the place of the list of home zones. May be repeated. */
+  public CompletableFuture<WriteOutcome<Changed>> home(List<String> zones) {
+    return change(CatalogChange.newBuilder().setHome(HomeZones.newBuilder().addAllZones(zones)));
   }
 
   /** Switches that off, and on again after so many milliseconds. May be repeated. */

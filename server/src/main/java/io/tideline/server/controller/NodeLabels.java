@@ -42,7 +42,7 @@ final class NodeLabels {
     NodePlace now = place;
     Set<Medium> media = disks.media();
     if (now != null
-        && !(now.equals(NodePlace.of(image.nodes()).getOrDefault(self, NodePlace.UNKNOWN))
+        && !(now.equals(NodePlace.of(image.nodes()).getOrDefault(self, NodePlace.UNKNOWN).labels())
             && media.equals(Media.of(image.nodes(), self)))) {
       threads.start(() -> joins.label(now, media));
     }

@@ -198,6 +198,10 @@ public final class CatalogEvents {
           case BALANCE, END_BALANCE_PAUSE ->
               "balancing was switched " + (after.isBalanced() ? "on" : "off");
           case PAUSE_BALANCE_MS -> "balancing was paused for " + change.getPauseBalanceMs() + " ms";
+          case HOME ->
+              after.nodes().getHomeCount() == 0
+                  ? "the cluster has no home any more"
+                  : "the home zones became " + after.nodes().getHomeList();
           case ACTIVATE_VERSION -> "cluster version " + after.activeVersion() + " became active";
           case UNSAFE_RECOVERY ->
               "an unsafe recovery gave up the nodes "

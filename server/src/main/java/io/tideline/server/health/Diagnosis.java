@@ -2,6 +2,7 @@ package io.tideline.server.health;
 
 import static java.util.stream.Collectors.toSet;
 
+import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.v1.HealthProblem;
 import io.tideline.proto.v1.HealthState;
 import io.tideline.proto.v1.NodeHealth;
@@ -60,6 +61,11 @@ public final class Diagnosis {
           .forEach(warning -> problems.remove(NodeProblems.warned(node, warning)));
     }
     return problems;
+  }
+
+  /** What is wrong only because the cluster has a home. */
+  public static List<HealthProblem> ofHome(List<PartitionState> partitions, ClusterNodes nodes) {
+    return PartitionProblems.onlyAtHome(partitions, nodes);
   }
 
   /** Of a node that judges, and may not know all partitions. */

@@ -1,5 +1,6 @@
 package io.tideline.server.health;
 
+import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.v1.HealthProblem;
 import io.tideline.proto.v1.HealthState;
 import io.tideline.proto.v1.ReplicaState;
@@ -19,6 +20,7 @@ final class PartitionProblems {
     NO_LEADER,
     NO_MAJORITY,
     FEW_COPIES,
+    ONLY_AT_HOME,
     NOT_RUNNING,
     DAMAGED,
     FAILED,
@@ -47,7 +49,30 @@ final class PartitionProblems {
   static List<HealthProblem> of(List<PartitionState> partitions, Set<String> down, long lagMax) {
     PartitionProblems problems = new PartitionProblems(down, lagMax);
     partitions.forEach(problems::judge);
-    return problems.found.values().stream().flatMap(like -> summed(like).stream()).toList();
+    return problems.all();
+  }
+
+  /** The partitions that the loss of the cluster's home would take whole. */
+  static List<HealthProblem> onlyAtHome(List<PartitionState> partitions, ClusterNodes nodes) {
+    PartitionProblems problems = new PartitionProblems(Set.of(), 0);
+    ZoneLosses losses = new ZoneLosses(nodes);
+    for (PartitionState state : partitions) {
+      if (nodes.getHomeCount() > 0 && losses.votersOutside(nodes.getHome(0), state) == 0) {
+        problems.add(
+            Kind.ONLY_AT_HOME,
+            state,
+            "",
+            "has no replica outside the home zone " + nodes.getHome(0),
+            state.voters() <= 1
+                ? "give it more replicas, and have a node in another zone"
+                : "have a node with room in another zone, and balancing on; 'tideline cluster plan' says what is in the way");
+      }
+    }
+    return problems.all();
+  }
+
+  private List<HealthProblem> all() {
+    return found.values().stream().flatMap(like -> summed(like).stream()).toList();
   }
 
   private static List<HealthProblem> summed(List<HealthProblem> like) {

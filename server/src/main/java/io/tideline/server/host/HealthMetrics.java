@@ -3,6 +3,8 @@ package io.tideline.server.host;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.disk.WatchedDisk;
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.server.catalog.Catalog;
+import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.replica.PartitionReplica;
@@ -51,6 +53,44 @@ final class HealthMetrics {
         () -> lagMillis(replicas.get()));
   }
 
+  /**
+   * @param replicas those of the node's stores
+   */
+  static void bindCluster(
+      Supplier<List<PartitionReplica>> replicas,
+      Catalog catalog,
+      ClusterClock clock,
+      NodeMetrics metrics) {
+    metrics.gauge(
+        "tideline.partitions.under.replicated",
+        "Partitions led by this node of which fewer replicas answer than their store asks for",
+        "",
+        () -> replicas.get().stream().filter(replica -> lacksReplicas(replica, catalog)).count());
+    metrics.duration(
+        "tideline.clock.error",
+        "How far the clock of this machine is from the time that the cluster goes by",
+        () -> Math.max(Math.abs(clock.aheadMillis()), clock.lagMillis()));
+    metrics.duration(
+        "tideline.erasure.age",
+        "Time since the oldest erasure began that is not complete; 0 if there is none",
+        () ->
+            catalog.image().erasures().oldestOpenMillis().stream()
+                .map(began -> Math.max(0, clock.millis() - began))
+                .sum());
+  }
+
+  private static boolean lacksReplicas(PartitionReplica replica, Catalog catalog) {
+    List<String> answering =
+        replica.leads() && !replica.isSplit() ? replica.aliveMembers() : List.of();
+    int wanted =
+        catalog
+            .storeOf(replica.partitionId())
+            .map(store -> store.options().getReplicas())
+            .orElse(0);
+    return !answering.isEmpty()
+        && answering.stream().filter(replica.voters()::contains).count() < wanted;
+  }
+
   static void bindDisks(
       List<PartitionDisks.Disk> disks, EngineResources resources, NodeMetrics metrics) {
     metrics.gauge(
@@ -92,8 +132,7 @@ final class HealthMetrics {
       if (behind > longest
           && behind != Long.MAX_VALUE
           && !replica.isSplit()
-          && replica.leader().isPresent()
-          && replica.status().role() == Role.FOLLOWER) {
+          && (replica.status().role() == Role.FOLLOWER || missesLeader(replica))) {
         longest = behind;
       }
     }

@@ -228,6 +228,7 @@ public final class ReplicaHost implements AutoCloseable {
             settings.reads().leaseReads(),
             monotonic);
     opened.push("Raft port", groups);
+    groups.prefer(node -> settings.members().zones().preference(node));
     ReplicaContext context =
         new ReplicaContext(
             groups,
@@ -290,7 +291,8 @@ public final class ReplicaHost implements AutoCloseable {
             catalog,
             metadata.replicas(),
             handOver,
-            new DamageLog(settings.dataDirectory()));
+            new DamageLog(settings.dataDirectory()),
+            new DiskEvents(events));
     NodeFiles files =
         new NodeFiles(fileSystem, catalog, catalogReplica, partitions, log, transfers);
     this.reclaimer = new Reclaimer(files, monotonic);
@@ -676,6 +678,7 @@ public final class ReplicaHost implements AutoCloseable {
         "Entries written by the partitions that this node leads",
         written::total);
     HealthMetrics.bindReplicas(this::allReplicas, metrics);
+    HealthMetrics.bindCluster(partitions::replicas, catalog(), clock, metrics);
     HealthMetrics.bindDisks(partitions.disks().all(), resources, metrics);
     metrics.gauge(
         "tideline.writes.stopped",

@@ -6,6 +6,8 @@ import io.tideline.manager.CatalogImage;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.catalog.LocalReplicas;
+import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Zones;
 import io.tideline.server.log.GroupLog;
 import io.tideline.server.partition.DamageLog;
 import io.tideline.server.partition.HandOver;
@@ -64,6 +66,7 @@ final class ReplicaUpkeep {
   private final LocalReplicas localReplicas;
   private final HandOver handOver;
   private final DamageLog damage;
+  private final DiskEvents diskEvents;
 
   private final Set<Long> flushing = ConcurrentHashMap.newKeySet();
 
@@ -82,7 +85,9 @@ final class ReplicaUpkeep {
       Catalog stores,
       LocalReplicas localReplicas,
       HandOver handOver,
-      DamageLog damage) {
+      DamageLog damage,
+      DiskEvents diskEvents) {
+    this.diskEvents = diskEvents;
     this.settings = settings;
     this.resources = resources;
     this.admission = admission;
@@ -102,6 +107,7 @@ final class ReplicaUpkeep {
    * @return those of stores that were looked at
    */
   List<PartitionReplica> look(BooleanSupplier isClosed) {
+    diskEvents.look(partitions.disks().hanging());
     boolean isAllDue = isAllDue();
     List<PartitionReplica> due = partitions.lookAfter(isAllDue);
     for (PartitionReplica replica : due) {
@@ -193,11 +199,40 @@ final class ReplicaUpkeep {
     boolean isBalanced = stores.image().isBalanced();
     for (PartitionReplica replica : replicas) {
       long id = replica.partitionId();
-      handOver.toFirst(
-          replica,
-          isBalanced ? partitions.first(id) : Optional.empty(),
-          partitions.young().isYoung(id));
+      Optional<Member> first = partitions.first(id);
+      List<Member> holders =
+          settings.members().zones().hasHome() ? partitions.otherHolders(id) : List.of();
+      handOver(replica, first.filter(_ -> isBalanced), holders, partitions.young().isYoung(id));
     }
+  }
+
+  /**
+   * Home comes before the catalog's choice, and holds while balancing is off.
+   *
+   * @param others the other nodes that have the partition, in the catalog's order
+   */
+  private void handOver(
+      PartitionReplica replica, Optional<Member> first, List<Member> others, boolean isYoung) {
+    Zones zones = settings.members().zones();
+    int own = zones.preference(settings.members().self().nodeId());
+    List<String> nearer =
+        others.stream().map(Member::nodeId).filter(id -> zones.preference(id) > own).toList();
+    if (!nearer.isEmpty() && replica.leads()) {
+      List<String> answering = replica.aliveMembers();
+      List<String> voters = replica.voters();
+      Optional<Member> home =
+          zones.homeFirst(nearer).stream()
+              .filter(answering::contains)
+              .filter(voters::contains)
+              .findFirst()
+              .flatMap(settings.members()::byId);
+      if (home.isPresent()) {
+        handOver.toHome(replica, home.get(), isYoung);
+        return;
+      }
+    }
+    handOver.toFirst(
+        replica, first.filter(member -> zones.preference(member.nodeId()) == own), isYoung);
   }
 
   /** Partitions with something in the log of which no flush would relieve it. */
@@ -226,6 +261,7 @@ final class ReplicaUpkeep {
     }
     flushIfAdvised(replica);
     handOver.ifRoomLacks(replica, () -> settings.members().others());
+    handOver(replica, Optional.empty(), settings.members().others(), false);
     damage.tell(replica, !settings.members().isAlone());
   }
 

@@ -52,14 +52,19 @@ public final class RecoveryClient implements AutoCloseable {
    * Plans a recovery, and carries it out if it is confirmed and needed.
    *
    * @param lost ids of the nodes whose disks are lost for good
+   * @param lostZones of which all nodes are
    * @throws io.grpc.StatusRuntimeException FAILED_PRECONDITION if it is refused; after any other
    *     status the call may be repeated
    */
-  public RecoverResponse recover(List<String> lost, boolean isConfirmed) {
+  public RecoverResponse recover(List<String> lost, List<String> lostZones, boolean isConfirmed) {
     return RecoveryServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
         .recover(
-            RecoverRequest.newBuilder().addAllLostNodes(lost).setConfirmed(isConfirmed).build());
+            RecoverRequest.newBuilder()
+                .addAllLostNodes(lost)
+                .addAllLostZones(lostZones)
+                .setConfirmed(isConfirmed)
+                .build());
   }
 
   @Override

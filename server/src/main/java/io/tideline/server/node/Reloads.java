@@ -61,7 +61,7 @@ final class Reloads implements ConfigCalls.Reloader {
   /** Also what waits for a restart: a mistake there would show only when the node is down. */
   private void check(NodeConfig wanted) throws ConfigException {
     var _ = MemoryPlan.of(wanted, Machine.heapLimitBytes(), Machine.memoryBytes());
-    wanted.requireRoomInLog();
+    wanted.requireConsistent();
     var _ = wanted.members();
     var _ = wanted.disks();
     var _ = wanted.securityMode();

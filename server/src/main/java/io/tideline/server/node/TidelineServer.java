@@ -1,5 +1,7 @@
 package io.tideline.server.node;
 
+import static io.tideline.proto.v1.ClusterEventKind.CLUSTER_EVENT_KIND_DISK;
+
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.disk.DiskWatch;
@@ -209,7 +211,7 @@ public final class TidelineServer implements AutoCloseable {
   private void open() throws ConfigException, StartException, IOException, InterruptedException {
     recovery.requireDataToRecover(files, config.dataDirectory());
     MemoryPlan memory = MemoryPlan.of(config, Machine.heapLimitBytes(), Machine.memoryBytes());
-    config.requireRoomInLog();
+    config.requireConsistent();
     requireCodecs();
     Machine.limitNetworkMemory(memory.networkBytes());
     Machine.stopLeakDetection();
@@ -270,7 +272,15 @@ public final class TidelineServer implements AutoCloseable {
             resources.setBackgroundReadBytesPerSecond(scrubRate);
           }
         });
+    List<String> missing = directory.problems();
     ReplicaHost host = openHost(directory, resources, memory, transport);
+    for (String loss : missing) {
+      host.events()
+          .add(
+              host.events()
+                  .now(CLUSTER_EVENT_KIND_DISK, "went on after a loss: " + loss)
+                  .setFailure(true));
+    }
     EventKeeper events = EventSetup.start(host.events(), directory.path(), live, monotonic);
     opened("events", () -> EventSetup.stop(events, fatal));
     host.reclaimWithin(
@@ -288,6 +298,9 @@ public final class TidelineServer implements AutoCloseable {
             live.number(ConfigKey.GRPC_WAIT),
             memory.networkBytes(),
             monotonic);
+    if (Boolean.parseBoolean(config.text(ConfigKey.READS_BY_LEASE))) {
+      runner.allowLeases();
+    }
     runner.refuseUntilStarted();
     Doorkeeper door =
         AccessSetup.doorkeeper(

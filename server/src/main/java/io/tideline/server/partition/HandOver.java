@@ -46,6 +46,12 @@ public final class HandOver {
   /** The same for a partition that was just made: the other member is about to have it, too. */
   static final long YOUNG_ASK_MILLIS = 500;
 
+  /**
+   * How long a member nearer to home has answered before it takes over. Calls wait for a link
+   * meanwhile.
+   */
+  static final long HOME_SETTLED_MILLIS = 5_000;
+
   /** Attempts at the same time; a node may lead a thousand partitions. */
   private static final int PARALLEL = 16;
 
@@ -116,6 +122,29 @@ public final class HandOver {
    *     only because the other one was late, and it hands over at once, too
    */
   public void toFirst(PartitionReplica replica, Optional<Member> first, boolean isYoung) {
+    toFirst(replica, first, isYoung ? Haste.YOUNG : Haste.USUAL);
+  }
+
+  /** As {@link #toFirst}, to a member in a zone that the cluster prefers to this node's. */
+  public void toHome(PartitionReplica replica, Member nearer, boolean isYoung) {
+    toFirst(replica, Optional.of(nearer), isYoung ? Haste.YOUNG : Haste.HOMEWARD);
+  }
+
+  private enum Haste {
+    USUAL(SETTLED_MILLIS, ASK_MILLIS),
+    YOUNG(0, YOUNG_ASK_MILLIS),
+    HOMEWARD(HOME_SETTLED_MILLIS, YOUNG_ASK_MILLIS);
+
+    final long settledMillis;
+    final long askMillis;
+
+    Haste(long settledMillis, long askMillis) {
+      this.settledMillis = settledMillis;
+      this.askMillis = askMillis;
+    }
+  }
+
+  private void toFirst(PartitionReplica replica, Optional<Member> first, Haste haste) {
     long id = replica.partitionId();
     if (!replica.leads() || replica.isSplit()) {
       firsts.remove(id);
@@ -125,19 +154,18 @@ public final class HandOver {
     long now = monotonic.millis();
     First before = firsts.get(id);
     if (before == null || !before.nodeId().equals(chosen)) {
-      long until = before != null ? AT_ONCE : isYoung ? now : now + SETTLED_MILLIS;
+      long until = before != null && haste != Haste.HOMEWARD ? AT_ONCE : now + haste.settledMillis;
       before = new First(chosen, until, now);
       firsts.put(id, before);
     }
     if (first.isPresent() && now >= before.askMillis()) {
-      First asked =
-          new First(chosen, before.untilMillis(), now + (isYoung ? YOUNG_ASK_MILLIS : ASK_MILLIS));
+      First asked = new First(chosen, before.untilMillis(), now + haste.askMillis);
       firsts.put(id, asked);
-      threads.execute(() -> toFirst(replica, first.get(), asked, isYoung));
+      threads.execute(() -> toFirst(replica, first.get(), asked, haste));
     }
   }
 
-  private void toFirst(PartitionReplica replica, Member first, First asked, boolean isYoung) {
+  private void toFirst(PartitionReplica replica, Member first, First asked, Haste haste) {
     long id = replica.partitionId();
     try {
       String unfit = peers.offers().unfitToLead(first, id).get();
@@ -151,8 +179,8 @@ public final class HandOver {
       }
     } catch (ExecutionException silent) {
       LOG.debug("partition {}: {} does not answer", id, first, silent);
-      if (asked.untilMillis() != AT_ONCE && !isYoung) {
-        long until = monotonic.millis() + SETTLED_MILLIS;
+      if (asked.untilMillis() != AT_ONCE && haste != Haste.YOUNG) {
+        long until = monotonic.millis() + haste.settledMillis;
         firsts.replace(id, asked, new First(asked.nodeId(), until, asked.askMillis()));
       }
     } catch (InterruptedException e) {

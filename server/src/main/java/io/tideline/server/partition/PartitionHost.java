@@ -170,7 +170,7 @@ public final class PartitionHost {
     Running partition = running.get(partitionId);
     return partition == null
         ? List.of()
-        : placements.others(placements.holders(partition.placed()));
+        : placements.others(members.of(members.zones().homeFirst(partition.placed().nodes())));
   }
 
   /**

@@ -38,6 +38,11 @@ final class Placements {
     return sources;
   }
 
+  /** Ids of those holders that may lead the parts of a split. */
+  List<String> leaders(PartitionMembers placed) {
+    return members.zones().atHome(holders(placed).stream().map(Member::nodeId).toList());
+  }
+
   List<Member> others(List<Member> holders) {
     return holders.stream().filter(member -> !member.equals(members.self())).toList();
   }
@@ -79,13 +84,13 @@ final class Placements {
         name(placed, members.self()),
         voters.stream().map(voter -> voter(placed, voter)).toList(),
         /* trustsPair= */ true,
-        placed.nodes().isEmpty() ? null : placed.nodes().getFirst());
+        placed.nodes().isEmpty() ? null : members.zones().homeFirst(placed.nodes()).getFirst());
   }
 
   /** The node that should lead the partition stands first, and the next one if that does not. */
   Optional<RaftGroup.FirstElection> election(PartitionDescriptor merged) {
     String self = members.self().nodeId();
-    return switch (merged.replicas().indexOf(self)) {
+    return switch (members.zones().homeFirst(merged.replicas()).indexOf(self)) {
       case 0 -> Optional.of(new RaftGroup.FirstElection(self, 0));
       case 1 -> Optional.of(new RaftGroup.FirstElection(self, SuccessorsHere.STAND_IN_MILLIS));
       default -> Optional.empty();

@@ -232,6 +232,7 @@ final class RunningPartitions {
             placements.holders(Objects.requireNonNull(placement.get())).stream()
                 .map(Member::nodeId)
                 .toList(),
+        () -> placements.leaders(Objects.requireNonNull(placement.get())),
         id -> splitHere.accept(id),
         id -> refusesSealed.apply(id),
         (id, place, election) ->

@@ -56,6 +56,7 @@ final class SuccessorsHere implements Successors {
   private final EngineResources resources;
   private final LongFunction<Path> path;
   private final Supplier<List<String>> holders;
+  private final Supplier<List<String>> leaders;
   private final LongConsumer splitHere;
   private final LongFunction<CompletableFuture<Optional<Refusal>>> refusesSealed;
   private final Opening opening;
@@ -64,6 +65,7 @@ final class SuccessorsHere implements Successors {
    * @param self this node's id
    * @param path where a successor's engine goes
    * @param holders asked for the ids of the nodes with a copy, in the order of the catalog
+   * @param leaders asked for those of them that may lead
    * @param splitHere told of the partition when it was split
    * @param refusesSealed asked about the partition as {@link Successors#refusesSealed} is
    */
@@ -76,6 +78,7 @@ final class SuccessorsHere implements Successors {
       EngineResources resources,
       LongFunction<Path> path,
       Supplier<List<String>> holders,
+      Supplier<List<String>> leaders,
       LongConsumer splitHere,
       LongFunction<CompletableFuture<Optional<Refusal>>> refusesSealed,
       Opening opening) {
@@ -87,6 +90,7 @@ final class SuccessorsHere implements Successors {
     this.resources = resources;
     this.path = path;
     this.holders = holders;
+    this.leaders = leaders;
     this.splitHere = splitHere;
     this.refusesSealed = refusesSealed;
     this.opening = opening;
@@ -146,8 +150,8 @@ final class SuccessorsHere implements Successors {
    * names. The next node by id stands in for it.
    */
   private Optional<FirstElection> election(Optional<String> leader, int place) {
-    List<String> wanted = holders.get();
-    List<String> nodes = wanted.stream().sorted().toList();
+    List<String> wanted = leaders.get();
+    List<String> nodes = holders.get().stream().sorted().toList();
     int leads = leader.map(nodes::indexOf).orElse(-1);
     if (leads < 0) {
       return Optional.empty();

@@ -35,6 +35,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -105,6 +106,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       GroupSupervisor supervisor,
       BooleanSupplier isLogLate,
       BooleanSupplier isLogHung,
+      ToIntFunction<PeerId> preference,
       Rejoin rejoin,
       Predicate<PeerId> runs,
       Rejoin.Question question,
@@ -121,7 +123,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     this.isLogLate = isLogLate;
     this.rejoin = rejoin;
     this.runs = runs;
-    this.leadership = new LeaderTransfer(name(), self, () -> running, isLogHung);
+    this.leadership = new LeaderTransfer(name(), self, () -> running, isLogHung, preference);
     this.membership =
         new MembershipChanges(name(), self, () -> running, leadership, isLogHung, question);
     this.ended = ended;

@@ -66,6 +66,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,6 +123,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   private final PeerId self;
   private final Duration electionTimeout;
   private final boolean leaseReads;
+  private volatile ToIntFunction<String> preference = _ -> 0;
   private final RaftPort port;
   private final GroupSupervisor supervisor;
   private final OpenGroups open;
@@ -299,6 +301,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
               supervisor,
               this::isLogLate,
               this::isLogHung,
+              this::preference,
               rejoin,
               other -> runs(groupId, other),
               (other, index) -> ask(groupId, other, index),
@@ -383,6 +386,19 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     return log.busyMillis() > Math.min(HUNG_MILLIS_MIN, electionTimeout.toMillis());
   }
 
+  /**
+   * Has members stand for election, and take over, in an order.
+   *
+   * @param ofNode by node id; the highest is first
+   */
+  public void prefer(ToIntFunction<String> ofNode) {
+    preference = ofNode;
+  }
+
+  private int preference(PeerId member) {
+    return preference.applyAsInt(member.getIp());
+  }
+
   /** What is asked of the groups here. */
   MemberProcessors.Groups openGroups() {
     return open;
@@ -411,10 +427,11 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   }
 
   /** The line begins at another member for each group, so that no member takes over all of them. */
-  private static List<PeerId> inLine(long partitionId, List<PeerId> voters) {
+  private List<PeerId> inLine(long partitionId, List<PeerId> voters) {
     List<PeerId> inLine =
         new ArrayList<>(voters.stream().sorted(Comparator.comparing(PeerId::toString)).toList());
     Collections.rotate(inLine, Math.floorMod(partitionId, Math.max(1, inLine.size())));
+    inLine.sort(Comparator.comparingInt(member -> -preference(member)));
     return inLine;
   }
 

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,14 +31,21 @@ final class LeaderTransfer {
   private final PeerId self;
   private final Supplier<Incarnation> running;
   private final BooleanSupplier isLogHung;
+  private final ToIntFunction<PeerId> preference;
 
   /**
    * @param name of the group, for messages
    * @param running the group's JRaft node at present
    * @param isLogHung whether the log has waited so long that its disk is taken to hang
+   * @param preference the higher, the sooner a member takes over
    */
   LeaderTransfer(
-      String name, PeerId self, Supplier<Incarnation> running, BooleanSupplier isLogHung) {
+      String name,
+      PeerId self,
+      Supplier<Incarnation> running,
+      BooleanSupplier isLogHung,
+      ToIntFunction<PeerId> preference) {
+    this.preference = preference;
     this.name = name;
     this.self = self;
     this.running = running;
@@ -113,9 +121,10 @@ final class LeaderTransfer {
       List<PeerId> others =
           running.get().node().listPeers().stream().filter(peer -> !peer.equals(self)).toList();
       List<PeerId> reached = reachedVoters();
-      return reached.isEmpty() || reached.size() == others.size()
-          ? PeerId.ANY_PEER
-          : reached.getFirst();
+      int most = reached.stream().mapToInt(preference).max().orElse(0);
+      List<PeerId> best =
+          reached.stream().filter(peer -> preference.applyAsInt(peer) == most).toList();
+      return best.isEmpty() || best.size() == others.size() ? PeerId.ANY_PEER : best.getFirst();
     } catch (IllegalStateException notLeading) {
       LOG.debug("{} does not lead, so it hands nothing over", name, notLeading);
       return PeerId.ANY_PEER;

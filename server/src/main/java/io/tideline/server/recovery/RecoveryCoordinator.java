@@ -4,8 +4,10 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.tideline.lsm.EngineState;
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.Home;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.ClusterNode;
+import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.NodeCopies;
 import io.tideline.proto.internal.v1.RecoverRequest;
 import io.tideline.proto.internal.v1.RecoverResponse;
@@ -114,8 +116,9 @@ public final class RecoveryCoordinator {
     if (newcomer.isPresent()) {
       return passOn(request, newcomer.get());
     }
-    requireLostAsNamed(request.getLostNodesList(), nodes, silent);
-    RecoveryPlan plan = new RecoveryPlan(image, nodes, survivors, clock.millis());
+    requireLostAsNamed(named(request, image.nodes()), nodes, silent);
+    RecoveryPlan plan =
+        new RecoveryPlan(image, nodes, survivors, request.getLostZonesList(), clock.millis());
     if (request.getConfirmed() && plan.isNeeded()) {
       LOG.warn(
           "UNSAFE RECOVERY: the cluster goes on without the disks of {}. Acknowledged writes may be lost",
@@ -230,6 +233,23 @@ public final class RecoveryCoordinator {
     } catch (ExecutionException e) {
       throw Status.fromThrowable(e.getCause()).asException();
     }
+  }
+
+  /** Ids of the nodes that a request calls lost. */
+  private static List<String> named(RecoverRequest request, ClusterNodes nodes)
+      throws StatusException {
+    List<String> named = new ArrayList<>(request.getLostNodesList());
+    for (String zone : request.getLostZonesList()) {
+      if (!Home.zonesOf(nodes).contains(zone)) {
+        throw refusal(
+            "--lost-zone names %s, but the cluster's zones are %s"
+                .formatted(zone, Home.zonesOf(nodes)));
+      }
+      nodes.getNodesList().stream()
+          .filter(node -> node.getZone().equals(zone))
+          .forEach(node -> named.add(node.getNodeId()));
+    }
+    return named;
   }
 
   /** A node that answers takes part, also if it is named: its disk may be an empty one. */

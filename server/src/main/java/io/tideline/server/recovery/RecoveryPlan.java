@@ -3,6 +3,7 @@ package io.tideline.server.recovery;
 import static java.util.stream.Collectors.toMap;
 
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.Home;
 import io.tideline.manager.LostSplits;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
@@ -44,14 +45,22 @@ final class RecoveryPlan {
    * @param before the most advanced catalog
    * @param nodes all of the cluster; those that are not among the survivors are lost
    */
-  RecoveryPlan(CatalogImage before, List<ClusterNode> nodes, Survivors survivors, long nowMillis) {
+  RecoveryPlan(
+      CatalogImage before,
+      List<ClusterNode> nodes,
+      Survivors survivors,
+      List<String> lostZones,
+      long nowMillis) {
     this.before = before;
     this.survivors = survivors;
     this.forcedBefore = forced(before);
     List<LostSplit> splits =
         survivors.catalogHasMajority() ? List.of() : survivors.splitsFrom(before.nextPartitionId());
     this.completed = LostSplits.plannedIn(before, splits);
-    this.recovery = recovery(nodes, splits, nowMillis);
+    this.recovery =
+        recovery(nodes, splits, nowMillis).toBuilder()
+            .addAllLostZones(Home.of(before.nodes()).isSet() ? lostZones : List.of())
+            .build();
     this.after = before.apply(change(), nowMillis).image();
     Map<Long, ForcedGroup> forced = forced(after);
     this.losses = after.stores().stream().flatMap(one -> loss(one, forced).stream()).toList();
@@ -178,6 +187,9 @@ final class RecoveryPlan {
             .addAllLostNodes(recovery.getLostNodesList())
             .addAllStores(losses)
             .setFinalizes(isNeeded() && after.activeVersion() != before.activeVersion());
+    if (isNeeded() && !Home.of(after.nodes()).equals(Home.of(before.nodes()))) {
+      plan.addAllHome(after.nodes().getHomeList());
+    }
     survivors.nodes().forEach(node -> plan.addSurvivors(node.getNodeId()));
     if (forcesCatalog()) {
       Copy catalog = survivors.copies(PartitionHost.CATALOG_PARTITION).getFirst();

@@ -48,6 +48,7 @@ final class AdminServices {
         new DiskMoveListing(node.catalog(), node.controller(), node.members(), node.peers());
     this.balance =
         new BalanceCalls(
+            shared.versions,
             node.catalog(),
             node.controller(),
             node.members(),
@@ -107,6 +108,7 @@ final class AdminServices {
         .on(AdminServiceGrpc.getRemoveNodeMethod(), nodes::removeNode)
         .on(AdminServiceGrpc.getPlanClusterMethod(), balance::plan)
         .on(AdminServiceGrpc.getSetBalanceMethod(), balance::setBalance)
+        .on(AdminServiceGrpc.getSetHomeMethod(), balance::setHome)
         .on(
             AdminServiceGrpc.getFinalizeUpgradeMethod(),
             new UpgradeCalls(node.controller(), shared.stores)::finalizeUpgrade)

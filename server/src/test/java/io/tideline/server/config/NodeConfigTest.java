@@ -290,11 +290,11 @@ final class NodeConfigTest {
 
   @Test
   void aLogThatCouldNotHaveItsFilesIsRefused() throws Exception {
-    NodeConfig.defaults().requireRoomInLog();
-    NodeConfig.defaults().with("log.backlog_bytes_max=256MiB").requireRoomInLog();
+    NodeConfig.defaults().requireConsistent();
+    NodeConfig.defaults().with("log.backlog_bytes_max=256MiB").requireConsistent();
     NodeConfig small = NodeConfig.defaults().with("log.backlog_bytes_max=64MiB");
-    small.with("log.segment_bytes=16MiB").requireRoomInLog();
-    assertThatThrownBy(small::requireRoomInLog)
+    small.with("log.segment_bytes=16MiB").requireConsistent();
+    assertThatThrownBy(small::requireConsistent)
         .isInstanceOf(ConfigException.class)
         .hasMessageContainingAll(
             "log.backlog_bytes_max is 67108864", "at least 4 times log.segment_bytes");

@@ -146,24 +146,29 @@ final class HttpMemoryTest {
   }
 
   @Test
-  void connectionsBeyondTheLimitWaitForTheirTurn() throws Exception {
+  void beyondTheLimitOfConnectionsOnlyProbesAreServed() throws Exception {
     start("8MiB");
-    String limit = CONNECTIONS + "_limit";
-    long max = Caller.metric(node, limit);
-    // The only one that is served from here on.
-    http.send(http.to("/health/live"));
+    long max = Caller.metric(node, CONNECTIONS + "_limit");
     for (int i = 0; i < max + 20; i++) {
       send("");
     }
-    Socket last = send("GET /health/live HTTP/1.0\r\n\r\n");
+
     await()
-        .until(
-            () -> http.send(http.to("/metrics")).body().contains(CONNECTIONS + " " + max + ".0"));
-    assertThat(last.getInputStream().available()).isZero();
-    sockets.remove(last);
+        .untilAsserted(
+            () ->
+                assertThat(answerTo("GET /console/ HTTP/1.0\r\n\r\n"))
+                    .contains(" 503 ", "memory.http_bytes"));
+    assertThat(answerTo("GET /health/live HTTP/1.0\r\n\r\n")).endsWith("live\n");
     hangUp();
-    try (last) {
-      assertThat(new String(last.getInputStream().readAllBytes(), ISO_8859_1)).endsWith("live\n");
+    await()
+        .untilAsserted(
+            () -> assertThat(answerTo("GET /console/ HTTP/1.0\r\n\r\n")).contains(" 200 "));
+  }
+
+  private String answerTo(String request) throws IOException {
+    try (Socket socket = send(request)) {
+      sockets.remove(socket);
+      return new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
     }
   }
 

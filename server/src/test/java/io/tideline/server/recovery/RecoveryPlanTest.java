@@ -40,7 +40,8 @@ class RecoveryPlanTest {
         Stream.of("a", "b", "c").map(id -> ClusterNode.newBuilder().setNodeId(id).build()).toList();
 
     RecoverResponse plan =
-        new RecoveryPlan(image, nodes, new Survivors(List.of(behind, ahead)), 2_000).describe();
+        new RecoveryPlan(image, nodes, new Survivors(List.of(behind, ahead)), List.of(), 2_000)
+            .describe();
 
     assertThat(plan.getCatalogNode()).isEqualTo("a");
     assertThat(plan.getUnknownPartitionsList()).containsExactly(4L);

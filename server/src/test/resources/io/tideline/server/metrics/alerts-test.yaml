@@ -389,6 +389,62 @@ tests:
         eval_time: 40m
         exp_samples: [{labels: '{alertname="TidelineReclaimOverdue", instance="ill"}', value: 1}]
 
+  - name: TooFewReplicas, a restart is none
+    interval: 1m
+    input_series:
+      - series: tideline_partitions_under_replicated{job="tideline", instance="ill"}
+        values: 3x20
+      - series: tideline_partitions_under_replicated{job="tideline", instance="well"}
+        values: 3x10 0x10
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 14m30s
+      - expr: *fired
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="TidelineTooFewReplicas", instance="ill"}', value: 1}]
+
+  - name: ClockWrong, a step that a time daemon mends is none
+    interval: 1m
+    input_series:
+      - series: tideline_clock_error_seconds{job="tideline", instance="ill"}
+        values: 60x15
+      - series: tideline_clock_error_seconds{job="tideline", instance="well"}
+        values: 60x5 1x10
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 9m30s
+      - expr: *fired
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="TidelineClockWrong", instance="ill"}', value: 1}]
+
+  - name: ConsumerStuck, a handler that waits for a restart is none
+    interval: 1m
+    input_series:
+      - series: tideline_consumer_troubled{job="tideline", instance="ill", consumer="push", store="posts"}
+        values: 1x10
+      - series: tideline_consumer_troubled{job="tideline", instance="well", consumer="push", store="posts"}
+        values: 1x3 0x7
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m30s
+      - expr: *fired
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="TidelineConsumerStuck", instance="ill"}', value: 1}]
+
+  - name: ErasureBlocked, one that takes half an hour is none
+    interval: 1m
+    input_series:
+      - series: tideline_erasure_age_seconds{job="tideline", instance="ill"}
+        values: 3601+60x10
+      - series: tideline_erasure_age_seconds{job="tideline", instance="well"}
+        values: 1500+60x5 0x5
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m30s
+      - expr: *fired
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="TidelineErasureBlocked", instance="ill"}', value: 1}]
+
   - name: NoBackup, a daily cron job and a weekly schedule are none
     interval: 5m
     input_series:

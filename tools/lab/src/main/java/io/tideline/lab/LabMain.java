@@ -11,6 +11,7 @@ import io.tideline.lab.bench.history.HistoryBenchCommand;
 import io.tideline.lab.bench.idle.IdleBenchCommand;
 import io.tideline.lab.bench.messenger.MessengerBenchCommand;
 import io.tideline.lab.bench.peers.PeersBenchCommand;
+import io.tideline.lab.bench.regions.RegionsBenchCommand;
 import io.tideline.lab.bench.replication.BackupBenchCommand;
 import io.tideline.lab.bench.replication.CatchUpBenchCommand;
 import io.tideline.lab.bench.replication.CreateBenchCommand;
@@ -65,6 +66,7 @@ public final class LabMain {
         .addSubcommand(new SecurityBenchCommand(context))
         .addSubcommand(new SearchBenchCommand(context))
         .addSubcommand(new FailoverBenchCommand(context))
+        .addSubcommand(new RegionsBenchCommand(context))
         .addSubcommand(new CreateBenchCommand(context))
         .addSubcommand(new SplitBenchCommand(context))
         .addSubcommand(new HotRangeBenchCommand(context))

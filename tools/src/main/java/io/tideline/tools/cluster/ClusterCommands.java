@@ -160,6 +160,9 @@ public final class ClusterCommands {
         lines.add("- " + problem.what());
         lines.add("  " + problem.advice());
       }
+      if (!health.regions().losses().isEmpty() || !health.regions().home().isEmpty()) {
+        HomeCommand.describe(health.regions(), lines, json);
+      }
       if (!storesNotInBackup.isEmpty()) {
         storesNotInBackup.forEach(json.putArray("stores_not_in_backup")::add);
         lines.add(

@@ -44,6 +44,13 @@ record RecoveryReport(RecoverResponse plan) {
               .formatted(plan.getUnknownPartitionsList()));
     }
     plan.getStoresList().forEach(store -> describe(store, lines));
+    if (plan.getStoresCount() > 0) {
+      lines.add(
+          "- A lost RECALL, removal or leave is undone: the text is back, and the member gets new messages. Repeat them.");
+    }
+    if (plan.getHomeCount() > 0) {
+      lines.add("- The home zones become " + String.join(",", plan.getHomeList()) + ".");
+    }
     if (plan.getFinalizes()) {
       lines.add("- The upgrade is finalized: no node can go back to the previous version.");
     }
@@ -84,6 +91,7 @@ record RecoveryReport(RecoverResponse plan) {
     plan.getSurvivorsList().forEach(json.putArray("survivors")::add);
     plan.getLostNodesList().forEach(json.putArray("fenced")::add);
     plan.getUnknownPartitionsList().forEach(json.putArray("unknown_partitions")::add);
+    plan.getHomeList().forEach(json.putArray("home")::add);
     if (forcesCatalog()) {
       json.putObject("catalog")
           .put("node_id", plan.getCatalogNode())

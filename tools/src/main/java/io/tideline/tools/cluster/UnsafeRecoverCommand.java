@@ -38,6 +38,7 @@ import picocli.CommandLine.Option;
       "Examples:",
       "  tideline cluster unsafe-recover --config conf/tideline.yaml --lost node-2,node-3",
       "  tideline cluster unsafe-recover --config conf/tideline.yaml --lost node-2,node-3 --yes",
+      "  tideline cluster unsafe-recover --config conf/tideline.yaml --lost-zone east --yes",
     })
 public final class UnsafeRecoverCommand implements Callable<Integer> {
 
@@ -55,6 +56,13 @@ public final class UnsafeRecoverCommand implements Callable<Integer> {
       paramLabel = "NODE",
       description = "Ids of the nodes whose disks are lost, with commas. All others must answer.")
   private List<String> lost = new ArrayList<>();
+
+  @Option(
+      names = "--lost-zone",
+      split = ",",
+      paramLabel = "ZONE",
+      description = "A zone of which all nodes are lost. It goes to the end of the home list.")
+  private List<String> lostZones = new ArrayList<>();
 
   @Option(
       names = "--config",
@@ -140,7 +148,7 @@ public final class UnsafeRecoverCommand implements Callable<Integer> {
 
   private RecoverResponse ask(RecoveryClient client, boolean isConfirmed) {
     try {
-      return client.recover(lost, isConfirmed);
+      return client.recover(lost, lostZones, isConfirmed);
     } catch (StatusRuntimeException e) {
       Status status = e.getStatus();
       throw status.getCode() == Status.Code.FAILED_PRECONDITION

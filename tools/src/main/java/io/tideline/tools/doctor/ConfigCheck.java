@@ -30,7 +30,7 @@ record ConfigCheck(@Nullable Path file, Map<String, String> environment, List<St
       // What a node looks at only when it starts.
       config.members();
       config.disks();
-      config.requireRoomInLog();
+      config.requireConsistent();
       if (!config.warnings().isEmpty()) {
         return config.warnings().stream()
             .map(

@@ -74,6 +74,7 @@ public final class LocalCluster implements AutoCloseable {
   /** The folder of {@code tideline certs}; null for open nodes. */
   private @Nullable Path certificates;
 
+  private final Map<Integer, String> zones = new HashMap<>();
   private boolean hasGateways;
 
   /**
@@ -124,6 +125,11 @@ public final class LocalCluster implements AutoCloseable {
   /** Has a node run this program from its next start on. */
   public void install(int node, JavaLaunch program) {
     installed.put(node, program);
+  }
+
+  /** Has a node name this zone from its next start on. */
+  public void placeIn(int node, String zone) {
+    zones.put(node, zone);
   }
 
   private TidelineClientBuilder client() {
@@ -206,6 +212,9 @@ public final class LocalCluster implements AutoCloseable {
     }
     if (hasGateways) {
       all.add(DevGateway.setting(node, ports.get(node).grpc()));
+    }
+    if (zones.containsKey(node)) {
+      all.add("node.zone=" + zones.get(node));
     }
     all.addAll(settings);
     for (String setting : all) {

@@ -1,6 +1,8 @@
 package io.tideline.server.service.admin;
 
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ClusterVersion;
+import io.tideline.manager.Home;
 import io.tideline.manager.ReplicaMove;
 import io.tideline.manager.balance.Plan;
 import io.tideline.proto.v1.PlanClusterRequest;
@@ -9,6 +11,8 @@ import io.tideline.proto.v1.PlannedMove;
 import io.tideline.proto.v1.PlannedMove.State;
 import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SetBalanceResponse;
+import io.tideline.proto.v1.SetHomeRequest;
+import io.tideline.proto.v1.SetHomeResponse;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
@@ -20,6 +24,7 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,6 +36,10 @@ public final class BalanceCalls {
 
   private static final Plan NOTHING = new Plan(List.of(), List.of(), List.of(), Map.of());
 
+  /** More than node.zone allows; it bounds a change of the catalog. */
+  private static final int ZONE_LENGTH_MAX = 256;
+
+  private final VersionGate versions;
   private final Catalog catalog;
   private final Controller controller;
   private final Members members;
@@ -40,6 +49,7 @@ public final class BalanceCalls {
   private final DiskMoveListing diskMoves;
 
   public BalanceCalls(
+      VersionGate versions,
       Catalog catalog,
       Controller controller,
       Members members,
@@ -47,6 +57,7 @@ public final class BalanceCalls {
       Stores stores,
       ClusterNodes cluster,
       DiskMoveListing diskMoves) {
+    this.versions = versions;
     this.catalog = catalog;
     this.controller = controller;
     this.members = members;
@@ -70,6 +81,18 @@ public final class BalanceCalls {
             request,
             context);
     return Reply.of(SetBalanceResponse.getDefaultInstance());
+  }
+
+  public Reply setHome(SetHomeRequest request, CallContext context) throws Exception {
+    versions.require(ClusterVersion.V0_6, "SetHome");
+    FieldPath zones = FieldPath.of("zones");
+    Check.range(
+        zones, request.getZonesCount(), 0, Home.ZONES_MAX, "list only the zones that may lead");
+    for (String zone : request.getZonesList()) {
+      Check.range(zones, zone.length(), 1, ZONE_LENGTH_MAX, "that is the length of a zone's name");
+    }
+    var _ = StoreCalls.outcome(controller.home(request.getZonesList()), request, context);
+    return Reply.of(SetHomeResponse.getDefaultInstance());
   }
 
   public Reply plan(PlanClusterRequest request, CallContext context) throws Exception {

@@ -23,6 +23,7 @@ import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.slowlog.Phase;
 import io.tideline.server.trace.Trace;
 import java.net.SocketAddress;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
@@ -135,6 +136,9 @@ public final class CallContext {
   private volatile long writtenPartitionId;
 
   private volatile long seenIndex;
+
+  /** Set before another thread knows of the call. */
+  private boolean mayUseLeases;
 
   private volatile boolean isHeavy;
   private volatile boolean isLong;
@@ -298,12 +302,32 @@ public final class CallContext {
     return smallBytesLeft != null;
   }
 
+  /** Has its reads use leases unless they name a consistency. Before another thread knows of it. */
+  public void allowLeases() {
+    mayUseLeases = true;
+  }
+
+  public boolean mayUseLeases() {
+    return mayUseLeases;
+  }
+
+  /** The headers by which what it passes on to other nodes is served as it is. */
+  public List<Metadata.Key<String>> flags() {
+    if (isSmall()) {
+      return mayUseLeases
+          ? List.of(PeerCalls.ONLY_IF_SMALL, PeerCalls.BY_LEASE)
+          : List.of(PeerCalls.ONLY_IF_SMALL);
+    }
+    return mayUseLeases ? List.of(PeerCalls.BY_LEASE) : List.of();
+  }
+
   private Part partUntil(@Nullable Deadline end) {
     endHeavyWork();
     CallContext part =
         new CallContext(end, waitMillisMax, memory, permit, forwarded, PeerCalls.NO_LIMIT);
     part.whole = whole == null ? this : whole;
     part.claim = claim;
+    part.mayUseLeases = mayUseLeases;
     part.watch = watch;
     part.ofRequest = ofRequest;
     part.connection = connection;

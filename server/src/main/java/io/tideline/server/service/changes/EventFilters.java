@@ -1,6 +1,7 @@
 package io.tideline.server.service.changes;
 
 import com.google.common.hash.Hashing;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.internal.v1.ChangePosition;
 import io.tideline.proto.internal.v1.EventFilter;
 import io.tideline.proto.v1.ChangeEvent;
@@ -38,10 +39,13 @@ final class EventFilters {
   /**
    * @param after the position that the reply has
    */
-  static ReadChangesResponse apply(ReadChangesResponse reply, ChangePosition after) {
+  static ReadChangesResponse apply(ReadChangesResponse encoded, ChangePosition after)
+      throws InvalidProtocolBufferException {
     if (!after.hasFilter()) {
-      return reply;
+      return encoded;
     }
+    // A page has its events as bytes.
+    ReadChangesResponse reply = ReadChangesResponse.parseFrom(encoded.toByteString());
     EventFilter filter = after.getFilter();
     List<ChangeEvent> kept =
         reply.getEventsList().stream()

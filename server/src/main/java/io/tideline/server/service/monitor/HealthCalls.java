@@ -17,6 +17,7 @@ import io.tideline.server.catalog.LastBackup;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.health.Diagnosis;
 import io.tideline.server.health.PartitionState;
+import io.tideline.server.health.ZoneLosses;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Check;
@@ -104,7 +105,8 @@ public final class HealthCalls {
             .toList();
     CatalogImage image = catalog.image();
     List<NodeHealth> nodes = nodes(told, partitions, image);
-    List<HealthProblem> problems = Diagnosis.of(nodes, partitions, lagMax);
+    List<HealthProblem> problems = new ArrayList<>(Diagnosis.of(nodes, partitions, lagMax));
+    problems.addAll(Diagnosis.ofHome(partitions, image.nodes()));
     if (problems.isEmpty() && !isCatalogCurrent()) {
       problems = List.of(Diagnosis.unconfirmed(reports.selfId()));
     }
@@ -114,6 +116,8 @@ public final class HealthCalls {
         .addAllProblems(problems)
         .addAllNodes(nodes)
         .setPartitionCount(partitions.size())
+        .addAllHome(image.nodes().getHomeList())
+        .addAllZoneLosses(new ZoneLosses(image.nodes()).of(partitions))
         .setClusterVersion(active)
         .setFinalizeDue(isFinalizeDue(nodes, active))
         .setLastBackupMs(image.nodes().getLastBackupMs())

@@ -129,6 +129,10 @@ public final class NodeReports {
     Replica replica = running.get();
     PartitionStatus status = replica.status();
     boolean isCatchingUp = status.role() == PartitionStatus.Role.FOLLOWER && replica.isCatchingUp();
+    long behindMillis = replica.behindMillis();
+    if (behindMillis != Long.MAX_VALUE) {
+      state.setBehindMs(behindMillis);
+    }
     return state
         .setRole(isCatchingUp ? "CATCHING_UP" : status.role().name())
         .setTerm(status.term())

@@ -7,6 +7,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_WRONG_CLUSTER;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.tideline.lsm.MemoryOnly;
@@ -16,6 +17,7 @@ import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.HeadsResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
@@ -30,6 +32,8 @@ import io.tideline.server.service.error.Outcomes;
 import io.tideline.server.slowlog.Phase;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,6 +41,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -56,7 +61,7 @@ public final class Forwarding {
         byte[] request,
         long millis,
         int entryBytesMax,
-        boolean onlyIfSmall);
+        List<Metadata.Key<String>> flags);
   }
 
   /**
@@ -66,6 +71,7 @@ public final class Forwarding {
   private static final long ATTEMPT_MILLIS = 3_000;
 
   private static final long RETRY_AFTER_MILLIS = 100;
+  private static final long PASSED_OVER_SECONDS = 10;
 
   private final Members members;
   private final String nodeId;
@@ -79,10 +85,15 @@ public final class Forwarding {
    */
   private final Map<Long, Member> preferred = new ConcurrentHashMap<>();
 
+  /** Nodes that have failed, and until when they are asked last in a cluster with a home. */
+  private final Map<Member, Timeout> passedOver = new ConcurrentHashMap<>();
+
+  private final MonotonicClock monotonic;
   private final ReadTurns turns;
   private final NodeCover cover;
 
   public Forwarding(Members members, Peer peers, MonotonicClock monotonic) {
+    this.monotonic = monotonic;
     this.turns = new ReadTurns(monotonic);
     this.cover = new NodeCover(members, monotonic);
     this.members = members;
@@ -164,7 +175,7 @@ public final class Forwarding {
     try {
       CompletableFuture<byte[]> call =
           peers.call(
-              node, method, request.toByteArray(), millis, PeerCalls.NO_LIMIT, context.isSmall());
+              node, method, request.toByteArray(), millis, PeerCalls.NO_LIMIT, context.flags());
       reply = cover.call(node, () -> context.awaitRead(call));
     } catch (ExecutionException | FailureException e) {
       context.refuseIfOver();
@@ -235,7 +246,8 @@ public final class Forwarding {
     List<Member> holders = holders(partition);
     context.watch().usesPartition(partition.partitionId());
     context.watch().begin(Phase.FORWARDING);
-    try (ReadTurns.Turn turn = repeatable ? turns.next(partition.partitionId(), holders) : null) {
+    try (ReadTurns.Turn turn =
+        repeatable ? turns.next(partition.partitionId(), takingTurns(holders)) : null) {
       Consumer<Member> prefer = holder -> preferred.put(partition.partitionId(), holder);
       if (turn != null) {
         Collections.swap(holders, 0, holders.indexOf(turn.holder()));
@@ -269,8 +281,7 @@ public final class Forwarding {
       long millis = last ? context.millisLeft() : Math.min(context.millisLeft(), ATTEMPT_MILLIS);
       try {
         CompletableFuture<byte[]> call =
-            peers.call(
-                holder, method, bytes, Math.max(1, millis), entryBytesMax, context.isSmall());
+            peers.call(holder, method, bytes, Math.max(1, millis), entryBytesMax, context.flags());
         byte[] reply = repeatable ? context.awaitRead(call) : context.awaitWrite(call);
         prefer.accept(holder);
         return reply;
@@ -287,6 +298,7 @@ public final class Forwarding {
           throw told.get().toException();
         }
         prefer.accept(holders.get((i + 1) % holders.size()));
+        passOver(holder);
         String why = "node " + holder.nodeId() + ": " + failed.getMessage();
         if (told.isEmpty() && failed.wasSent() && !repeatable) {
           throw Outcomes.unknown(why).toException();
@@ -335,7 +347,7 @@ public final class Forwarding {
                             request,
                             ATTEMPT_MILLIS,
                             PeerCalls.NO_LIMIT,
-                            false)
+                            List.of())
                         .thenAccept(
                             reply -> {
                               if (hasHead(reply)) {
@@ -374,11 +386,35 @@ public final class Forwarding {
     if (known != null && holders.remove(known)) {
       holders.addFirst(known);
     }
+    if (members.zones().hasHome()) {
+      Map<Member, Integer> distances = new HashMap<>();
+      holders.forEach(holder -> distances.put(holder, distance(holder)));
+      holders.sort(Comparator.comparing(distances::get));
+    }
     return holders;
+  }
+
+  /** 0 for a node of this zone, 1 for one of another zone, and 2 for one that has just failed. */
+  private int distance(Member holder) {
+    Timeout end = passedOver.get(holder);
+    return end != null && !end.isExpired() ? 2 : members.zones().isFar(holder) ? 1 : 0;
+  }
+
+  private List<Member> takingTurns(List<Member> holders) {
+    return members.zones().hasHome()
+        ? holders.stream()
+            .filter(holder -> holder.equals(holders.getFirst()) || distance(holder) == 0)
+            .toList()
+        : holders;
+  }
+
+  private void passOver(Member holder) {
+    passedOver.put(holder, monotonic.after(PASSED_OVER_SECONDS, TimeUnit.SECONDS));
   }
 
   /** Asks the next of those that have the partition first, for this one does not answer. */
   public void avoid(PartitionDescriptor partition, Member holder) {
+    passOver(holder);
     List<Member> others = new ArrayList<>(members.of(partition.replicas()));
     others.remove(members.self());
     if (!others.isEmpty()) {

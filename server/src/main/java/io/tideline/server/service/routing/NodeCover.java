@@ -7,6 +7,7 @@ import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
+import io.tideline.server.cluster.Zones;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -77,9 +78,14 @@ public final class NodeCover {
     Map<Member, Set<T>> held = new LinkedHashMap<>();
     for (T part : parts) {
       List<Member> holders = members.of(partition.apply(part).replicas());
+      Zones zones = members.zones();
+      boolean hasNear =
+          holders.stream().anyMatch(holder -> !zones.isFar(holder) && !avoids(holder));
       for (Member holder : holders) {
         // A sole replica must get all of the time in one attempt.
-        if (holders.size() > 1 && !holder.equals(members.self())) {
+        if (holders.size() > 1
+            && !holder.equals(members.self())
+            && !(hasNear && zones.isFar(holder))) {
           held.computeIfAbsent(holder, _ -> new LinkedHashSet<>()).add(part);
         }
       }

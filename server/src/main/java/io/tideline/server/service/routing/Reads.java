@@ -124,8 +124,9 @@ public final class Reads {
               ? new Freshness.Linearizable(given.seen().getOrDefault(partition.partitionId(), 0L))
               : given.due(partition.partitionId());
       case READ_CONSISTENCY_LEASE -> Freshness.LEASE;
-      case READ_CONSISTENCY_UNSPECIFIED, READ_CONSISTENCY_LINEARIZABLE, UNRECOGNIZED ->
-          Freshness.LINEARIZABLE;
+      case READ_CONSISTENCY_UNSPECIFIED ->
+          context.mayUseLeases() ? Freshness.LEASE : Freshness.LINEARIZABLE;
+      case READ_CONSISTENCY_LINEARIZABLE, UNRECOGNIZED -> Freshness.LINEARIZABLE;
     };
   }
 

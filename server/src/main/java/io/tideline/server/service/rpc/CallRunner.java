@@ -10,6 +10,10 @@ import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.ServerCallHandler;
 import io.tideline.lsm.MemoryOnly;
+import io.tideline.proto.v1.InboxServiceGrpc;
+import io.tideline.proto.v1.SearchServiceGrpc;
+import io.tideline.proto.v1.UserServiceGrpc;
+import io.tideline.server.access.MethodRule;
 import io.tideline.server.access.Permit;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.PeerCalls;
@@ -29,9 +33,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +77,7 @@ public final class CallRunner {
   private final UntakenBytes untakenBytes;
   private final LongAdder answeredAtOnce = new LongAdder();
   private final RightOfWay rightOfWay;
+  private volatile Set<String> leased = Set.of();
 
   /** Set once, when the node begins to stop: later calls are refused, running ones end. */
   private volatile boolean stopping;
@@ -130,6 +138,26 @@ public final class CallRunner {
         "Bytes sent to tails whose readers have not taken them yet",
         "bytes",
         this::untakenBytes);
+  }
+
+  /** Lets sync, list, history and search use leases. Before the port opens. */
+  public void allowLeases() {
+    leased =
+        Stream.of(
+                InboxServiceGrpc.getSyncInboxMethod(),
+                UserServiceGrpc.getListUserConversationsMethod(),
+                UserServiceGrpc.getTotalUnreadMethod(),
+                UserServiceGrpc.getReadHistoryMethod(),
+                UserServiceGrpc.getReadFeedMethod(),
+                SearchServiceGrpc.getSearchMessagesMethod(),
+                SearchServiceGrpc.getSearchMetaMethod(),
+                SearchServiceGrpc.getAggregateMethod())
+            .map(method -> MethodRule.of(method).name())
+            .collect(Collectors.toUnmodifiableSet());
+  }
+
+  boolean isLeased(String method) {
+    return leased.contains(method);
   }
 
   /** Refuses calls until {@link #started}; before the port opens. */

@@ -49,6 +49,9 @@ public final class UnaryMethod implements ServerCallHandler<InputStream, InputSt
     if (isForwarded && headers.containsKey(PeerCalls.ONLY_IF_SMALL)) {
       context.staySmall();
     }
+    if (isForwarded && headers.containsKey(PeerCalls.BY_LEASE)) {
+      context.allowLeases();
+    }
     if (arriving != null) {
       arriving.onRefused(() -> listener.refuse(arriving.failure()));
       if (manner == CallRunner.Manner.AT_ONCE && odds.isWorthTrying()) {

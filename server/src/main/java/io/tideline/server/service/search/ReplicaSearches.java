@@ -109,7 +109,8 @@ public final class ReplicaSearches {
     nodes.sort(
         Comparator.comparing(this::isAvoided)
             .thenComparing(node -> !node.equals(members.self()))
-            .thenComparing(cover::avoids));
+            .thenComparing(cover::avoids)
+            .thenComparing(members.zones()::isFar));
     if (nodes.isEmpty() || nodes.equals(List.of(members.self()))) {
       return Result.of(here.search(context));
     }
@@ -254,7 +255,7 @@ public final class ReplicaSearches {
               request.toByteArray(),
               Math.max(1, context.millisLeft()),
               PeerCalls.NO_LIMIT,
-              false)
+              context.mayUseLeases() ? List.of(PeerCalls.BY_LEASE) : List.of())
           .get();
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof PeerCalls.PeerCallException failed)) {

@@ -114,7 +114,8 @@ def test_with_retry_only_the_event_that_fails_waits(client):
         f"python-{secrets.token_hex(4)}", {"name": str}, change_retention=timedelta(hours=1)
     )
     changes = client.changes(jobs.name)
-    changes.consume("push", print).close()
+    with changes.consume("push", print):
+        pass
     for n in range(3):
         jobs.append("a", {"n": n})
     told, failures = queue.Queue(), []

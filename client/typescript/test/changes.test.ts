@@ -122,7 +122,8 @@ test("with retry, only the event that fails waits, and it is named", async () =>
   const handled: bigint[] = [];
   let isMended = false;
   const first = await tideline.changes(jobs.name).consume("push", () => undefined);
-  await first.close();
+  first.stop();
+  await first.done;
   for (const n of [1, 2, 3]) await jobs.append("a", { n });
 
   const failed = once(events, "failed");
@@ -139,6 +140,7 @@ test("with retry, only the event that fails waits, and it is named", async () =>
   assert.deepEqual(handled, [1n]);
   isMended = true;
   await once(events, "done");
-  await worker.close();
+  worker.stop();
+  await worker.done;
   assert.deepEqual(handled, [1n, 2n, 3n]);
 });

@@ -82,6 +82,21 @@ a tail and calls go on with the next token:
   - next: {count: 1}
     gives: [{id: 2}]
 
+a tail outlives a token function that fails for a while:
+  - newToken: {role: WRITER}
+  - connect: {addresses: [<secured>], ca: <ca>, tokenFile: <tokenFile>}
+  - append: {timeline: [~room], message: {text: a}}
+  - tail: {timelines: [{timeline: [~room], after: 0}]}
+  - next: {count: 1}
+    gives: [{id: 1}]
+  - newToken: {role: WRITER}
+  - withholdToken: true
+  - revokeFormerToken: true
+  - append: {timeline: [~room], message: {text: b}}
+    by: admin
+  - next: {count: 1}
+    gives: [{id: 2}]
+
 calls on a shared stream go on with the next token, also those that are unsafe to repeat:
   - newToken: {role: WRITER}
   - connect: {addresses: [<secured>], ca: <ca>, tokenFile: <tokenFile>}

@@ -140,12 +140,7 @@ final class ResumingStream<Q, R, E> implements ClientCore.Follower {
 
           @Override
           public void onClose(Status status, Metadata trailers) {
-            if (status.getCode() == Status.Code.UNAVAILABLE
-                && ErrorDecoder.ofCall(status, trailers, store).code()
-                    == ErrorCode.PARTITION_UNAVAILABLE) {
-              place.reconnect();
-            }
-            place.leave();
+            place.leave(status, trailers);
             ended(UnaryAttempt.asConnectionLost(status), trailers);
           }
         },
@@ -166,7 +161,7 @@ final class ResumingStream<Q, R, E> implements ClientCore.Follower {
   }
 
   private synchronized void giveUp(ClientCall<?, ?> silent) {
-    silent.cancel("no heartbeat for " + SILENCE_MAX, null);
+    silent.cancel(TailConnections.SILENT + SILENCE_MAX, null);
   }
 
   private void cancelTimer() {

@@ -19,6 +19,11 @@ public final class StoreDefinition {
     return WireStores.fromWire(wire);
   }
 
+  /** Whether a restore has made it, or has put one of its conversations back in place. */
+  public boolean isRestored() {
+    return wire.getRestored();
+  }
+
   /** What programs note about the store, sorted by name. */
   public Map<String, byte[]> annotations() {
     Map<String, byte[]> annotations = new TreeMap<>();

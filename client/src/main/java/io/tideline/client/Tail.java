@@ -95,6 +95,7 @@ public final class Tail implements AutoCloseable {
   private ClientClock.@Nullable Timer timer;
   private @Nullable TidelineException failure;
   private int failedAttempts;
+  private boolean wasOpen;
   private boolean closed;
 
   Tail(ClientCore core, CallSettings settings, TailSpec spec) {
@@ -354,7 +355,7 @@ public final class Tail implements AutoCloseable {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      place.leave();
+      place.leave(status, trailers);
       ended(this, UnaryAttempt.asConnectionLost(status), trailers);
     }
 
@@ -374,7 +375,7 @@ public final class Tail implements AutoCloseable {
             events.size() < WINDOW && caller.clock().nanoTime() - heardNanoTime >= silenceNanos;
       }
       if (silent) {
-        call.cancel("no heartbeat for " + Duration.ofNanos(silenceNanos), null);
+        call.cancel(TailConnections.SILENT + Duration.ofNanos(silenceNanos), null);
       } else {
         watch();
       }
@@ -393,6 +394,7 @@ public final class Tail implements AutoCloseable {
     from.heardNanoTime = caller.clock().nanoTime();
     settings.saw(message.getSessionToken());
     from.hasSpoken = true;
+    wasOpen = true;
     failedAttempts = 0;
     switch (message.getEventCase()) {
       case ENTRIES -> entries(from, message.getEntries());
@@ -454,7 +456,8 @@ public final class Tail implements AutoCloseable {
       Failure why =
           RetryRules.judge(
               ErrorDecoder.ofCall(status, trailers, spec.store()), WriteKind.READ, true);
-      if (!why.isRetryable() || caller.isClosed()) {
+      boolean mayPass = why.isRetryable() || (wasOpen && BearerToken.hasFailed(why));
+      if (!mayPass || caller.isClosed()) {
         failure = (caller.isClosed() ? Caller.closedFailure() : why).toException();
         tell();
         return;

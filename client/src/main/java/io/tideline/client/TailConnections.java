@@ -2,6 +2,8 @@ package io.tideline.client;
 
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,6 +19,9 @@ final class TailConnections {
 
   /** Half of what a server allows unless told otherwise. */
   static final int TAILS_MAX = 500;
+
+  /** Begins the reason for which a silent stream is cancelled. */
+  static final String SILENT = "no heartbeat for ";
 
   private final Reconnects reconnects;
   private final Supplier<ManagedChannel> opener;
@@ -54,11 +59,20 @@ final class TailConnections {
       return shared.channel;
     }
 
-    /** Has later tails connect again, as {@link Caller.Channels#reconnect}. */
-    void reconnect() {
-      if (reconnects.isDue()) {
+    /**
+     * As {@link #leave()}. If the node is stuck or silent, later tails connect again, as after
+     * {@link Caller.Channels#reconnect}.
+     */
+    void leave(Status status, Metadata trailers) {
+      boolean isStuck =
+          status.getCode() == Status.Code.UNAVAILABLE
+              && ErrorDecoder.ofCall(status, trailers, "").code()
+                  == ErrorCode.PARTITION_UNAVAILABLE;
+      if ((isStuck || String.valueOf(status.getDescription()).startsWith(SILENT))
+          && reconnects.isDue()) {
         all().forEach(ManagedChannel::enterIdle);
       }
+      leave();
     }
 
     /** The stream has ended; safe to call again. */

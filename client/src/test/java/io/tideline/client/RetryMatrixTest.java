@@ -193,6 +193,14 @@ class RetryMatrixTest {
             "EraseUser", WriteKind.REPEATABLE, c -> c.messenger("chat").eraseUser("ana", false)),
         new Operation(
             "DeleteConsumer", WriteKind.REPEATABLE, c -> c.changes("chat").deleteConsumer("push")),
+        new Operation(
+            "AlterConsumer",
+            WriteKind.REPEATABLE,
+            c -> c.changes("chat").consumer("push").setOwner("app")),
+        new Operation(
+            "RestoreConversation",
+            WriteKind.REPEATABLE,
+            c -> c.history().conversations("chat").inPlace(Identifier.of("room")).finish()),
         new Operation("Scan", WriteKind.READ, c -> c.scanPage(ScanSpec.of(TIMELINE))),
         new Operation("Heads", WriteKind.READ, c -> c.head(TIMELINE)),
         new Operation(

@@ -73,8 +73,21 @@ final class ErasureChanges {
 
   private ErasureSettings.Builder withoutCleanup(long storeId, String requestId) {
     List<OpenCleanup> rest = new ArrayList<>(erasures.settings().getCleanupsList());
-    erasures.findCleanup(storeId, requestId).ifPresent(rest::remove);
+    erasures
+        .findCleanup(storeId, requestId)
+        .ifPresent(ended -> rest.removeIf(other -> covers(ended, other)));
     return erasures.settings().toBuilder().clearCleanups().addAllCleanups(rest);
+  }
+
+  /** An earlier attempt under another request id must not erase whoever gets the name next. */
+  private static boolean covers(OpenCleanup ended, OpenCleanup other) {
+    return other.getStoreId() == ended.getStoreId()
+        && other.getTimeMs() <= ended.getTimeMs()
+        && (ended.getUser().getWithMessages() || !other.getUser().getWithMessages())
+        && other.getLast().toBuilder()
+            .clearRequestId()
+            .build()
+            .equals(ended.getLast().toBuilder().clearRequestId().build());
   }
 
   private CatalogOutcome changeSettings(ErasureSettings.Builder settings) {

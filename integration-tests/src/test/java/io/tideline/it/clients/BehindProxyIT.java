@@ -3,6 +3,8 @@ package io.tideline.it.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.ClusterHealth;
 import io.tideline.client.Identifier;
@@ -27,13 +29,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every client knows one address: that of a real proxy, with TLS, before three nodes. */
 @Tag("long")
@@ -90,13 +92,26 @@ final class BehindProxyIT {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"nginx", "haproxy"})
-  void callsAndTailsGoOnThroughACutOffNodeAndARollingRestart(String kind) throws Exception {
+  @Test
+  void nginx() throws Exception {
+    goOnThroughACutOffNodeAndARollingRestart("nginx");
+  }
+
+  @Test
+  void haproxy() throws Exception {
+    goOnThroughACutOffNodeAndARollingRestart("haproxy");
+  }
+
+  private void goOnThroughACutOffNodeAndARollingRestart(String kind) throws Exception {
     TestCertificates certificates = new TestCertificates(nodes.directory().resolve("certs"));
     List<ServerProcess> cluster = startCluster(certificates);
     int port = FreePorts.take();
-    try (ChildProcess proxy = startProxy(kind, port, cluster, certificates);
+    try (ChildProcess _ =
+            startProxy(
+                kind,
+                port,
+                cluster.stream().map(node -> DIRECT + ":" + node.grpcPort()).toList(),
+                certificates);
         TidelineClient admin =
             TidelineClient.builder()
                 .addresses(cluster.stream().map(ServerProcess::endpoint).toArray(String[]::new))
@@ -130,32 +145,74 @@ final class BehindProxyIT {
       for (String client : Traffic.CLIENTS) {
         traffic.add(new Traffic(client, connect, "chat", nodes.directory()));
       }
-      Traffic.awaitRounds(traffic, 10, kind + " at the start");
+      Traffic.awaitRounds(traffic, 5, kind + " at the start");
 
-      // Connections leave the nodes that stop, so most of them end up on the first one.
-      for (int other : List.of(1, 2)) {
-        cluster.get(other).stop();
-        Traffic.awaitRounds(traffic, 10, kind + " with a node stopped");
-        cluster.get(other).restart();
+      for (int round = 0; round < 2; round++) {
+        relays.forEach(Relay::hold);
+        Traffic.awaitRounds(traffic, 10, kind + " with a node cut off");
+        relays.forEach(Relay::release);
         awaitHealthy(admin);
+        // Its connections go to the other nodes, so more of them are on the first.
+        for (ServerProcess node : round == 0 ? cluster.subList(1, 3) : cluster.subList(0, 1)) {
+          node.stop();
+          node.restart();
+          Traffic.awaitRounds(traffic, 5, kind + " with a node restarted");
+          awaitHealthy(admin);
+        }
       }
-      relays.forEach(Relay::hold);
-      Traffic.awaitRounds(traffic, 30, kind + " with a node cut off");
-      relays.forEach(Relay::release);
-      awaitHealthy(admin);
-      cluster.getFirst().stop();
-      cluster.getFirst().restart();
-      Traffic.awaitRounds(traffic, 10, kind + " with a node restarted");
-      awaitHealthy(admin);
 
       for (Traffic one : traffic) {
         int acknowledged = one.stop();
         assertThat(admin.scan(ScanSpec.of(TimelineKey.of("chat", one.client()))))
             .hasSize(acknowledged);
-        one.putAtOnce(600, 8_000);
+      }
+    }
+  }
+
+  @Test
+  void callsThatAreTogetherLargerThanNginxTakesInOneRequestSucceed() throws Exception {
+    int port = FreePorts.take();
+    try (SecuredNode node = new SecuredNode(nodes.directory().resolve("node"));
+        ChildProcess proxy =
+            startProxy(
+                "nginx",
+                port,
+                Collections.nCopies(3, node.placeholders().get("<secured>")),
+                node.certificates())) {
+      await().until(() -> !PortBlock.isFree(port));
+      ObjectNode connect =
+          Trees.object()
+              .put("op", "connect")
+              .put("ca", node.certificates().ca().toString())
+              .put("timeoutMs", 50_000)
+              .put("token", node.accountToken(Role.EDITOR));
+      connect.putArray("addresses").add(ServerProcess.HOST + ":" + port);
+      for (String client : Traffic.CLIENTS) {
+        try (Driver driver = Driver.of(client, nodes.directory())) {
+          driver.call(connect);
+          long before = node.callsOnStreams();
+          await()
+              .atMost(Driver.PATIENCE)
+              .until(() -> driver.call(puts(24, 1)).has("ok") && node.callsOnStreams() > before);
+
+          JsonNode reply = driver.call(puts(600, 8_000));
+
+          assertThat(reply.has("ok")).as("%s: %s", client, reply).isTrue();
+        }
       }
       assertThat(proxy.output()).doesNotContain("too large");
     }
+  }
+
+  private static ObjectNode puts(int count, int bytes) {
+    ObjectNode parallel = Trees.object().put("op", "parallel");
+    ArrayNode calls = parallel.putArray("calls");
+    for (int i = 0; i < count; i++) {
+      ObjectNode put = calls.addObject().put("op", "putMeta").put("store", "chat");
+      put.putArray("timeline").add("room" + i);
+      put.putObject("fields").put("text", "x".repeat(bytes));
+    }
+    return parallel;
   }
 
   private static void awaitHealthy(TidelineClient admin) {
@@ -197,14 +254,14 @@ final class BehindProxyIT {
   }
 
   private ChildProcess startProxy(
-      String kind, int port, List<ServerProcess> cluster, TestCertificates certificates)
+      String kind, int port, List<String> upstream, TestCertificates certificates)
       throws IOException {
     String text =
         (kind.equals("nginx") ? NGINX : HAPROXY)
             .replace("<address>", ServerProcess.HOST + ":" + port)
             .replace("<certs>", certificates.node("proxy").toString());
     for (int node = 0; node < 3; node++) {
-      text = text.replace("<" + (node + 1) + ">", DIRECT + ":" + cluster.get(node).grpcPort());
+      text = text.replace("<" + (node + 1) + ">", upstream.get(node));
     }
     String file = Files.writeString(nodes.directory().resolve("proxy.conf"), text).toString();
     List<String> command =

@@ -26,6 +26,8 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** The node with TLS, and the tokens that the table shows to it. */
 final class SecuredNode implements AutoCloseable {
@@ -65,6 +67,10 @@ final class SecuredNode implements AutoCloseable {
         "<ca>", node.certificates().ca().toString(),
         "<otherCa>", otherCa.toString(),
         "<tokenFile>", tokenFile.toString());
+  }
+
+  TestCertificates certificates() {
+    return node.certificates();
   }
 
   Driver admin() {
@@ -110,6 +116,15 @@ final class SecuredNode implements AutoCloseable {
     return signer
         .withClock(InstantSource.offset(InstantSource.system(), age.negated()))
         .sign(user, TOKEN_LIFE);
+  }
+
+  /** Takes the token file away for longer than a client waits before it asks again. */
+  void withholdToken() throws IOException {
+    Path aside = Files.move(tokenFile, tokenFile.resolveSibling("withheld"));
+    var _ =
+        CompletableFuture.runAsync(
+            () -> assertThat(aside.toFile().renameTo(tokenFile.toFile())).isTrue(),
+            CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS));
   }
 
   /** Replaces the token file in one step, because a client may read it at any time. */

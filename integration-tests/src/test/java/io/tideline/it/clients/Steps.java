@@ -90,6 +90,7 @@ final class Steps {
       case "untilOnStream" -> untilOnStream(arguments, step);
       case "newToken" -> newToken(arguments);
       case "revokeFormerToken" -> secured.revokeFormerToken();
+      case "withholdToken" -> secured.withholdToken();
       default -> call(action, arguments, step);
     }
   }

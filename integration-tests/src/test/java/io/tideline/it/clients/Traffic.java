@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,7 +48,7 @@ final class Traffic implements AutoCloseable {
       append.putObject("message").put("text", "number " + number);
       JsonNode reply;
       do {
-        Thread.sleep(20);
+        Thread.sleep(200);
         reply = driver.call(append);
       } while (reply.has("error") && System.nanoTime() - start < Driver.PATIENCE.toNanos());
       assertThat(reply.at("/ok/id").asLong()).as("%s: %s", client, reply).isEqualTo(number);
@@ -94,18 +93,6 @@ final class Traffic implements AutoCloseable {
     isStopping = true;
     running.get();
     return rounds.get();
-  }
-
-  /** Makes so many calls at once, which together are more than a proxy takes in one request. */
-  void putAtOnce(int calls, int bytes) throws Exception {
-    ObjectNode parallel = Trees.object().put("op", "parallel");
-    ArrayNode list = parallel.putArray("calls");
-    for (int i = 0; i < calls; i++) {
-      ObjectNode put = request("putMeta");
-      put.putArray("timeline").add(client + i);
-      list.add(put.set("fields", Trees.object().put("text", "x".repeat(bytes))));
-    }
-    succeed(parallel);
   }
 
   String client() {

@@ -497,6 +497,8 @@ final class LargestRequests {
             smallest("AdminService/GetHealth"),
             smallest("AdminService/GetTraffic"),
             smallest("AdminService/SetBalance"),
+            smallest("AdminService/SetHome"),
+            smallest("HistoryService/RestoreConversation"),
             smallest("AdminService/CompactStore"),
             smallest("AdminService/FinalizeUpgrade"),
             smallest("AdminService/ReloadConfig"),

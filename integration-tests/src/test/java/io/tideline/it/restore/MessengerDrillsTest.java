@@ -282,6 +282,33 @@ final class MessengerDrillsTest {
   }
 
   @Test
+  void aRestoreInPlaceKeepsLaterMessagesThatTheBackupsLimitsWouldNot() {
+    var _ =
+        client
+            .stores()
+            .alter(
+                chat.store(),
+                StoreAlteration.builder().retentionMaxEntries(2).ttl(Duration.ofHours(1)).build());
+    send("team", "one");
+    long time = backUp();
+    var _ =
+        client
+            .stores()
+            .alter(
+                chat.store(),
+                StoreAlteration.builder().retentionMaxEntries(0).ttl(Duration.ZERO).build());
+    List.of("two", "three", "four").forEach(text -> send("team", text));
+
+    run(0, "restore --messenger " + prefix + " --timeline team --in-place" + from(time));
+
+    assertThat(chat.history("bob", "team").entries())
+        .map(Phone::text)
+        .containsExactlyInAnyOrder("one", "two", "three", "four");
+    assertThat(run(0, "messenger copy " + prefix + " --as again --from " + endpoint()))
+        .contains("they begin anew");
+  }
+
+  @Test
   void droppingTheInboxesWarns() {
     assertThat(run(0, "store drop " + prefix + "_inboxes --yes"))
         .contains(chat.store() + " cannot deliver");

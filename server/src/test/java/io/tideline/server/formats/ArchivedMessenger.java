@@ -1,5 +1,7 @@
 package io.tideline.server.formats;
 
+import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
@@ -95,6 +97,25 @@ final class ArchivedMessenger {
         "LeaseShares",
         "store: 'chat' consumer: '?' worker: 'w' start: CHANGE_START_NOW",
         conversation);
+    node.call(
+        "AlterConsumer",
+        "store: 'chat' consumer: '?' owner: 'app' skip { kind: CHANGE_EVENT_KIND_APPENDED sequence_id: 1 timeline { fields { string_value: '?' } } }",
+        conversation,
+        conversation);
+    restoreInPlace(conversation + "-restored");
+  }
+
+  private void restoreInPlace(String conversation) throws IOException {
+    join(conversation);
+    send(conversation, "undone");
+    for (String step : List.of("FREEZE prepared_time_ms: " + Long.MAX_VALUE, "CLEAR", "FINISH")) {
+      await()
+          .pollInSameThread()
+          .ignoreExceptionsMatching(
+              e -> String.valueOf(e.getMessage()).contains("wait for delivery"))
+          .untilAsserted(
+              () -> node.call("RestoreConversation", AT + "step: STEP_" + step, conversation));
+    }
   }
 
   private void takeSteps(String conversation) throws IOException {
@@ -130,6 +151,8 @@ final class ArchivedMessenger {
       join(conversation);
       node.call("ListMembers", AT, conversation);
       node.call("ListMembers", AT, conversation + "-closed");
+      node.call("ListMembers", AT, conversation + "-restored");
+      node.call("Scan", AT, conversation + "-restored");
       node.call("ChangeConversation", STEP, conversation);
       node.call("QueryMembers", AT, conversation);
       node.call("ListReactions", AT, conversation);

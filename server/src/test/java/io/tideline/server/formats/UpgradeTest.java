@@ -61,7 +61,13 @@ final class UpgradeTest {
    */
   private static final Set<String> NOT_COMPARED =
       Set.of(
-          "session_token", "position", "score", "folding", "trimmed_until_time_ms", "skipped_ids");
+          "session_token",
+          "position",
+          "score",
+          "folding",
+          "trimmed_until_time_ms",
+          "skipped_ids",
+          "restored");
 
   @BeforeAll
   static void makeArchiveIfAsked(@TempDir Path scratch) throws Exception {

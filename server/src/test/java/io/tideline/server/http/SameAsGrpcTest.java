@@ -93,6 +93,7 @@ final class SameAsGrpcTest {
       DrainNode {"nodeId":"<GetNodeStatus.node_id>","undo":true}
       RemoveNode {"nodeId":"gone"}
       SetBalance {"enabled":true}
+      SetHome {}
       FinalizeUpgrade {}
       ReloadConfig {}
       DescribeBackups {}

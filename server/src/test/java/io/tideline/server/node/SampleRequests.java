@@ -78,6 +78,8 @@ public final class SampleRequests {
       TotalUnread {$D,"user":$U,"asDelivered":true}
       ReadChanges {$D,"start":"CHANGE_START_SNAPSHOT","limit":1}
       LeaseShares {$D,"consumer":"push","worker":"w","start":"CHANGE_START_NOW"}
+      AlterConsumer {$D,"consumer":"push","owner":""}
+      RestoreConversation {$D,$T}
       """;
 
   private SampleRequests() {}

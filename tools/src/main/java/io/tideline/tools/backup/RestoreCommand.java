@@ -209,7 +209,9 @@ public final class RestoreCommand implements Callable<Integer> {
                     watch.warn(
                         new FollowedRestore(client, output)
                             .run(
-                                spec.withNewName(scratch).withTimeline(conversation),
+                                spec.withNewName(scratch)
+                                    .withTimeline(conversation)
+                                    .withTtl(live.info().options().ttl().orElse(Duration.ZERO)),
                                 watch::update)));
     if (result.isResumed()) {
       output.warn("Note: this has finished an interrupted restore, with that one's time.");
@@ -222,6 +224,19 @@ public final class RestoreCommand implements Callable<Integer> {
             .put("store", name)
             .put("entries", result.restored())
             .put("resumed", result.isResumed()));
+    if (result.leftOut() > 0) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          "store %s did not take %s entries: an earlier, shorter TTL has expired their times for good"
+              .formatted(name, Humans.count(result.leftOut())),
+          "To get them back, restore the whole messenger.");
+    }
+    if (result.lacksLater()) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          "an interrupted restore had set the later messages aside, and their store is gone; messages after --time may be lost",
+          "To get them back, restore the conversation again with a --time just before that restore.");
+    }
     return ExitCode.OK;
   }
 

@@ -233,10 +233,16 @@ final class MessengerCopy {
   private StoreAlteration.Builder delivering(
       Source conversations, Source memberships, Source inboxes) {
     StoreDefinition source = conversations.definition().orElseThrow();
+    if (source.isRestored()) {
+      warnings.accept(
+          "The source has been restored, and a copy cannot tell which devices have seen that. Their positions are refused here, so they begin anew.");
+    }
     byte[] former =
-        Bytes.concat(
-            Longs.toByteArray(source.deliveryId()),
-            source.annotations().getOrDefault(FORMER_IDS, new byte[0]));
+        source.isRestored()
+            ? new byte[0]
+            : Bytes.concat(
+                Longs.toByteArray(source.deliveryId()),
+                source.annotations().getOrDefault(FORMER_IDS, new byte[0]));
     DeliverySettings delivery = deliveryOf(conversations);
     return StoreAlteration.builder()
         .annotations(

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Run it with --prepare while the application serves, as often as you like. Then stop the application's",
-      "writes, and run it without. Repeat it if it is interrupted. Devices keep their positions.",
+      "writes, and run it without. Repeat it if it is interrupted.",
       "",
       "Examples:",
       "  tideline messenger copy chat --from old.example:7420 --prepare",

@@ -5,10 +5,14 @@ import com.google.common.hash.Hashing;
 import io.tideline.client.ConversationHistory;
 import io.tideline.client.Cursor;
 import io.tideline.client.Entry;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.InPlaceRestore;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreDefinition;
+import io.tideline.client.StoreOptions;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.TimelinePiece;
@@ -39,8 +43,13 @@ public final class ConversationRestore {
   /**
    * @param restored how many entries the conversation has now
    * @param isResumed whether an earlier run had chosen the backup
+   * @param leftOut entries that the store no longer takes, since an earlier TTL has expired their
+   *     times
+   * @param lacksLater whether an earlier run's scratch store, with the later messages, was purged
    */
-  public record Result(long restored, boolean isResumed) {}
+  public record Result(long restored, boolean isResumed, long leftOut, boolean lacksLater) {}
+
+  private record Copied(long entries, long leftOut) {}
 
   public ConversationRestore(TidelineClient client, String store, Identifier conversation) {
     this.client = client;
@@ -58,18 +67,36 @@ public final class ConversationRestore {
    * @param restorer restores the conversation into a new store of the name that it is given
    */
   public Result run(Consumer<String> restorer) throws IOException {
-    boolean isResumed = steps.isCleared() && exists(scratch);
+    boolean wasCleared = steps.isCleared();
+    if (wasCleared && !exists(scratch) && isKept(scratch)) {
+      var _ = client.stores().recover(scratch);
+    }
+    boolean isResumed = wasCleared && exists(scratch);
     if (!isResumed) {
       removeScratch();
       restorer.accept(scratch);
       prepare();
-      steps.clear();
+      clear();
     }
-    long count = copy(scratch, store, 0, true);
+    Copied copied = copy(scratch, store, 0, true);
     steps.finish();
     copyMissingRecords();
     removeScratch();
-    return new Result(count, isResumed);
+    return new Result(
+        copied.entries() - copied.leftOut(), isResumed, copied.leftOut(), wasCleared && !isResumed);
+  }
+
+  private void clear() {
+    try {
+      steps.clear();
+    } catch (TidelineException refused) {
+      // After any other failure, the step may still be applied.
+      if (refused.code() == ErrorCode.TOO_LARGE) {
+        steps.finish();
+        removeScratch();
+      }
+      throw refused;
+    }
   }
 
   /** Freezes the conversation, and adds what the backup lacks to the scratch store. */
@@ -82,7 +109,7 @@ public final class ConversationRestore {
       steps.freeze(restored.info().createTime());
       if (!wasCleared) {
         requireEarlierState(restored, backup);
-        var _ = copy(store, scratch, backup.lastSequenceId(), false);
+        keepLater(backup.lastSequenceId());
       }
       isPrepared = true;
     } finally {
@@ -90,6 +117,27 @@ public final class ConversationRestore {
         steps.finish();
         removeScratch();
       }
+    }
+  }
+
+  /** The scratch store has the backup's limits, which may be lower than today's. */
+  private void keepLater(long after) throws IOException {
+    StoreOptions live = client.stores().definition(store).info().options();
+    var _ =
+        client
+            .stores()
+            .alter(
+                scratch,
+                StoreAlteration.builder()
+                    .retentionMaxEntries(live.retentionMaxEntries().orElse(0))
+                    .retentionMaxBytes(live.retentionMaxBytes().orElse(0))
+                    .build());
+    long leftOut = copy(store, scratch, after, false).leftOut();
+    if (leftOut > 0) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          leftOut + " messages from after the backup could not be kept aside",
+          "Nothing was changed. Restore the whole messenger, or choose a later --time.");
     }
   }
 
@@ -107,8 +155,8 @@ public final class ConversationRestore {
     }
   }
 
-  /** Copies all reactions, and the entries after an id. Returns how many entries those are. */
-  private long copy(String from, String to, long after, boolean withTrim) throws IOException {
+  /** Copies all reactions, and the entries after an id. */
+  private Copied copy(String from, String to, long after, boolean withTrim) throws IOException {
     PieceBatches batches = new PieceBatches(client, to);
     TimelinePiece piece = TimelinePiece.of(conversation);
     TimelineHead head = null;
@@ -130,8 +178,7 @@ public final class ConversationRestore {
     if (withTrim && head != null && head.trimmedThroughSequenceId().isPresent()) {
       batches.add(piece.withHead(withoutRestore(head)));
     }
-    var _ = batches.flush();
-    return count;
+    return new Copied(count, batches.flush().leftOutEntryCount());
   }
 
   /** The epoch and the skipped ids of a scratch store are its own. */
@@ -179,11 +226,16 @@ public final class ConversationRestore {
     return client.stores().list().stream().anyMatch(one -> one.name().equals(name));
   }
 
+  /** Live or dropped. */
+  private boolean isKept(String name) {
+    return client.stores().listWithDropped().stream().anyMatch(one -> one.name().equals(name));
+  }
+
   private void removeScratch() {
     if (exists(scratch)) {
       var _ = client.stores().drop(scratch);
     }
-    if (client.stores().listWithDropped().stream().anyMatch(one -> one.name().equals(scratch))) {
+    if (isKept(scratch)) {
       client.stores().purge(scratch);
     }
   }

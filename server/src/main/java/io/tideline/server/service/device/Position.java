@@ -521,7 +521,14 @@ final class Position {
     }
     Check.countAtMost(
         PATH.field("conversations"),
-        next.getConversationsCount(),
+        next.getConversationsCount() <= CONVERSATIONS_MAX
+            ? next.getConversationsCount()
+            // The places of one conversation differ only in the last three bits.
+            : (int)
+                next.getConversationsList().stream()
+                    .mapToLong(hash -> hash >>> 3)
+                    .distinct()
+                    .count(),
         CONVERSATIONS_MAX,
         "follow so many conversations with the store's change stream");
     DevicePosition fields = next.build();

@@ -63,6 +63,7 @@ public final class CleanupJobs implements AutoCloseable {
     if (cleanup.isDone()) {
       return;
     }
+    requireRoom(cleanup);
     cleanup.handlers().erasures().open(cleanup.toRecord(nodeId), context);
     Running one = findOrStart(cleanup);
     String store = cleanup.stores().conversations().name();
@@ -96,22 +97,20 @@ public final class CleanupJobs implements AutoCloseable {
 
   /** Starts the job unless it runs. */
   void resume(Cleanup cleanup) {
+    requireRoom(cleanup);
     var _ = findOrStart(cleanup);
   }
 
-  private synchronized Running findOrStart(Cleanup cleanup) {
-    if (isStopped) {
-      throw Steps.stopped();
-    }
-    Key key = new Key(cleanup.lastStore().storeId(), cleanup.last().getRequestId());
-    Running known = running.get(key);
-    if (known != null) {
-      if (!known.steps().cleanup().last().equals(cleanup.last())) {
-        throw RequestIds.reused(key.requestId(), "another erasure").toException();
-      }
-      return known;
-    }
-    if (running.size() >= RUNNING_MAX) {
+  private static Key keyOf(Cleanup cleanup) {
+    return new Key(cleanup.lastStore().storeId(), cleanup.last().getRequestId());
+  }
+
+  /**
+   * Before a cleanup is recorded, for then it will run. Calls that come together may pass the
+   * limit.
+   */
+  private void requireRoom(Cleanup cleanup) {
+    if (running.size() >= RUNNING_MAX && !running.containsKey(keyOf(cleanup))) {
       throw Failure.of(
               ERROR_REASON_TOO_MANY,
               "this node works on "
@@ -119,6 +118,20 @@ public final class CleanupJobs implements AutoCloseable {
                   + " erasures, and this one was not begun; repeat it when some have ended")
           .withLimit(Integer.toString(RUNNING_MAX))
           .toException();
+    }
+  }
+
+  private synchronized Running findOrStart(Cleanup cleanup) {
+    if (isStopped) {
+      throw Steps.stopped();
+    }
+    Key key = keyOf(cleanup);
+    Running known = running.get(key);
+    if (known != null) {
+      if (!known.steps().cleanup().last().equals(cleanup.last())) {
+        throw RequestIds.reused(key.requestId(), "another erasure").toException();
+      }
+      return known;
     }
     Steps steps = new Steps(cleanup, memory, scheduler);
     Running begun =

@@ -37,6 +37,9 @@ final class UserErasure {
 
   void run() throws Exception {
     DeliveryStores all = steps.cleanup().stores();
+    // While it is restored in place, a conversation may have no entries, and is in no listing.
+    ConversationSteps.forEach(
+        steps, ListRostersRequest.newBuilder(), ConversationSteps::awaitRestore);
     cleanByMemberships();
     cleanByRosters(); // A membership record may be unwritten or deleted.
     cleanAllConversations();

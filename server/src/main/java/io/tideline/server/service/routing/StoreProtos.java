@@ -42,6 +42,7 @@ public final class StoreProtos {
         .setOptions(Foldings.described(store.options()))
         .setCreateTimeMs(store.createTimeMillis())
         .setDropTimeMs(store.dropTimeMillis())
+        .setRestored(store.facts().hasRestore() || store.facts().getConversationRestores() > 0)
         .build();
   }
 

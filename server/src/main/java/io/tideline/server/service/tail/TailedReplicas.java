@@ -66,10 +66,16 @@ public final class TailedReplicas {
   /** A replica that stands still for more looks than that is no election's: ten seconds. */
   static final int STALE_LOOKS_MAX = 5;
 
+  /** After so many it asks for the majority, and without one it waits no longer. */
+  static final int EARLY_LOOK = 2;
+
   /** For so many, a minute, a node that has missed the majority doubts new tails at once. */
   private static final int CUT_OFF_LOOKS = 30;
 
   private static final long ANSWER_MILLIS_MAX = 10_000;
+
+  /** Peers that are silent refuse nothing. */
+  private static final long MAJORITY_MILLIS_MAX = 2_000;
 
   private final Questions questions;
   private final Tails.Threads threads;
@@ -162,7 +168,9 @@ public final class TailedReplicas {
 
       @Override
       public CompletableFuture<Boolean> isInMajority() {
-        return catalog.current();
+        return catalog
+            .current()
+            .completeOnTimeout(false, MAJORITY_MILLIS_MAX, TimeUnit.MILLISECONDS);
       }
 
       /** In place of one that was split, its first successor, which is on the same nodes. */
@@ -264,6 +272,9 @@ public final class TailedReplicas {
         tailed.appliedIndex = appliedIndex;
         tailed.staleLooks.set(0);
       }
+    }
+    if (tailed.staleLooks.get() == EARLY_LOOK) {
+      var _ = isCutOff();
     }
     if (tailed.staleLooks.get() > patience() && tailed.askedElsewhere.isDone()) {
       // Either answer is enough, and either may take long.

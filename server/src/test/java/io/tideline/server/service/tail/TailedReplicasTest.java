@@ -142,7 +142,7 @@ final class TailedReplicasTest {
     isFresh = false;
     isServedElsewhere = false;
     isInMajority = false;
-    look(TailedReplicas.STALE_LOOKS_MAX);
+    look(TailedReplicas.EARLY_LOOK - 1);
     assertThat(ended).isEmpty();
     look(1);
     assertThat(ended).hasSize(1);

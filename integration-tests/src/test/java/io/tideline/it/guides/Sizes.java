@@ -56,6 +56,7 @@ final class Sizes {
               "--splits 1 --moves 1 --warm-up 0 --writers 4 --hot-ranges 1"),
           row("tideline bench hot-range", "--ranges 1 --seconds 5"),
           row("tideline bench hot-timeline", "--seconds 1 --writers 1"),
+          row("tideline bench regions", "--round-trip-ms 1"),
           row("tideline bench catch-up", "--gib 0.005 --before 1"),
           row("tideline bench restart", "--log-mib 1"),
           row("tideline bench backup", "--mib 2 --rounds 1 --warm-up 0"),

@@ -199,7 +199,9 @@ final class MessengerDrillsTest {
     send("other", "goes on");
     assertThat(phones.getFirst().sync(chat)).containsEntry("other", List.of("calm", "goes on"));
 
-    run(0, "restore --messenger " + prefix + " --timeline team --in-place" + from(time));
+    assertThat(run(1, "restore --messenger " + prefix + " --timeline team --in-place" + from(time)))
+        .as("nobody has set later messages aside")
+        .contains("Restored the conversation", "may be lost");
 
     phones.forEach(
         phone ->
@@ -288,7 +290,7 @@ final class MessengerDrillsTest {
             .stores()
             .alter(
                 chat.store(),
-                StoreAlteration.builder().retentionMaxEntries(2).ttl(Duration.ofHours(1)).build());
+                StoreAlteration.builder().retentionMaxEntries(2).ttl(Duration.ofDays(30)).build());
     send("team", "one");
     long time = backUp();
     var _ =

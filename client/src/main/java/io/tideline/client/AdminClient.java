@@ -566,7 +566,7 @@ public final class AdminClient {
 
   /**
    * Gives the cluster a home. Leaders live in the first listed zone that answers, and spare
-   * replicas go there. {@link ClusterHealth#regions} tells the list.
+   * replicas go there. {@link #regions} tells the list.
    *
    * @param zones at most 8 values of {@code node.zone}; empty for no home
    */
@@ -577,6 +577,19 @@ public final class AdminClient {
             caller.call(
                 AdminServiceGrpc.getSetHomeMethod(), request, WriteKind.REPEATABLE, "", settings),
             true);
+  }
+
+  /** The cluster's home, and what the loss of each zone would cost. It asks all nodes. */
+  public Regions regions() {
+    return Regions.fromWire(
+        Caller.await(
+            caller.call(
+                AdminServiceGrpc.getGetHealthMethod(),
+                GetHealthRequest.getDefaultInstance(),
+                WriteKind.READ,
+                "",
+                settings),
+            false));
   }
 
   private void sendBalance(SetBalanceRequest request) {

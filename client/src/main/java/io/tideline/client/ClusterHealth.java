@@ -12,15 +12,13 @@ import java.util.List;
  * @param nodes all members
  * @param partitionCount counting the catalog
  * @param versions the active cluster version, and which one each node supports
- * @param regions the cluster's home, and what the loss of each zone would cost
  */
 public record ClusterHealth(
     State state,
     List<Problem> problems,
     List<Node> nodes,
     int partitionCount,
-    ClusterVersions versions,
-    Regions regions) {
+    ClusterVersions versions) {
 
   /** From good to bad. */
   public enum State {
@@ -54,16 +52,6 @@ public record ClusterHealth(
     nodes = List.copyOf(nodes);
   }
 
-  /** Of a cluster in one zone. */
-  public ClusterHealth(
-      State state,
-      List<Problem> problems,
-      List<Node> nodes,
-      int partitionCount,
-      ClusterVersions versions) {
-    this(state, problems, nodes, partitionCount, versions, Regions.NONE);
-  }
-
   static ClusterHealth fromWire(GetHealthResponse reply) {
     return new ClusterHealth(
         fromWire(reply.getState()),
@@ -78,8 +66,7 @@ public record ClusterHealth(
             reply.getClusterVersion(),
             reply.getNodesList().stream()
                 .map(n -> new ClusterVersions.Node(n.getNodeId(), n.getSupportedClusterVersion()))
-                .toList()),
-        Regions.fromWire(reply));
+                .toList()));
   }
 
   private static State fromWire(HealthState state) {

@@ -14,8 +14,6 @@ import java.util.Optional;
  */
 public record Regions(List<String> home, List<Loss> losses) {
 
-  static final Regions NONE = new Regions(List.of(), List.of());
-
   /**
    * The catalog counts as a partition.
    *

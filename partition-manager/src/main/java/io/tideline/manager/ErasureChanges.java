@@ -83,6 +83,7 @@ final class ErasureChanges {
   private static boolean covers(OpenCleanup ended, OpenCleanup other) {
     return other.getStoreId() == ended.getStoreId()
         && other.getTimeMs() <= ended.getTimeMs()
+        && ended.getUser().getReactionPrefix().equals(other.getUser().getReactionPrefix())
         && (ended.getUser().getWithMessages() || !other.getUser().getWithMessages())
         && other.getLast().toBuilder()
             .clearRequestId()
@@ -142,15 +143,20 @@ final class ErasureChanges {
             .addAllKeys(begin.getIsRestored() ? List.of() : begin.getKeysList())
             .setIsListed(!begin.getIsRestored())
             .build();
+    ErasureSettings.Builder after = withoutCleanup(begin.getStoreId(), begin.getRequestId());
+    for (OpenCleanup covered : before.getCleanupsList()) {
+      String requestId = covered.getLast().getRequestId();
+      if (!after.getCleanupsList().contains(covered) && !requestId.equals(begin.getRequestId())) {
+        // Its job stops, and its caller waits for this erasure.
+        after.addEnded(ended(open).toBuilder().setRequestId(requestId));
+      }
+    }
     edit.changeErasures(
         new ErasureDelta(
             open.getIsListed() ? List.of(erasure) : List.of(),
             List.of(open),
             List.of(),
-            withoutCleanup(begin.getStoreId(), begin.getRequestId())
-                .setSalt(salt)
-                .setLastTimeMs(id)
-                .build()));
+            after.setSalt(salt).setLastTimeMs(id).build()));
     return done(id);
   }
 

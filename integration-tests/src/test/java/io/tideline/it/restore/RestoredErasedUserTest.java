@@ -70,11 +70,11 @@ final class RestoredErasedUserTest {
   }
 
   @Test
-  void theCursorsStayRemovedAndTheRestoreWarnsOfTheRest() {
+  void theCursorsStayRemovedAndNothingIsLeftToRepeat() {
     assertThat(client.cursors().list(TimelineKey.of(CONVERSATIONS, "team")))
         .map(Cursor::reader)
         .containsExactly("bobby");
-    assertThat(plan.warnings()).filteredOn(warning -> warning.contains("erase-user")).hasSize(1);
+    assertThat(plan.warnings()).filteredOn(warning -> warning.contains("erase-user")).isEmpty();
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.command.format.ByteKey;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.ProtoFormat;

@@ -4,6 +4,7 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.server.command.format.ByteKey;
 import io.tideline.server.command.format.VacantIds;
 import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;

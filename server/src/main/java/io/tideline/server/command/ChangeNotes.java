@@ -8,6 +8,7 @@ import io.tideline.proto.internal.v1.ChangeNote;
 import io.tideline.proto.v1.ChangeStreamOptions;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.format.ByteKey;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
 import java.io.IOException;

@@ -105,6 +105,8 @@ final class ConversationRestore {
   }
 
   ConversationOutcome.Builder apply(RestoreConversationRequest.Step step) throws IOException {
+    boolean isOnlyFrozen =
+        records.state().hasRestoring() && !records.state().getRestoring().getCleared();
     Status status =
         !records.hasState()
             ? Status.NOT_A_MEMBER
@@ -116,6 +118,7 @@ final class ConversationRestore {
             };
     return ConversationOutcome.newBuilder()
         .setStatus(status)
+        .setOnlyThawed(isOnlyFrozen && !records.state().hasRestoring())
         .setCleared(records.state().getRestoring().getCleared());
   }
 

@@ -8,6 +8,7 @@ import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.server.command.delivery.DeliveryDefaults;
 import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.delivery.ReactionSweep;
+import io.tideline.server.command.format.ByteKey;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.Restoring;

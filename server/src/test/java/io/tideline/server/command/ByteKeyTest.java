@@ -3,6 +3,7 @@ package io.tideline.server.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.server.command.format.ByteKey;
 import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

@@ -10,6 +10,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.testing.Seeds;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.format.ByteKey;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.DeleteTimelineResult;
 import io.tideline.server.command.result.PutResult;

@@ -430,7 +430,11 @@ public final class RestoreCommand implements Callable<Integer> {
 
     void warn(RestorePlan plan) {
       plan.warnings().stream()
-          .filter(one -> !isInPlace || !one.contains(" gets no delivery, "))
+          .filter(
+              one ->
+                  !isInPlace
+                      || !(one.contains(" gets no delivery, ")
+                          || one.contains("with a longer TTL")))
           .filter(warned::add)
           .forEach(one -> output.warn("Note: " + one + "."));
     }

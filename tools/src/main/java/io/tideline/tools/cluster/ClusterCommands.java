@@ -6,6 +6,7 @@ import io.tideline.client.AdminClient;
 import io.tideline.client.ClusterHealth;
 import io.tideline.client.ClusterPlan;
 import io.tideline.client.ClusterVersions;
+import io.tideline.client.Regions;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.proto.net.HostNames;
@@ -101,15 +102,15 @@ public final class ClusterCommands {
             "Start the nodes that are down. " + LostMajority.ADVICE + ".",
             refused);
       }
-      report(output, answer.health(), answer.storesNotInBackup(), crashes);
+      report(output, answer, crashes);
       return ExitCode.okIf(answer.health().state() == ClusterHealth.State.HEALTHY);
     }
 
-    private record Answer(ClusterHealth health, List<String> storesNotInBackup) {}
+    private record Answer(ClusterHealth health, List<String> storesNotInBackup, Regions regions) {}
 
     private Answer ask(AdminClient admin) {
       try {
-        return new Answer(admin.health(lagMax), admin.storesNotInBackup());
+        return new Answer(admin.health(lagMax), admin.storesNotInBackup(), admin.regions());
       } catch (TidelineException e) {
         if (!e.status().equals("UNIMPLEMENTED")) {
           throw e;
@@ -117,7 +118,8 @@ public final class ClusterCommands {
         return new Answer(
             new Findings(admin.nodes(), PartitionView.of(admin.replicas("")))
                 .health(lagMax, admin.versions()),
-            List.of());
+            List.of(),
+            new Regions(List.of(), List.of()));
       }
     }
 
@@ -126,11 +128,9 @@ public final class ClusterCommands {
       return !HostNames.isLoopback(grpcAddress);
     }
 
-    private void report(
-        Output output,
-        ClusterHealth health,
-        List<String> storesNotInBackup,
-        RecentCrashes crashes) {
+    private void report(Output output, Answer answer, RecentCrashes crashes) {
+      ClusterHealth health = answer.health();
+      List<String> storesNotInBackup = answer.storesNotInBackup();
       ClusterHealth.State state = health.state();
       List<ClusterHealth.Node> nodes = health.nodes();
       List<ClusterHealth.Problem> problems = health.problems();
@@ -160,8 +160,8 @@ public final class ClusterCommands {
         lines.add("- " + problem.what());
         lines.add("  " + problem.advice());
       }
-      if (!health.regions().losses().isEmpty() || !health.regions().home().isEmpty()) {
-        HomeCommand.describe(health.regions(), lines, json);
+      if (!answer.regions().losses().isEmpty() || !answer.regions().home().isEmpty()) {
+        HomeCommand.describe(answer.regions(), lines, json);
       }
       if (!storesNotInBackup.isEmpty()) {
         storesNotInBackup.forEach(json.putArray("stores_not_in_backup")::add);

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Regions;
 import io.tideline.client.TidelineClient;
-import io.tideline.server.health.Diagnosis;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.OutputOptions;
@@ -71,7 +70,7 @@ public final class HomeCommand implements Callable<Integer> {
       if (isChanged) {
         client.admin().setHome(wanted);
       }
-      Regions told = client.admin().health(Diagnosis.LAG_MAX_DEFAULT).regions();
+      Regions told = client.admin().regions();
       regions = isChanged ? new Regions(wanted, told.losses()) : told;
     }
     List<String> lines = new ArrayList<>();

@@ -21,6 +21,7 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /**
@@ -33,6 +34,9 @@ public final class ConversationRestore {
 
   /** What is left of a store's name beside the suffix. */
   private static final int NAME_CHARS_MAX = 45;
+
+  /** The annotation of a scratch store that was given the later messages before the clearing. */
+  private static final String HAS_LATER = "tideline.has_later_messages";
 
   private final TidelineClient client;
   private final String store;
@@ -78,12 +82,12 @@ public final class ConversationRestore {
       prepare();
       clear();
     }
+    boolean lacksLater = !client.stores().annotations(scratch).containsKey(HAS_LATER);
     Copied copied = copy(scratch, store, 0, true);
     steps.finish();
     copyMissingRecords();
     removeScratch();
-    return new Result(
-        copied.entries() - copied.leftOut(), isResumed, copied.leftOut(), wasCleared && !isResumed);
+    return new Result(copied.entries() - copied.leftOut(), isResumed, copied.leftOut(), lacksLater);
   }
 
   private void clear() {
@@ -131,6 +135,7 @@ public final class ConversationRestore {
                 StoreAlteration.builder()
                     .retentionMaxEntries(live.retentionMaxEntries().orElse(0))
                     .retentionMaxBytes(live.retentionMaxBytes().orElse(0))
+                    .annotations(Map.of(HAS_LATER, new byte[] {1}))
                     .build());
     long leftOut = copy(store, scratch, after, false).leftOut();
     if (leftOut > 0) {

@@ -523,7 +523,7 @@ final class Position {
         PATH.field("conversations"),
         next.getConversationsCount() <= CONVERSATIONS_MAX
             ? next.getConversationsCount()
-            // The places of one conversation differ only in the last three bits.
+            // A generation's place differs from that of the messages only in the last three bits.
             : (int)
                 next.getConversationsList().stream()
                     .mapToLong(hash -> hash >>> 3)

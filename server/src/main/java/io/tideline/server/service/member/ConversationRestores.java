@@ -65,7 +65,7 @@ public final class ConversationRestores {
     if (request.getStep() == Step.STEP_FREEZE && !outcome.getCleared()) {
       // After the freeze, for any later erasure waits for its end.
       requireNoErasureSince(request.getPreparedTimeMs(), conversation);
-    } else if (request.getStep() == Step.STEP_FINISH) {
+    } else if (request.getStep() == Step.STEP_FINISH && !outcome.getOnlyThawed()) {
       var _ = context.awaitApplied(noteRestored.apply(store.storeId()));
     }
     return Reply.of(

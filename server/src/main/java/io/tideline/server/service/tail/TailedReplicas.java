@@ -170,6 +170,7 @@ public final class TailedReplicas {
       public CompletableFuture<Boolean> isInMajority() {
         return catalog
             .current()
+            .copy() // The read itself must go on to close its view.
             .completeOnTimeout(false, MAJORITY_MILLIS_MAX, TimeUnit.MILLISECONDS);
       }
 

@@ -502,7 +502,7 @@ final class SyncInboxTest {
             .setStores(2)
             .build();
 
-    assertNext(device.setPosition(Position.seal(ahead)), "d 1 REWOUND");
+    assertNext(device.setPosition(Position.seal(ahead)), "d 0 REWOUND", "d 1 MESSAGE kept");
   }
 
   @Test

@@ -118,7 +118,7 @@ final class RegionCluster implements AutoCloseable {
           ClusterHealth health = admin.health(Long.MAX_VALUE);
           return !health.versions().isFinalizeDue()
               && admin.nodes().size() == zones.size()
-              && health.regions().losses().size() == Set.copyOf(zones).size();
+              && admin.regions().losses().size() == Set.copyOf(zones).size();
         });
     admin.setHome(List.of(home));
   }

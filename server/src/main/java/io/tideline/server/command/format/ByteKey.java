@@ -1,4 +1,4 @@
-package io.tideline.server.command;
+package io.tideline.server.command.format;
 
 import java.util.Arrays;
 
@@ -7,7 +7,7 @@ import java.util.Arrays;
  *
  * <p>Callers choose the bytes, and can give thousands one hash. A map then needs their order.
  */
-record ByteKey(byte[] bytes) implements Comparable<ByteKey> {
+public record ByteKey(byte[] bytes) implements Comparable<ByteKey> {
 
   @Override
   public int compareTo(ByteKey other) {

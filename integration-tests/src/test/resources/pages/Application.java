@@ -1,20 +1,7 @@
 import static io.tideline.client.search.Query.*;
 
-import io.tideline.client.AppendItem;
-import io.tideline.client.AppendResult;
-import io.tideline.client.Entry;
-import io.tideline.client.Identifier;
-import io.tideline.client.IdentifierType;
-import io.tideline.client.InboxEvent;
-import io.tideline.client.InboxState;
-import io.tideline.client.Membership;
-import io.tideline.client.Message;
-import io.tideline.client.StoreInfo;
-import io.tideline.client.StoreSpec;
-import io.tideline.client.TailEvent;
-import io.tideline.client.TidelineClient;
-import io.tideline.client.TimelineKey;
-import io.tideline.client.search.SearchSpec;
+import io.tideline.client.*;
+import io.tideline.client.search.*;
 import java.time.*;
 import java.util.*;
 import java.util.concurrent.*;
@@ -59,7 +46,6 @@ public final class Application implements Callable<List<String>> {
   final Message message = Message.builder().put("sender", "alice").put("text", "今天天气不错").build();
   final List<Mail> mails = Collections.nCopies(ENTRIES, new Mail(timeline, message));
   final String key = "msg-4711";
-  final byte[] stored = InboxState.ofNewDevice().toBytes();
   final Instant lastWeek = Instant.now().minus(Duration.ofDays(7));
   final long lastSeen = 0;
   final Log log = new Log();
@@ -129,14 +115,6 @@ public final class Application implements Callable<List<String>> {
 
   void deliver(Entry entry) {
     got("deliver", true);
-  }
-
-  Map<Identifier, Membership> conversationsOfAna() {
-    return Map.of(timeline.identifier(), Membership.all());
-  }
-
-  void storeTogether(List<InboxEvent> events, byte[] state) {
-    got("storeTogether", events.stream().anyMatch(InboxEvent.Delivered.class::isInstance));
   }
 
   void offerMore(SearchSpec next) {

@@ -1,7 +1,4 @@
-import io.tideline.client.Message;
-import io.tideline.client.Messenger;
-import io.tideline.client.StoreAlteration;
-import io.tideline.client.TidelineClient;
+import io.tideline.client.*;
 import java.time.*;
 import java.util.*;
 import java.util.concurrent.*;

@@ -1,3 +1,4 @@
+import io.tideline.client.*;
 import java.util.*;
 import java.util.concurrent.*;
 

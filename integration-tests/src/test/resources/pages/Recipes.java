@@ -1,12 +1,4 @@
-import io.tideline.client.Cursor;
-import io.tideline.client.CursorResult;
-import io.tideline.client.DeviceEvent;
-import io.tideline.client.DevicePosition;
-import io.tideline.client.Entry;
-import io.tideline.client.Message;
-import io.tideline.client.Messenger;
-import io.tideline.client.TidelineClient;
-import io.tideline.client.TimelineKey;
+import io.tideline.client.*;
 import java.time.*;
 import java.util.*;
 import java.util.concurrent.*;

@@ -1,8 +1,7 @@
 package io.tideline.tools.changes;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.ChangeClient;
-import io.tideline.client.ChangeEvent;
+import io.tideline.client.ChangeJson;
 import io.tideline.client.ChangePage;
 import io.tideline.client.ChangePosition;
 import io.tideline.client.ChangeWorker;
@@ -13,12 +12,7 @@ import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputFormat;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.data.ConnectionOptions;
-import io.tideline.tools.data.EntryJson;
-import io.tideline.tools.data.IdentifierText;
-import io.tideline.tools.data.ValueJson;
 import java.util.Base64;
-import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -49,6 +43,7 @@ public final class ChangesCommand implements Callable<Integer> {
 
   private static final long POLL_MILLIS = 100;
 
+  private final ToolContext context;
   private final Output output;
 
   @Mixin private ConnectionOptions connection;
@@ -79,6 +74,7 @@ public final class ChangesCommand implements Callable<Integer> {
   private boolean noFollow;
 
   public ChangesCommand(ToolContext context) {
+    this.context = context;
     this.output = new Output(context, OutputFormat.JSON);
   }
 
@@ -145,28 +141,8 @@ public final class ChangesCommand implements Callable<Integer> {
   }
 
   private void print(ChangePage page) {
-    output.list(List.of(), page.events().stream().map(ChangesCommand::json), "");
-  }
-
-  private static ObjectNode json(ChangeEvent event) {
-    ObjectNode json = Json.object().put("kind", event.kind().name().toLowerCase(Locale.ROOT));
-    event.timeline().ifPresent(timeline -> json.put("timeline", IdentifierText.write(timeline)));
-    json.put("time_ms", event.time().toEpochMilli());
-    switch (event.kind()) {
-      case APPENDED, UPDATED, DELETED, GONE, TRIMMED, TIMELINE_DELETED ->
-          json.put("sequence_id", event.sequenceId());
-      case CURSOR -> json.put("reader", event.reader()).put("sequence_id", event.sequenceId());
-      case CURSOR_DELETED -> json.put("reader", event.reader());
-      case META -> json.set("meta", event.meta().map(ValueJson::write).orElse(null));
-      case ERASED ->
-          json.put("salt", base64(event.erasedSalt()))
-              .put("hash", base64(event.erasedHash()))
-              .put("start", base64(event.erasedStart()))
-              .put("end", base64(event.erasedEnd()));
-      case UNKNOWN -> {}
-    }
-    event.entry().ifPresent(entry -> json.set("entry", EntryJson.write(entry)));
-    return json;
+    page.events().forEach(event -> context.out().println(ChangeJson.write(event)));
+    context.out().flush();
   }
 
   private static String base64(byte[] bytes) {

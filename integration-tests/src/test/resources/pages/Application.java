@@ -35,7 +35,7 @@ public final class Application implements Callable<List<String>> {
   /** Methods that have not been given anything yet. */
   private final Set<String> idle =
       new ConcurrentSkipListSet<>(
-          Set.of("show", "upToDate", "note", "showGap", "deliver", "storeTogether", "offerMore"));
+          Set.of("show", "upToDate", "note", "showGap", "deliver", "offerMore"));
 
   final TidelineClient client;
   final TimelineKey timeline = TimelineKey.of("conversations", "group-42");

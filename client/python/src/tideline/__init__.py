@@ -30,6 +30,7 @@ from tideline._model import (
     Page,
     ReactionCount,
     Removed,
+    Retention,
     Synced,
     Updated,
 )
@@ -86,6 +87,7 @@ __all__ = [
     "Remove",
     "RemoveFromSet",
     "Removed",
+    "Retention",
     "Scan",
     "SetIfAbsent",
     "StateTail",

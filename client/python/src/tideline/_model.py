@@ -102,6 +102,15 @@ class Head:
 
 
 @dataclass(frozen=True, slots=True)
+class Retention:
+    """When a store removes old entries by itself. None stands for no limit."""
+
+    ttl: timedelta | None
+    max_entries: int | None
+    max_bytes: int | None
+
+
+@dataclass(frozen=True, slots=True)
 class Appended:
     id: int
     time: datetime

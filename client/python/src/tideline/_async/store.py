@@ -1,6 +1,7 @@
 """One store, with all calls about it."""
 
 from collections.abc import Callable
+from datetime import timedelta
 
 from tideline._async.appends import Appends
 from tideline._async.caller import Caller
@@ -11,9 +12,10 @@ from tideline._async.inbox import InboxSync, Memberships
 from tideline._async.meta import Metas
 from tideline._async.reads import Reads
 from tideline._async.search import Searches
-from tideline._model import Entry
+from tideline._model import Entry, Retention
 from tideline._values import TimelineLike, canonical
 from tideline.inbox import Reference, State
+from tideline.v1 import store_pb2 as wire
 
 
 class Store(Appends, Edits, Reads, Conversations, Searches):
@@ -24,6 +26,15 @@ class Store(Appends, Edits, Reads, Conversations, Searches):
         self.name = name
         self.meta = Metas(caller, name)
         self.cursors = Cursors(caller, name)
+
+    async def retention(self) -> Retention:
+        """The store's TTL and caps, as they are now."""
+        request = wire.DescribeStoreRequest(name=self.name, without_partitions=True)
+        options = (await self._caller.call(request, wire.DescribeStoreResponse)).store.options
+        ttl = timedelta(milliseconds=options.ttl_ms) if options.ttl_ms else None
+        return Retention(
+            ttl, options.retention_max_entries or None, options.retention_max_bytes or None
+        )
 
     def inbox_sync(
         self,

@@ -1,0 +1,17 @@
+# What checks and tests tideline.openai_agents: micromamba create -y -p DIR -f openai_agents.yml
+# The frameworks have an environment each, because their conda-forge packages conflict.
+channels:
+  - conda-forge
+  - nodefaults
+dependencies:
+  - python=3.12
+  - pip
+  - grpcio
+  - grpcio-tools
+  - protobuf
+  - hpack
+  - hatchling
+  - mypy=1.20
+  - types-protobuf
+  - pytest
+  - openai-agents>=0.10

@@ -1,0 +1,1 @@
+"""What the adapters for agent frameworks keep in a store. Nothing here imports a framework."""

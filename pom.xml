@@ -43,6 +43,7 @@
     <module>client/bom</module>
     <module>tools</module>
     <module>client/testing</module>
+    <module>client/kafka-connect</module>
     <module>integration-tests</module>
   </modules>
 
@@ -84,6 +85,7 @@
     <jetty.version>12.1.16</jetty.version>
     <jraft.version>1.4.1</jraft.version>
     <jspecify.version>1.0.1</jspecify.version>
+    <kafka.version>4.4.0</kafka.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <!-- Lit and uPlot, for the console; server/package.json names the same versions. -->
     <lit.version>3.3.2</lit.version>
@@ -104,6 +106,10 @@
     <rocksdbjni.version>11.14.0</rocksdbjni.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+    <spring-ai.version>2.0.2</spring-ai.version>
+    <!-- What Spring AI is built with. -->
+    <spring-ai.jackson.version>3.1.7</spring-ai.jackson.version>
+    <spring-ai.reactor.version>3.8.8</spring-ai.reactor.version>
     <!-- The oldest of each line that the starter is for. -->
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <spring-boot-4.version>4.0.11</spring-boot-4.version>

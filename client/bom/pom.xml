@@ -38,6 +38,11 @@
       </dependency>
       <dependency>
         <groupId>io.tideline</groupId>
+        <artifactId>tideline-kafka-connect</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tideline</groupId>
         <artifactId>tideline-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>

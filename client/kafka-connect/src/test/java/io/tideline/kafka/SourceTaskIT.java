@@ -1,0 +1,150 @@
+package io.tideline.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.tideline.client.IdentifierType;
+import io.tideline.client.Message;
+import io.tideline.client.StoreAlteration;
+import io.tideline.client.StoreSpec;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
+import io.tideline.testing.TidelineExtension;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** A task on a real node, with the test in Connect's place. */
+@Tag("long")
+final class SourceTaskIT {
+
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  @RegisterExtension static final TidelineExtension TIDELINE = TidelineExtension.shared();
+
+  private final TidelineClient client = TIDELINE.client();
+  private final Map<String, String> settings =
+      new HashMap<>(
+          Map.of(
+              "tideline.addresses",
+              TIDELINE.endpoint(),
+              "tideline.consumer",
+              "kafka",
+              "topic",
+              "changes"));
+  private TidelineSourceTask task = new TidelineSourceTask();
+
+  @AfterEach
+  void stop() {
+    task.stop();
+  }
+
+  @Test
+  void pageIsRepeatedUntilAllOfItIsConfirmed() {
+    TimelineKey timeline = timeline("repeated");
+    client.append(timeline, Message.of("text", "one"));
+    client.append(timeline, Message.of("text", "two"));
+    restart();
+    List<SourceRecord> page = poll();
+    assertThat(page).extracting(SourceRecord::key).containsExactly("family", "family");
+    task.commitRecord(page.get(0), null);
+
+    restart();
+    List<SourceRecord> again = poll();
+    assertThat(again).isEqualTo(page);
+    again.forEach(record -> task.commitRecord(record, null));
+    client.append(timeline, Message.of("text", "three"));
+
+    restart();
+    assertThat(poll()).singleElement().extracting(SourceRecord::value).asString().contains("three");
+  }
+
+  @Test
+  void recordThatIsTooLargeFailsTheTaskUntilTheLimitIsRaised() {
+    client.append(timeline("large"), Message.builder().put("photo", new byte[900_000]).build());
+    restart();
+    assertThatThrownBy(this::poll)
+        .hasMessageContainingAll(
+            "Entry 1 of timeline 'family'", "1048576", "producer.override.max.request.size");
+
+    settings.put("producer.override.max.request.size", "2000000");
+    restart();
+    assertThat(poll()).hasSize(1);
+  }
+
+  @Test
+  void lostPositionFailsTheTaskUntilTheConsumerIsDeleted() {
+    TimelineKey timeline = timeline("reset");
+    client.append(timeline, Message.of("text", "one"));
+    restart();
+    poll().forEach(record -> task.commitRecord(record, null));
+    task.stop();
+    client.stores().alter("reset", StoreAlteration.builder().changes(Duration.ZERO).build());
+    client.append(timeline, Message.of("text", "two"));
+    client.stores().alter("reset", StoreAlteration.builder().changes(Duration.ofHours(1)).build());
+
+    restart();
+    assertThatThrownBy(this::poll)
+        .hasMessageContainingAll("POSITION_RESET", "tideline consumer delete reset kafka");
+
+    task.stop();
+    client.changes("reset").deleteConsumer("kafka");
+    restart();
+    assertThat(poll()).hasSize(2);
+  }
+
+  @Test
+  void settingsThatLoseChangesAreRefused() {
+    settings.put("tideline.store", "unused");
+    Map.of(
+            "errors.tolerance",
+            "ALL",
+            "topic.creation.default.cleanup.policy",
+            "compact,delete",
+            "erasures.topic",
+            "changes")
+        .forEach(
+            (name, value) -> {
+              settings.put(name, value);
+              assertThatThrownBy(this::restart)
+                  .isInstanceOf(ConfigException.class)
+                  .hasMessageContainingAll(name, value);
+              assertThat(new TidelineSourceConnector().validate(settings).configValues())
+                  .anyMatch(one -> one.name().equals(name) && !one.errorMessages().isEmpty());
+              settings.remove(name);
+            });
+  }
+
+  private TimelineKey timeline(String store) {
+    client
+        .stores()
+        .create(
+            StoreSpec.builder(store)
+                .identifierField("room", IdentifierType.STRING)
+                .changes(Duration.ofHours(1))
+                .build());
+    settings.put("tideline.store", store);
+    return TimelineKey.of(store, "family");
+  }
+
+  private void restart() {
+    task.stop();
+    task = new TidelineSourceTask();
+    task.start(settings);
+  }
+
+  private List<SourceRecord> poll() {
+    List<SourceRecord> records = new ArrayList<>();
+    await().atMost(PATIENCE).until(() -> records.addAll(task.poll()));
+    return records;
+  }
+}

@@ -1,0 +1,219 @@
+package io.tideline.spring;
+
+import io.tideline.client.AppendItem;
+import io.tideline.client.AppendOutcome;
+import io.tideline.client.Entry;
+import io.tideline.client.ErrorCode;
+import io.tideline.client.IdentifierField;
+import io.tideline.client.IdentifierType;
+import io.tideline.client.ScanSpec;
+import io.tideline.client.StoreInfo;
+import io.tideline.client.StoreOptions;
+import io.tideline.client.StoreSpec;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
+import io.tideline.client.TimelineKey;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.springframework.ai.chat.memory.ChatMemory;
+import org.springframework.ai.chat.messages.Message;
+import org.springframework.ai.chat.messages.MessageType;
+import org.springframework.util.Assert;
+
+/**
+ * A chat memory that keeps every message, and returns a window of the newest. It only appends, so
+ * writers of one conversation never overwrite each other. Thread-safe.
+ *
+ * <p>A conversation has three timelines: {@code (id, "messages")} with an entry for each message,
+ * {@code (id, "system")} whose last entry has the system messages, and {@code (id, "pieces")} for
+ * what is too large for an entry. Metadata is stored as JSON, and comes back in JSON's types.
+ */
+public final class TidelineChatMemory implements ChatMemory {
+
+  private static final String MESSAGES = "messages";
+  private static final String SYSTEM = "system";
+  private static final String PIECES = "pieces";
+
+  /** What one call of the client appends. */
+  private static final int BATCH_MESSAGES_MAX = 1_000;
+
+  /** Half of a batch; the rest is for identifiers and message keys. */
+  private static final int BATCH_BYTES_MAX = 2 << 20;
+
+  private final TidelineClient client;
+  private final String store;
+  private final int maxMessages;
+
+  /** Threads that race check the store twice, which does no harm. */
+  private volatile boolean isStoreChecked;
+
+  /**
+   * Makes no call.
+   *
+   * @param store created at the first use if it does not exist; it must have no TTL and no cap
+   * @param maxMessages the size of the window, with the system messages
+   */
+  public TidelineChatMemory(TidelineClient client, String store, int maxMessages) {
+    Assert.isTrue(
+        maxMessages > 0, () -> "maxMessages is " + maxMessages + ", but must be at least 1");
+    this.client = client;
+    this.store = store;
+    this.maxMessages = maxMessages;
+  }
+
+  /**
+   * Appends up to 1,000 messages, so that a tool call and its result appear together. System
+   * messages replace those of earlier calls.
+   */
+  @Override
+  public void add(String conversationId, List<Message> messages) {
+    Assert.noNullElements(messages, "messages has a null element");
+    Assert.isTrue(
+        messages.size() <= BATCH_MESSAGES_MAX,
+        () -> "messages has " + messages.size() + " elements, the limit is " + BATCH_MESSAGES_MAX);
+    prepare(conversationId);
+    if (messages.isEmpty()) {
+      return;
+    }
+    int inlineBytesMax = Math.min(Pieces.PIECE_BYTES_MAX, BATCH_BYTES_MAX / messages.size());
+    List<AppendItem> items = new ArrayList<>();
+    List<Message> system = new ArrayList<>();
+    for (Message message : messages) {
+      if (message.getMessageType() == MessageType.SYSTEM) {
+        system.add(message);
+      } else {
+        items.add(item(conversationId, MESSAGES, List.of(message), inlineBytesMax));
+      }
+    }
+    if (!system.isEmpty()) {
+      items.add(item(conversationId, SYSTEM, system, inlineBytesMax));
+    }
+    client.appendAll(items).forEach(AppendOutcome::orThrow);
+  }
+
+  private AppendItem item(String id, String part, List<Message> messages, int inlineBytesMax) {
+    return AppendItem.of(
+        timeline(id, part), pieces(id).write(ChatJson.write(messages), inlineBytesMax));
+  }
+
+  /**
+   * The system messages, then the newest of the others. A window that leaves messages out begins
+   * with a user's message, and no window begins with a tool's result.
+   */
+  @Override
+  public List<Message> get(String conversationId) {
+    prepare(conversationId);
+    List<Message> window = read(conversationId, newest(conversationId, SYSTEM, 1));
+    int room = Math.max(0, maxMessages - window.size());
+    List<Entry> entries = newest(conversationId, MESSAGES, room + 1L);
+    boolean isCut = entries.size() > room;
+    read(conversationId, entries.subList(isCut ? 1 : 0, entries.size())).stream()
+        .dropWhile(
+            message ->
+                isCut
+                    ? message.getMessageType() != MessageType.USER
+                    : message.getMessageType() == MessageType.TOOL)
+        .forEachOrdered(window::add);
+    return window;
+  }
+
+  /** Oldest first. */
+  private List<Entry> newest(String id, String part, long count) {
+    List<Entry> entries = new ArrayList<>();
+    client
+        .scan(ScanSpec.builder(timeline(id, part)).backward().messagesOnly().limit(count).build())
+        .forEach(entries::add);
+    Collections.reverse(entries);
+    return entries;
+  }
+
+  private List<Message> read(String id, List<Entry> entries) {
+    List<Message> messages = new ArrayList<>();
+    for (Entry entry : entries) {
+      if (!entry.recalled()) {
+        messages.addAll(ChatJson.read(pieces(id).read(entry.message())));
+      }
+    }
+    return messages;
+  }
+
+  @Override
+  public void clear(String conversationId) {
+    prepare(conversationId);
+    // Pieces are deleted last, so that a failure leaves no message without its own.
+    for (String part : List.of(MESSAGES, SYSTEM, PIECES)) {
+      try {
+        client.deleteTimeline(timeline(conversationId, part));
+      } catch (TidelineException e) {
+        if (e.code() != ErrorCode.TIMELINE_NOT_FOUND) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private TimelineKey timeline(String id, String part) {
+    return TimelineKey.of(store, id, part);
+  }
+
+  private Pieces pieces(String id) {
+    return new Pieces(client, timeline(id, PIECES));
+  }
+
+  private void prepare(String conversationId) {
+    Assert.hasText(conversationId, "conversationId must not be null or blank");
+    if (isStoreChecked) {
+      return;
+    }
+    StoreInfo info = describeOrCreate();
+    Assert.state(
+        info.identifierSchema().stream()
+            .map(IdentifierField::type)
+            .toList()
+            .equals(List.of(IdentifierType.STRING, IdentifierType.STRING)),
+        () ->
+            "store "
+                + store
+                + " has the identifier "
+                + info.identifierSchema()
+                + ", but a chat memory needs two strings");
+    StoreOptions options = info.options();
+    Assert.state(
+        options.ttl().isEmpty()
+            && options.retentionMaxEntries().isEmpty()
+            && options.retentionMaxBytes().isEmpty(),
+        () ->
+            "store "
+                + store
+                + " has a TTL or a cap, which would remove system messages and pieces that are"
+                + " still needed");
+    isStoreChecked = true;
+  }
+
+  /** Describes first, for the account may have no right to create stores. */
+  private StoreInfo describeOrCreate() {
+    try {
+      return client.stores().describe(store).store();
+    } catch (TidelineException e) {
+      if (e.code() != ErrorCode.STORE_NOT_FOUND) {
+        throw e;
+      }
+    }
+    try {
+      return client
+          .stores()
+          .create(
+              StoreSpec.builder(store)
+                  .identifierField("conversation", IdentifierType.STRING)
+                  .identifierField("part", IdentifierType.STRING)
+                  .build())
+          .store();
+    } catch (TidelineException e) {
+      if (e.code() != ErrorCode.STORE_ALREADY_EXISTS) {
+        throw e;
+      }
+      return client.stores().describe(store).store();
+    }
+  }
+}

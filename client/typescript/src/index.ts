@@ -21,7 +21,14 @@ export type { Meta, MetaCalls, MetaItem, MetaUpdateOptions } from "./calls/meta.
 export type { ListOptions, Position, Synced, SyncOptions } from "./calls/reads.js";
 export type { EntryPage, ScanOptions } from "./calls/scan.js";
 export type { Hit, MetaHit, SearchOptions, SearchPage } from "./calls/search.js";
-export type { DeliveryLimits, DeliveryOptions, IndexField, IndexSchema, StoreOptions } from "./calls/stores.js";
+export type {
+  DeliveryLimits,
+  DeliveryOptions,
+  IndexField,
+  IndexSchema,
+  Retention,
+  StoreOptions,
+} from "./calls/stores.js";
 export type { StreamOptions, TailOptions } from "./calls/tail.js";
 export type { ChangeEvent, ChangePage } from "./changes/events.js";
 export type { ChangeOptions, ChangeReadOptions } from "./changes/reads.js";

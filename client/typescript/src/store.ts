@@ -6,6 +6,7 @@ import { MetaCalls } from "./calls/meta.js";
 import * as reads from "./calls/reads.js";
 import { scan, type ScanOptions } from "./calls/scan.js";
 import { search, searchMeta, type SearchOptions } from "./calls/search.js";
+import { type Retention, retention } from "./calls/stores.js";
 import { tail, type TailOptions } from "./calls/tail.js";
 import type { Target } from "./calls/target.js";
 import type { Changes } from "./data/changes.js";
@@ -195,6 +196,11 @@ export class Store<M extends object = Fields> {
   searchMeta(query: Query, options: SearchOptions = {}) {
     checkOptions(options, names.SEARCH);
     return searchMeta(this.#target, query, options);
+  }
+
+  /** The store's TTL and caps. */
+  async retention(options: CallOptions = {}): Promise<Retention> {
+    return retention(this.#target, options);
   }
 
   #entry(timeline: Timeline, id: Int64) {

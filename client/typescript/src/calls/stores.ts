@@ -1,5 +1,5 @@
 import { encodeOptionalInt64, encodeText } from "../data/scalars.js";
-import { invalid, ofOlderNode, unless } from "../errors.js";
+import { invalid, ofOlderNode, promised, unless } from "../errors.js";
 import { IndexFieldType } from "../gen/tideline/v1/index_pb.js";
 import { IdentifierType, SequenceMode, StoreService } from "../gen/tideline/v1/store_pb.js";
 import type { CallOptions } from "../rpc/caller.js";
@@ -84,6 +84,20 @@ export function createStore({ caller, store: name }: Target, options: StoreOptio
       }
     }
   });
+}
+
+/** What makes a store remove entries by itself. Zero stands for no limit. */
+export interface Retention {
+  ttlMs: number;
+  /** Of each timeline, as is `bytesMax`. */
+  entriesMax: number;
+  bytesMax: number;
+}
+
+export async function retention({ caller, store: name }: Target, options: CallOptions): Promise<Retention> {
+  const { store } = await caller.call("read", StoreService.method.describeStore, { name }, options);
+  const { ttlMs, retentionMaxEntries, retentionMaxBytes } = promised(store?.options);
+  return { ttlMs: Number(ttlMs), entriesMax: Number(retentionMaxEntries), bytesMax: Number(retentionMaxBytes) };
 }
 
 export function dropStore({ caller, store: name }: Target, options: CallOptions): Promise<void> {

@@ -57,7 +57,11 @@ export class ChangeStream<M extends object = Fields> {
    * Starts a worker. Those of one consumer share the store's timelines, and the cluster keeps their positions. The
    * consumer exists when this resolves; a new one begins now, or with a `snapshot`.
    */
-  async consume(consumer: string, handler: ChangeHandler<M>, options: WorkerOptions<M> = {}): Promise<ChangeWorker> {
+  async consume(
+    consumer: string,
+    handler: ChangeHandler<M>,
+    options: Readonly<WorkerOptions<M>> = {},
+  ): Promise<ChangeWorker> {
     if (options.patienceMs !== undefined && !(options.patienceMs >= 1 && options.patienceMs < 2 ** 31))
       throw invalid("OUT_OF_RANGE", "patienceMs", String(options.patienceMs), "1..2147483647");
     const lease = new Lease(this.#target, consumer, options.snapshot);

@@ -29,6 +29,7 @@ final class HintsTest {
 
   private static final List<String> SOURCES =
       List.of(
+          "client/kafka-connect/src/main",
           "client/python/src",
           "client/spring-boot-starter/src/main",
           "client/src/main",

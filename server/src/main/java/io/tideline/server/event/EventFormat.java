@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
 final class EventFormat {
 
   /** Above what {@link EventLog} keeps, with the longest texts. */
-  static final int BYTES_MAX = 8 << 20;
+  static final int BYTES_MAX = 16 << 20;
 
   private static final int MAGIC = 0x544c4556;
   private static final int VERSION = 1;

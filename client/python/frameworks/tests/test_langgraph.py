@@ -52,7 +52,7 @@ def talk(graph, name, turns):
 def stored_bytes(store, name):
     return sum(
         len(field) + len(value if isinstance(value, bytes | str) else repr(value))
-        for part in ("steps", "values")
+        for part in ("steps.py", "values.py")
         for entry in store.scan((name, part))
         for field, value in entry.message.items()
     )
@@ -172,7 +172,7 @@ def test_the_search_for_writes_does_not_reach_back_to_the_first_step(client, nam
     for n in range(1, 10):
         saver.put_writes(thread("t", checkpoint_id=str(n)), [("c", n)], "task")
         put(saver, "t", str(n), {}, str(n - 1))
-    [last] = client.store(name).scan(("t", "steps"), backward=True, limit=1)
+    [last] = client.store(name).scan(("t", "steps.py"), backward=True, limit=1)
     assert last.id - last.message["floor"] == 2
 
 
@@ -208,7 +208,7 @@ def test_a_checkpoint_may_have_more_small_values_than_fit_into_an_entry(saver):
 
 def test_a_missing_piece_is_an_error(client, name, saver):
     config = put(saver, "t", "1", {"list": ["a" * 600, "b" * 600]})
-    client.store(name).delete(("t", "values"), 2)
+    client.store(name).delete(("t", "values.py"), 2)
     with pytest.raises(tideline.NotFoundError, match="lacks entry 2, a piece of list"):
         saver.get_tuple(config)
 
@@ -216,10 +216,10 @@ def test_a_missing_piece_is_an_error(client, name, saver):
 def test_idle_threads_are_deleted_whole(client, name, saver):
     store = client.store(name)
     put(saver, "idle", "1", {"text": "a" * 600})
-    [idle] = store.heads([("idle", "steps")])
+    [idle] = store.heads([("idle", "steps.py")])
     while True:
         put(saver, "busy", "2", {})
-        [busy] = store.heads([("busy", "steps")])
+        [busy] = store.heads([("busy", "steps.py")])
         if busy.last_time > idle.last_time:
             break
     assert saver.delete_idle_threads(busy.last_time) == ["idle"]

@@ -143,12 +143,12 @@ def test_concurrent_pops_get_different_items_and_free_their_pieces(client, name,
         return await asyncio.gather(*(session.pop_item() for _ in range(8)))
 
     assert sorted(item["content"] for item in asyncio.run(pop()) if item) == texts
-    assert list(client.store(name).scan(("ana", "values"))) == []
+    assert list(client.store(name).scan(("ana", "items-values.py"))) == []
 
 
 def test_a_missing_piece_is_an_error(client, name, sessions):
     asyncio.run(sessions.session("ana").add_items([user("x" * 600_000)]))
-    client.store(name).delete(("ana", "values"), 2)
+    client.store(name).delete(("ana", "items-values.py"), 2)
     with pytest.raises(tideline.NotFoundError, match="lacks entry 2"):
         asyncio.run(sessions.session("ana").get_items())
 

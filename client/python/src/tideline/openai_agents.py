@@ -11,7 +11,7 @@ from typing import Any
 from agents import SessionSettings, TResponseInputItem
 
 from tideline import Client, Entry, NotFoundError
-from tideline._agents.threads import STEPS, Threads, delete_entry, required_name
+from tideline._agents.threads import ITEM_VALUES, ITEMS, Threads, delete_entry, required_name
 from tideline._agents.values import PIECE_BYTES_MAX, Values
 
 __all__ = ["TidelineSession", "TidelineSessions"]
@@ -26,7 +26,7 @@ class TidelineSessions:
 
     def __init__(self, client: Client, store: str = "agent_sessions") -> None:
         """The first call creates the store, or refuses one with a TTL or a cap."""
-        self._threads = Threads(client, store)
+        self._threads = Threads(client, store, (ITEMS, ITEM_VALUES))
 
     def session(
         self, session_id: str, *, session_settings: SessionSettings | None = None
@@ -49,7 +49,7 @@ class TidelineSession:
         self.session_id = session_id
         self.session_settings: SessionSettings | None = session_settings or SessionSettings()
         self._threads = threads
-        self._timeline = (session_id, STEPS)
+        self._timeline = (session_id, ITEMS)
 
     async def get_items(self, limit: int | None = None) -> list[TResponseInputItem]:
         """The latest items, oldest first.
@@ -77,7 +77,7 @@ class TidelineSession:
 
     @property
     def _values(self) -> Values:
-        return Values(self._threads.store, self.session_id)
+        return Values(self._threads.store, self.session_id, ITEM_VALUES)
 
     def _get(self, limit: int | None) -> list[Any]:
         store = self._threads.store
@@ -119,7 +119,7 @@ def _without_lone_results(items: Sequence[Mapping[str, Any]]) -> list[Any]:
         call = item.get("call_id") or item.get("approval_request_id") or item.get("id")
         if not kind.endswith("_output") and kind != "mcp_approval_response":
             calls.add(call)
-        elif call not in calls:
+        elif call not in calls and item.get("call_id", "") is not None:
             continue
         kept.append(item)
     return kept

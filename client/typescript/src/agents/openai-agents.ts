@@ -5,7 +5,7 @@ import { invalid, promised } from "../errors.js";
 import type { Store } from "../store.js";
 import type { Tideline } from "../tideline.js";
 import { Pieces, type Ranges } from "./pieces.js";
-import { deleteIdle, deleteWhole, openLasting, requireName } from "./stores.js";
+import { deleteIdle, deleteWhole, openLasting, requireName, valuesOf } from "./stores.js";
 
 interface ItemEntry {
   /** JSON in UTF-8. A large one is in `pieces` instead. */
@@ -54,7 +54,7 @@ class TidelineSession<Item extends object> {
     this.#store = store;
     this.#id = id;
     this.#timeline = [id, "items"];
-    this.#pieces = new Pieces(store, id);
+    this.#pieces = new Pieces(store, id, valuesOf("items"));
   }
 
   getSessionId(): Promise<string> {
@@ -68,8 +68,9 @@ class TidelineSession<Item extends object> {
     if (limit <= 0) return [];
     const scan = this.#store.scan(this.#timeline, { backward: true, pageSize: Math.min(limit, 1000) });
     const entries = (await scan.toArray(limit)).reverse();
-    const items = await Promise.all(entries.map(({ message }) => this.#load(message)));
-    return items.length < limit ? items : withoutOrphans(items);
+    const loaded = await Promise.all(entries.map((entry) => this.#loadIfThere(entry)));
+    const items = loaded.filter((item) => item !== undefined);
+    return entries.length < limit ? items : withoutOrphans(items);
   }
 
   /** Up to 1,000 items appear together. A longer list is cut where no tool call waits for its result. */
@@ -91,8 +92,8 @@ class TidelineSession<Item extends object> {
     for (;;) {
       const [last] = await this.#store.scan(this.#timeline, { backward: true, pageSize: 1 }).toArray(1);
       if (!last) return undefined;
-      if (!(await this.#store.tryDelete(this.#timeline, last.id))) continue;
-      const item = await this.#load(last.message);
+      const item = await this.#loadIfThere(last);
+      if (item === undefined || !(await this.#store.tryDelete(this.#timeline, last.id))) continue;
       await this.#pieces.delete(last.message.pieces ?? []);
       return item;
     }
@@ -101,6 +102,17 @@ class TidelineSession<Item extends object> {
   /** No run may be using the session, or a large item that it adds may lose its content. */
   clearSession(): Promise<void> {
     return deleteWhole(this.#store, this.#id, "items");
+  }
+
+  /** Undefined if another call has popped the item, and so has taken its pieces. */
+  async #loadIfThere({ id, message }: { id: bigint; message: Stored<ItemEntry> }): Promise<Item | undefined> {
+    try {
+      return await this.#load(message);
+    } catch (error) {
+      const [still] = await this.#store.scan(this.#timeline, { from: id, pageSize: 1 }).toArray(1);
+      if (still?.id === id) throw error;
+      return undefined;
+    }
   }
 
   async #load({ body, pieces }: Stored<ItemEntry>): Promise<Item> {

@@ -28,9 +28,9 @@ export class Pieces {
   readonly #store: Store<Piece>;
   readonly #timeline: [string, string];
 
-  constructor(store: Store<object>, owner: string) {
+  constructor(store: Store<object>, owner: string, part = "values") {
     this.#store = store;
-    this.#timeline = [owner, "values"];
+    this.#timeline = [owner, part];
   }
 
   /** Appends those values that are not among the `earlier` ones, and returns the ranges of all. */

@@ -9,16 +9,21 @@ from typing import cast
 
 from tideline import Client, Head, NotFoundError, Store, TidelineError
 
-STEPS, VALUES = "steps", "values"
+# No two adapters, in any language, have the same parts. So one never deletes another's data.
+STEPS, VALUES = "steps.py", "values.py"
+ITEMS, ITEM_VALUES = "items.py", "items-values.py"
 
 
 class Threads:
-    def __init__(self, client: Client, store: str) -> None:
+    def __init__(
+        self, client: Client, store: str, parts: tuple[str, str] = (STEPS, VALUES)
+    ) -> None:
         if not isinstance(client, Client):
             kind = f"{type(client).__module__}.{type(client).__name__}"
             raise TypeError(f"client is a {kind}; pass a tideline.Client, also under asyncio")
         self._client = client
         self._name = store
+        self._parts = parts
 
     @cached_property
     def store(self) -> Store:
@@ -40,11 +45,13 @@ class Threads:
     def names(self) -> Iterator[str]:
         """The threads that have entries."""
         live = filter(_has_entries, self.store.timelines())
-        return (name for name, _ in groupby(cast(tuple[str, str], h.timeline)[0] for h in live))
+        timelines = (cast(tuple[str, str], head.timeline) for head in live)
+        own = (thread for thread, part in timelines if part in self._parts)
+        return (name for name, _ in groupby(own))
 
     def delete(self, thread: str) -> None:
         """Steps go first, so that a failure leaves no step without its values."""
-        for part in (STEPS, VALUES):
+        for part in self._parts:
             try:
                 self.store.try_delete_timeline((thread, part))
             except NotFoundError as error:
@@ -55,7 +62,7 @@ class Threads:
         before = before.astimezone()
         deleted = []
         for thread in self.names():
-            heads = self.store.heads([(thread, STEPS), (thread, VALUES)])
+            heads = self.store.heads([(thread, part) for part in self._parts])
             if all(head.last_time is None or head.last_time < before for head in heads):
                 self.delete(thread)
                 deleted.append(thread)

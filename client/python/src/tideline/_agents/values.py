@@ -42,9 +42,9 @@ class Reference(TypedDict):
 
 
 class Values:
-    def __init__(self, store: Store, thread: str) -> None:
+    def __init__(self, store: Store, thread: str, part: str = VALUES) -> None:
         self._store = store
-        self._timeline = (thread, VALUES)
+        self._timeline = (thread, part)
 
     def write(
         self, label: str, blobs: Sequence[Blob], parent: Reference | None = None

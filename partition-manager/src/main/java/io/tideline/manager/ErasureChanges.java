@@ -58,7 +58,7 @@ final class ErasureChanges {
   }
 
   private CatalogOutcome openCleanup(OpenCleanup cleanup, long timeMillis) {
-    String requestId = cleanup.getLast().getRequestId();
+    String requestId = cleanup.getRequestId();
     if (erasures.findRequest(cleanup.getStoreId(), requestId).isPresent()
         || erasures.findCleanup(cleanup.getStoreId(), requestId).isPresent()) {
       return done(0);
@@ -83,12 +83,9 @@ final class ErasureChanges {
   private static boolean covers(OpenCleanup ended, OpenCleanup other) {
     return other.getStoreId() == ended.getStoreId()
         && other.getTimeMs() <= ended.getTimeMs()
-        && ended.getUser().getReactionPrefix().equals(other.getUser().getReactionPrefix())
-        && (ended.getUser().getWithMessages() || !other.getUser().getWithMessages())
-        && other.getLast().toBuilder()
-            .clearRequestId()
-            .build()
-            .equals(ended.getLast().toBuilder().clearRequestId().build());
+        && ended.getUserFacts().getReactionPrefix().equals(other.getUserFacts().getReactionPrefix())
+        && (ended.getUserFacts().getWithMessages() || !other.getUserFacts().getWithMessages())
+        && other.getSubject().equals(ended.getSubject());
   }
 
   private CatalogOutcome changeSettings(ErasureSettings.Builder settings) {
@@ -117,14 +114,8 @@ final class ErasureChanges {
     Erasure.Builder facts = Erasure.newBuilder();
     erasures
         .findCleanup(begin.getStoreId(), begin.getRequestId())
-        .filter(OpenCleanup::hasUser)
-        .map(OpenCleanup::getUser)
-        .ifPresent(
-            user ->
-                facts
-                    .getUserBuilder()
-                    .setWithMessages(user.getWithMessages())
-                    .setReactionPrefix(user.getReactionPrefix()));
+        .filter(OpenCleanup::hasUserFacts)
+        .ifPresent(cleanup -> facts.setUser(cleanup.getUserFacts()));
     Erasure erasure =
         facts
             .setTimeMs(id)
@@ -145,7 +136,7 @@ final class ErasureChanges {
             .build();
     ErasureSettings.Builder after = withoutCleanup(begin.getStoreId(), begin.getRequestId());
     for (OpenCleanup covered : before.getCleanupsList()) {
-      String requestId = covered.getLast().getRequestId();
+      String requestId = covered.getRequestId();
       if (!after.getCleanupsList().contains(covered) && !requestId.equals(begin.getRequestId())) {
         // Its job stops, and its caller waits for this erasure.
         after.addEnded(ended(open).toBuilder().setRequestId(requestId));

@@ -79,8 +79,7 @@ public final class ErasureImage {
   /** The open cleanup that will end with this request. */
   public Optional<OpenCleanup> findCleanup(long storeId, String requestId) {
     return settings.getCleanupsList().stream()
-        .filter(
-            open -> open.getStoreId() == storeId && open.getLast().getRequestId().equals(requestId))
+        .filter(open -> open.getStoreId() == storeId && open.getRequestId().equals(requestId))
         .findFirst();
   }
 

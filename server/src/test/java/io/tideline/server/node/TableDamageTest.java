@@ -176,7 +176,7 @@ final class TableDamageTest {
               assertThat(event.getFormattedMessage())
                   .contains("partition " + damagedId, table.toString(), "tideline inspect --data")
                   .contains("restore from a backup", "before you stop")
-                  .doesNotContain("restore");
+                  .doesNotContain("no backups");
             });
   }
 

@@ -45,8 +45,17 @@ record Cleanup(
             .setConversationStoreId(stores.conversations().storeId())
             .setStoreId(lastStore().storeId())
             .setLast(last)
+            .setRequestId(last.getRequestId())
+            .setSubject(last.toBuilder().clearRequestId().build().toByteString())
             .setNodeId(nodeId);
-    return (user == null ? record : record.setUser(user)).build();
+    if (user != null) {
+      record
+          .setUser(user)
+          .getUserFactsBuilder()
+          .setWithMessages(user.getWithMessages())
+          .setReactionPrefix(user.getReactionPrefix());
+    }
+    return record.build();
   }
 
   /** Whether a job has done the work, on whichever node. The names may be in use again. */

@@ -30,7 +30,8 @@ for _ in range(2):
 
 
 def test_the_package_names_its_dependencies():
-    names = [each.partition(">=")[0] for each in metadata.requires("tideline")]
+    required = [each for each in metadata.requires("tideline") if "extra ==" not in each]
+    names = [each.partition(">=")[0] for each in required]
     assert names == ["grpcio", "hpack", "protobuf"]
 
 

@@ -318,7 +318,10 @@ test("after a proxy resets a stream, only a write without a key is not repeated"
     assert.equal((await rooms().append("team", { n: 1 })).id, 7n);
     const tail = rooms().tail([{ timeline: "team" }]);
     assert.equal((await tail.next()).value?.id, 7n);
-    await assert.rejects(rooms().meta.put("team", { n: 1 }), { reason: "UNAVAILABLE", outcomeUnknown: true });
+    // A refused stream was not begun, so the write goes on to the node, which serves no meta.
+    const isRepeated = code === constants.NGHTTP2_REFUSED_STREAM;
+    const end = { reason: isRepeated ? "NOT_IMPLEMENTED" : "UNAVAILABLE", outcomeUnknown: !isRepeated };
+    await assert.rejects(rooms().meta.put("team", { n: 1 }), end);
   }
 });
 

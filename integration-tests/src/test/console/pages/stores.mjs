@@ -132,6 +132,8 @@ function rights(test, cluster) {
     await inspect(viewer, "stores-partition");
     assert.deepEqual(await viewer.locator("main").getByRole("button").allInnerTexts(), ["Find"]);
     await byKeyboard(viewer.getByRole("link", { name: "All stores" }));
+    // The page of one store has the table of nodes too.
+    await viewer.getByText("What the cluster holds, and on which nodes.").waitFor();
     await region(viewer, "Nodes and their shares").waitFor();
     assert.equal(await viewer.locator("main").getByRole("button").count(), 0);
 

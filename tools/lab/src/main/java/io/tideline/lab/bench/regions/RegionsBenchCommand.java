@@ -12,6 +12,7 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -76,6 +78,13 @@ public final class RegionsBenchCommand extends LabCommand {
   @Option(names = "--leases", description = "Set raft.lease_reads and reads.by_lease.")
   private boolean leases;
 
+  @Option(
+      names = "--directory",
+      paramLabel = "DIR",
+      description =
+          "A new or empty directory for data and logs (default: a temporary one, removed).")
+  private @Nullable Path directory;
+
   public RegionsBenchCommand(ToolContext context) {
     super(context);
   }
@@ -87,7 +96,7 @@ public final class RegionsBenchCommand extends LabCommand {
     requireInRange("--round-trip-ms", roundTripMillis, 1, 1_000);
     requireInRange("--calls", calls, 1, 10_000);
     List<String> settings = List.of("raft.lease_reads=" + leases, "reads.by_lease=" + leases);
-    try (WorkDirectory where = new WorkDirectory(context, null);
+    try (WorkDirectory where = new WorkDirectory(context, directory);
         RegionCluster cluster =
             new RegionCluster(where.path(), zones, settings, context.nanoClock());
         TidelineClient client = cluster.clientIn(zones.getFirst()).build()) {

@@ -64,8 +64,8 @@ const KINDS: Partial<Record<wire.ChangeEventKind, ChangeEvent["kind"]>> = {
 };
 
 export function encodeKind(kind: ChangeEvent["kind"]): wire.ChangeEventKind {
-  const known = Object.entries(KINDS).find(([, name]) => name === kind);
-  return known ? Number(known[0]) : wire.ChangeEventKind.UNSPECIFIED;
+  const all = Object.values(wire.ChangeEventKind).filter((one) => typeof one === "number");
+  return all.find((one) => KINDS[one] === kind) ?? wire.ChangeEventKind.UNSPECIFIED;
 }
 
 export function decodePage<M>(reply: wire.ReadChangesResponse): ChangePage<M> {

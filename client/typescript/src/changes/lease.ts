@@ -1,5 +1,4 @@
 import type { Target } from "../calls/target.js";
-import { TidelineError } from "../errors.js";
 import { ConsumerService } from "../gen/tideline/v1/changes_pb.js";
 import { decodePosition, encodePosition } from "../pages.js";
 import { chooseKey } from "../rpc/keys.js";

@@ -1,6 +1,6 @@
 // Long polls of a store's change stream.
 import type { Target } from "../calls/target.js";
-import { hasReason, invalid, TidelineError } from "../errors.js";
+import { hasReason, invalid } from "../errors.js";
 import { ChangeService, ChangeStart } from "../gen/tideline/v1/changes_pb.js";
 import { encodePosition, type PageOptions } from "../pages.js";
 import { sleep } from "../rpc/waits.js";

@@ -89,18 +89,18 @@ export class RunningWorker<M> implements ChangeWorker {
 
   async #handle(leaseId: bigint, page: ChangePage<M>): Promise<void> {
     const { retry, patienceMs = PATIENCE_MS, onFailure = warn } = this.options;
-    let isAbandoned = false;
+    const waiting = new AbortController();
     const call = (async () => {
       if (page.events.length > 0) await this.handler(page);
       // The events of a larger page that was given up are under way again, one by one.
-      if (!isAbandoned || page.events.length === 1) this.lease.advance(leaseId, page.position);
+      if (!waiting.signal.aborted || page.events.length === 1) this.lease.advance(leaseId, page.position);
     })();
     try {
       const late = () => new Error(`the handler has not returned within ${patienceMs} ms`);
       await (retry ? within(call, patienceMs, NEVER, late) : call);
       this.#failed.handled(leaseId);
     } catch (error) {
-      isAbandoned = true;
+      waiting.abort();
       this.lease.fail(leaseId, describeFailure(page, error));
       onFailure(error, page);
       if (!retry) throw error;

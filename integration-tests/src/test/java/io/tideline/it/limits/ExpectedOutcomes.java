@@ -48,6 +48,7 @@ final class ExpectedOutcomes {
           entry("EstimateRemoval", "REQUIRED"),
           entry("CompactStore", "REQUIRED"),
           entry("CancelJob", "REQUIRED"),
+          entry("RestoreConversation", "REQUIRED"),
           entry("SplitPartition", "OUT_OF_RANGE"),
           entry("MergePartitions", "OUT_OF_RANGE"),
           entry("MoveReplica", "OUT_OF_RANGE"),

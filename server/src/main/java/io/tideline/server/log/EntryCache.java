@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * Recently written entries of all groups, oldest out first, bounded in bytes.
  *
  * <p>An entry is known by its place in the log, which is never used twice, so nothing has to be
- * removed when an index is truncated and written again.
+ * removed when an index is truncated and written again. Entries arrive in the order of their
+ * places.
  *
  * <p>Threading: safe for many threads; {@code this} guards everything.
  */
@@ -39,6 +40,19 @@ final class EntryCache {
     Iterator<LogEntry> eldest = byLocation.values().iterator();
     while (bytes > bytesMax) {
       bytes -= cost(eldest.next());
+      eldest.remove();
+    }
+  }
+
+  /** Nobody can ask for the entries of deleted segments. */
+  synchronized void forgetUpTo(long segment) {
+    Iterator<Map.Entry<Long, LogEntry>> eldest = byLocation.entrySet().iterator();
+    while (eldest.hasNext()) {
+      Map.Entry<Long, LogEntry> cached = eldest.next();
+      if (Segments.segmentOf(cached.getKey()) > segment) {
+        return;
+      }
+      bytes -= cost(cached.getValue());
       eldest.remove();
     }
   }

@@ -145,6 +145,7 @@ public final class GroupLog implements Closeable {
             directory,
             options,
             segments,
+            cache,
             allocator,
             writer,
             counters,

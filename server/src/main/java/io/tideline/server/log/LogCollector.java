@@ -42,6 +42,7 @@ final class LogCollector {
   private final long copiedBytesMax;
   private final long softLimitBytes;
   private final Segments segments;
+  private final EntryCache cache;
   private final SegmentAllocator allocator;
   private final LogWriter writer;
   private final LogCounters counters;
@@ -73,6 +74,7 @@ final class LogCollector {
       Path directory,
       GroupLogOptions options,
       Segments segments,
+      EntryCache cache,
       SegmentAllocator allocator,
       LogWriter writer,
       LogCounters counters,
@@ -85,6 +87,7 @@ final class LogCollector {
     this.copiedBytesMax = options.segmentBytes() / COPY_PART;
     this.softLimitBytes = options.softLimitBytes();
     this.segments = segments;
+    this.cache = cache;
     this.allocator = allocator;
     this.writer = writer;
     this.counters = counters;
@@ -167,6 +170,7 @@ final class LogCollector {
       // First nobody can find a place in it any more, then it goes.
       groups.values().forEach(group -> group.index().forgetUpTo(oldest.number()));
       destroyed.forgetUpTo(oldest.number());
+      cache.forgetUpTo(oldest.number());
       if (!delete(oldest)) {
         return false;
       }

@@ -15,6 +15,7 @@ import io.tideline.lsm.testing.FaultRule;
 import io.tideline.lsm.testing.FaultRule.Fault;
 import io.tideline.lsm.testing.FaultRule.Operation;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -55,6 +56,27 @@ class LogSpaceTest {
       assertThat(log.group(1).meta()).isEqualTo(new GroupMeta(7, "kept"));
       assertThat(log.group(2).firstIndex()).isEqualTo(500);
       assertThat(log.group(2).lastIndex()).isEqualTo(499);
+    }
+  }
+
+  @Test
+  void entriesOfDeletedSegmentsLeaveTheHeap() throws IOException {
+    try (GroupLog log = open(disk, DETERMINISTIC.withCacheBytes(1L << 30), listener)) {
+      write(log, 1);
+      WeakReference<LogEntry> first = new WeakReference<>(log.readEntry(log.group(BUSY), 1));
+      System.gc();
+      assertThat(first.get()).isNotNull();
+
+      for (int round = 0; round < 20; round++) {
+        write(log, 6);
+        await(log.group(BUSY).truncatePrefix(log.group(BUSY).lastIndex() - 3));
+      }
+
+      collected(
+          () -> {
+            System.gc();
+            assertThat(first.get()).isNull();
+          });
     }
   }
 

@@ -74,7 +74,9 @@ public final class LocalCluster implements AutoCloseable {
   /** The folder of {@code tideline certs}; null for open nodes. */
   private @Nullable Path certificates;
 
-  private final Map<Integer, String> zones = new HashMap<>();
+  /** Settings of single nodes, by node and key. */
+  private final Map<Integer, Map<String, String>> ownSettings = new HashMap<>();
+
   private boolean hasGateways;
 
   /**
@@ -127,9 +129,9 @@ public final class LocalCluster implements AutoCloseable {
     installed.put(node, program);
   }
 
-  /** Has a node name this zone from its next start on. */
-  public void placeIn(int node, String zone) {
-    zones.put(node, zone);
+  /** Gives one node a setting from its next start on. */
+  public void set(int node, String key, String value) {
+    ownSettings.computeIfAbsent(node, _ -> new HashMap<>()).put(key, value);
   }
 
   private TidelineClientBuilder client() {
@@ -213,9 +215,7 @@ public final class LocalCluster implements AutoCloseable {
     if (hasGateways) {
       all.add(DevGateway.setting(node, ports.get(node).grpc()));
     }
-    if (zones.containsKey(node)) {
-      all.add("node.zone=" + zones.get(node));
-    }
+    ownSettings.getOrDefault(node, Map.of()).forEach((key, value) -> all.add(key + "=" + value));
     all.addAll(settings);
     for (String setting : all) {
       arguments.add("--set");

@@ -13,6 +13,7 @@ import io.tideline.tools.node.NodePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Where a benchmark keeps its nodes' data: an empty directory that was given and stays, or a
  * temporary one that is removed in the end, also after Ctrl-C.
  *
- * <p>Lifetime: close it when the nodes are gone.
+ * <p>Lifetime: {@link #close} ends the nodes that were made here.
  */
 public final class WorkDirectory implements AutoCloseable {
 
@@ -36,6 +37,9 @@ public final class WorkDirectory implements AutoCloseable {
   private final ToolContext context;
   private final Path path;
   private final @Nullable Thread removalHook;
+  private final List<String> givenSettings = new ArrayList<>();
+  private final List<LocalCluster> clusters = new ArrayList<>();
+  private final List<WorkDirectory> parts = new ArrayList<>();
 
   /**
    * @param given by the user, made if it is not there; null for a temporary one
@@ -100,6 +104,24 @@ public final class WorkDirectory implements AutoCloseable {
     return path;
   }
 
+  /** Gives all nodes that are made here these settings, which win over the benchmark's own. */
+  void giveNodes(List<String> settings) {
+    givenSettings.addAll(settings);
+  }
+
+  /** For nodes that are not made here: their own settings, and then those of the user. */
+  public List<String> withGiven(List<String> own) {
+    return Stream.concat(own.stream(), givenSettings.stream()).toList();
+  }
+
+  /** A new directory in this one, for further nodes. It ends with this one at the latest. */
+  public WorkDirectory below(String name) throws IOException {
+    WorkDirectory part = new WorkDirectory(context, path.resolve(name));
+    part.giveNodes(givenSettings);
+    parts.add(part);
+    return part;
+  }
+
   /**
    * Nodes on loopback that keep their data here; not started yet. Partitions stay as they were
    * made, unless {@code settings} say otherwise.
@@ -125,13 +147,17 @@ public final class WorkDirectory implements AutoCloseable {
   /** As {@link #cluster(int, List)}, for nodes that are started in another way. */
   public LocalCluster cluster(int nodes, List<String> settings, JavaLaunch launch)
       throws IOException {
-    return new LocalCluster(
-        launch,
-        path,
-        LocalCluster.Hosts.loopback(nodes),
-        NodePorts.free(nodes),
-        Stream.concat(Stream.of("partition.split_load=0"), settings.stream()).toList(),
-        context.nanoClock());
+    LocalCluster cluster =
+        new LocalCluster(
+            launch,
+            path,
+            LocalCluster.Hosts.loopback(nodes),
+            NodePorts.free(nodes),
+            withGiven(
+                Stream.concat(Stream.of("partition.split_load=0"), settings.stream()).toList()),
+            context.nanoClock());
+    clusters.add(cluster);
+    return cluster;
   }
 
   /**
@@ -158,6 +184,12 @@ public final class WorkDirectory implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    for (WorkDirectory part : parts) {
+      part.close();
+    }
+    for (LocalCluster cluster : clusters) {
+      cluster.close();
+    }
     if (removalHook != null && ShutdownHooks.forget(removalHook)) {
       FileTrees.deleteTree(path);
     }

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
-import io.tideline.lab.LabCommand;
 import io.tideline.lab.LabMain;
 import io.tideline.lab.WorldStore;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.ProcessUse;
 import io.tideline.lab.bench.WorkDirectory;
@@ -58,7 +58,7 @@ import picocli.CommandLine.Option;
       "  tideline bench cluster --nodes 3 --world 7",
       "  tideline bench cluster --endpoint db1:7420,db2:7420,db3:7420 --partitions 6 --warm-up 20",
     })
-public final class ClusterBenchCommand extends LabCommand {
+public final class ClusterBenchCommand extends BenchCommand {
 
   private static final int PARTITIONS_MAX = 1_000;
 
@@ -158,13 +158,6 @@ public final class ClusterBenchCommand extends LabCommand {
   private int warmUpSeconds;
 
   @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
-  @Option(
       names = "--message-keys",
       arity = "1",
       paramLabel = "true|false",
@@ -173,13 +166,6 @@ public final class ClusterBenchCommand extends LabCommand {
           "Whether each append has a key that makes it safe to repeat, as it has in the client if"
               + " nothing else is said; the servers then look for it among those they know (default: ${DEFAULT-VALUE}).")
   private boolean messageKeys;
-
-  @Option(
-      names = "--set",
-      paramLabel = "KEY=VALUE",
-      description =
-          "A key of the nodes' configuration, for example engine.memtable_bytes=64MiB; repeat.")
-  private List<String> settings = new ArrayList<>();
 
   @Option(
       names = {"-e", "--endpoint"},
@@ -198,15 +184,19 @@ public final class ClusterBenchCommand extends LabCommand {
   private record Figures(Load.Measured load, ProcessUse servers, long clientCpuNanos) {}
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     require(nodes == 1 || nodes == 3 || nodes == 5, "--nodes " + nodes + " is none of 1, 3, 5");
     requireInRange("--partitions", partitions, 1, Math.min(PARTITIONS_MAX, timelines));
     require(seconds >= 1 && warmUpSeconds >= 0, "--seconds and --warm-up must not be negative");
+    require(
+        endpoints.isEmpty() || Stream.of("--nodes", "--set", "--directory").noneMatch(this::given),
+        "--nodes, --set and --directory are not for --endpoint");
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     Output output = output();
     if (!endpoints.isEmpty()) {
-      require(
-          Stream.of("--nodes", "--set", "--directory").noneMatch(this::given),
-          "--nodes, --set and --directory are not for --endpoint");
       output.note(
           "measuring "
               + String.join(", ", endpoints)
@@ -220,12 +210,10 @@ public final class ClusterBenchCommand extends LabCommand {
           "");
       return ExitCode.OK;
     }
-    try (WorkDirectory where = new WorkDirectory(context, directory)) {
-      output.note("measuring " + nodes + " nodes, " + partitions + " partitions ...");
-      Figures cluster = cluster(where);
-      output.note("measuring the echo ...");
-      report(output, cluster, echo(where.path()));
-    }
+    output.note("measuring " + nodes + " nodes, " + partitions + " partitions ...");
+    Figures cluster = cluster(where);
+    output.note("measuring the echo ...");
+    report(output, cluster, echo(where.path()));
     return ExitCode.OK;
   }
 
@@ -274,7 +262,7 @@ public final class ClusterBenchCommand extends LabCommand {
   }
 
   private Figures cluster(WorkDirectory where) throws IOException, InterruptedException {
-    try (LocalCluster cluster = where.cluster(nodes, settings)) {
+    try (LocalCluster cluster = where.cluster(nodes, List.of())) {
       cluster.startAll();
       createStore(cluster.endpoints(), nodes);
       ProcessUse.prepare(cluster);

@@ -2,7 +2,7 @@ package io.tideline.lab.bench.conversations;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.TidelineClient;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.ProcessUse;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
@@ -12,11 +12,9 @@ import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -35,7 +33,7 @@ import picocli.CommandLine.Option;
       "  tideline bench conversations",
       "  tideline bench conversations --lengths 10,10000 --output json",
     })
-public final class ConversationsBenchCommand extends LabCommand {
+public final class ConversationsBenchCommand extends BenchCommand {
 
   private static final Duration DEADLINE = Duration.ofSeconds(60);
 
@@ -87,47 +85,43 @@ public final class ConversationsBenchCommand extends LabCommand {
       description = "Calls of each kind and length before that (default: ${DEFAULT-VALUE}).")
   private int warmUpCalls;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   public ConversationsBenchCommand(ToolContext context) {
     super(context);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     requireInRange("--conversations", conversations, 1, 1_000);
     requireInRange("--partitions", partitions, 1, conversations);
     requireInRange("--calls", calls, TURNS, Integer.MAX_VALUE);
     requireInRange("--warm-up", warmUpCalls, 0, Integer.MAX_VALUE);
     lengths.forEach(length -> requireInRange("--lengths", length, Rooms.UNREAD + 1, 1_000_000));
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     Output output = output();
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        LocalCluster cluster = where.cluster(1, List.of())) {
-      cluster.startAll();
-      try (TidelineClient client = cluster.connect(DEADLINE)) {
-        List<Rooms> all =
-            lengths.stream()
-                .distinct()
-                .map(length -> new Rooms(client, conversations, length))
-                .toList();
-        output.note("filling the conversations ...");
-        all.forEach(rooms -> rooms.create(partitions));
-        var _ = client.admin().flushPartitions();
-        output.note("listing ...");
-        for (Rooms rooms : all) {
-          var _ = measure(rooms, warmUpCalls / TURNS, cluster.pid(0));
-        }
-        List<ObjectNode> rows = new ArrayList<>();
-        for (Rooms rooms : all) {
-          rows.add(row(rooms, measure(rooms, calls / TURNS, cluster.pid(0))));
-        }
-        output.list(COLUMNS, rows.stream(), "");
+
+    LocalCluster cluster = where.cluster(1, List.of());
+    cluster.startAll();
+    try (TidelineClient client = cluster.connect(DEADLINE)) {
+      List<Rooms> all =
+          lengths.stream()
+              .distinct()
+              .map(length -> new Rooms(client, conversations, length))
+              .toList();
+      output.note("filling the conversations ...");
+      all.forEach(rooms -> rooms.create(partitions));
+      var _ = client.admin().flushPartitions();
+      output.note("listing ...");
+      for (Rooms rooms : all) {
+        var _ = measure(rooms, warmUpCalls / TURNS, cluster.pid(0));
       }
+      List<ObjectNode> rows = new ArrayList<>();
+      for (Rooms rooms : all) {
+        rows.add(row(rooms, measure(rooms, calls / TURNS, cluster.pid(0))));
+      }
+      output.list(COLUMNS, rows.stream(), "");
     }
     return ExitCode.OK;
   }

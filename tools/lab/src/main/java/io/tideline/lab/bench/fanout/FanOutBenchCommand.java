@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.ProcessUse;
 import io.tideline.lab.bench.WorkDirectory;
@@ -16,13 +16,11 @@ import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.HdrHistogram.Histogram;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -42,7 +40,7 @@ import picocli.CommandLine.Option;
       "  tideline bench fanout --sends",
       "  tideline bench fanout --nodes 3 --seconds 20 --output json",
     })
-public final class FanOutBenchCommand extends LabCommand {
+public final class FanOutBenchCommand extends BenchCommand {
 
   private static final Duration DEADLINE = Duration.ofSeconds(60);
   private static final List<Integer> GROUPS = List.of(2, 20, 200, 500, 2_000);
@@ -133,19 +131,6 @@ public final class FanOutBenchCommand extends LabCommand {
               + " ${DEFAULT-VALUE}).")
   private int warmUpSeconds;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
-  @Option(
-      names = "--set",
-      paramLabel = "KEY=VALUE",
-      description = "A key of the nodes' configuration; repeat.")
-  private List<String> settings = new ArrayList<>();
-
   public FanOutBenchCommand(ToolContext context) {
     super(context);
   }
@@ -154,33 +139,36 @@ public final class FanOutBenchCommand extends LabCommand {
   private record Figures(int members, FanOutLoad.Measured load) {}
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     require(nodes == 1 || nodes == 3 || nodes == 5, "--nodes " + nodes + " is none of 1, 3, 5");
     require(users >= GROUPS.getLast(), "--users " + users + " is below " + GROUPS.getLast());
     requireInRange("--partitions", partitions, 1, users);
     require(callers >= 1, "--callers " + callers + " is below 1");
     require(seconds >= 1 && warmUpSeconds >= 0, "--seconds and --warm-up must not be negative");
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     Output output = output();
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        LocalCluster cluster = where.cluster(nodes, settings)) {
-      cluster.startAll();
-      if (comparesSends) {
-        compareSends(output, cluster);
-        return ExitCode.OK;
-      }
-      ProcessUse.prepare(cluster);
-      var _ = BenchStore.create(cluster.endpoints(), nodes, partitions, users);
-      try (TidelineClient client = cluster.connect(DEADLINE)) {
-        var _ =
-            client
-                .stores()
-                .create(
-                    StoreSpec.builder(FanOutLoad.CONVERSATIONS)
-                        .identifierField("conversation", IdentifierType.STRING)
-                        .replicas(nodes)
-                        .build());
-        report(output, measure(output, cluster, client));
-      }
+
+    LocalCluster cluster = where.cluster(nodes, List.of());
+    cluster.startAll();
+    if (comparesSends) {
+      compareSends(output, cluster);
+      return ExitCode.OK;
+    }
+    ProcessUse.prepare(cluster);
+    var _ = BenchStore.create(cluster.endpoints(), nodes, partitions, users);
+    try (TidelineClient client = cluster.connect(DEADLINE)) {
+      var _ =
+          client
+              .stores()
+              .create(
+                  StoreSpec.builder(FanOutLoad.CONVERSATIONS)
+                      .identifierField("conversation", IdentifierType.STRING)
+                      .replicas(nodes)
+                      .build());
+      report(output, measure(output, cluster, client));
     }
     return ExitCode.OK;
   }

@@ -2,7 +2,7 @@ package io.tideline.lab.bench.history;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.TidelineClient;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.NodeLaunch;
 import io.tideline.lab.bench.TextsOption;
 import io.tideline.lab.bench.ToolsJar;
@@ -44,7 +44,7 @@ import picocli.CommandLine.Option;
       "  tideline bench history --stores tiered --index --rounds 0",
       "  tideline bench history --stores hdd --baseline ../tideline-0.4/lib",
     })
-public final class HistoryBenchCommand extends LabCommand {
+public final class HistoryBenchCommand extends BenchCommand {
 
   /** One call of each operation. */
   private static final int MESSAGES_MIN = 20_000;
@@ -147,13 +147,6 @@ public final class HistoryBenchCommand extends LabCommand {
       description = "Further option for the nodes' JVM, as of a profiler; repeat.")
   private List<String> jvmOptions = new ArrayList<>();
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   private final ObjectNode report = Json.object();
 
   public HistoryBenchCommand(ToolContext context) {
@@ -161,8 +154,7 @@ public final class HistoryBenchCommand extends LabCommand {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    checkOptions();
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     JavaLaunch own = NodeLaunch.of(System.getProperty("java.class.path"), true, jvmOptions);
     JavaLaunch other = baseline == null ? null : launchOf(baseline);
     Output output = output();
@@ -171,19 +163,18 @@ public final class HistoryBenchCommand extends LabCommand {
         .put("texts", textsOption.source(context))
         .put("read_ms", readMillis)
         .put("reads_in_flight", inFlightMax);
-    try (WorkDirectory where = new WorkDirectory(context, directory)) {
-      for (Layout layout : layouts) {
-        measure(where.path().resolve(layout.toString()), layout, own, texts);
-      }
-      if (other != null) {
-        measure(where.path().resolve("baseline"), Layout.HDD, other, texts);
-      }
+    for (Layout layout : layouts) {
+      measure(where.path().resolve(layout.toString()), layout, own, texts);
+    }
+    if (other != null) {
+      measure(where.path().resolve("baseline"), Layout.HDD, other, texts);
     }
     print(output);
     return ExitCode.OK;
   }
 
-  private void checkOptions() {
+  @Override
+  protected void checkOptions() {
     require(messages >= MESSAGES_MIN, "--messages " + messages + " is below " + MESSAGES_MIN);
     requireInRange("--cache-mib", cacheMebibytes, 1, 65_536);
     requireInRange("--read-ms", readMillis, 0, 1_000);
@@ -213,7 +204,9 @@ public final class HistoryBenchCommand extends LabCommand {
             layout.messagesEach,
             Instant.ofEpochMilli(context.nowMillis()));
     List<String> settings =
-        List.of("memory.block_cache_bytes=" + cacheBytes, "partition.split_load=0");
+        new ArrayList<>(
+            List.of("memory.block_cache_bytes=" + cacheBytes, "partition.split_load=0"));
+    settings.addAll(givenSettings());
     try (Callers callers = new Callers(context.nanoClock());
         Node node = new Node(home.toAbsolutePath(), launch, settings, context.nanoClock())) {
       Trial trial = new Trial(String.valueOf(home.getFileName()), plan, node, history, this::tell);

@@ -1,5 +1,6 @@
 package io.tideline.lab.bench.messenger;
 
+import io.tideline.lab.bench.ThreadTimes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.tideline.lab.bench.messenger;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.NodeLaunch;
 import io.tideline.lab.bench.TextsOption;
 import io.tideline.lab.bench.ToolsJar;
@@ -49,7 +49,7 @@ import picocli.CommandLine.Option;
       "  tideline bench messenger --scale 10 --output json",
       "  tideline bench messenger --peers none --workloads mixed --jvm-option=-XX:+UseParallelGC",
     })
-public final class MessengerBenchCommand extends LabCommand {
+public final class MessengerBenchCommand extends BenchCommand {
   static final int USERS = 1_000;
 
   /** The users of one group. */
@@ -202,55 +202,39 @@ public final class MessengerBenchCommand extends LabCommand {
   private int connections;
 
   @Option(
-      names = "--set",
-      paramLabel = "KEY=VALUE",
-      description = "A key of the configuration of Tideline's nodes; repeat.")
-  private List<String> settings = new ArrayList<>();
-
-  @Option(
       names = "--jvm-option",
       paramLabel = "OPTION",
       description = "Further option for the JVMs of Tideline's nodes, as of a profiler; repeat.")
   private List<String> jvmOptions = new ArrayList<>();
-
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
 
   public MessengerBenchCommand(ToolContext context) {
     super(context);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    checkOptions();
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     Output output = output();
-    try (WorkDirectory where = new WorkDirectory(context, directory)) {
-      ObjectNode json =
-          given("--costs") ? measureCosts(where.path()) : measure(where.path()).json();
-      if (output.isJson()) {
-        output.done("", json);
-      } else if (given("--costs")) {
-        output.list(COSTS, Json.objects(json, "costs"), "");
-      } else {
-        output.list(RESULTS, Json.objects(json, "results"), "");
-        output.gap();
-        output.list(
-            RAFT_WORK,
-            Json.objects(json, "results")
-                .filter(row -> row.path("system").asText().equals(TidelineServer.NAME)),
-            "");
-        output.gap();
-        output.list(LOADED, Json.objects(json, "loaded"), "");
-      }
+    ObjectNode json = given("--costs") ? measureCosts(where.path()) : measure(where.path()).json();
+    if (output.isJson()) {
+      output.done("", json);
+    } else if (given("--costs")) {
+      output.list(COSTS, Json.objects(json, "costs"), "");
+    } else {
+      output.list(RESULTS, Json.objects(json, "results"), "");
+      output.gap();
+      output.list(
+          RAFT_WORK,
+          Json.objects(json, "results")
+              .filter(row -> row.path("system").asText().equals(TidelineServer.NAME)),
+          "");
+      output.gap();
+      output.list(LOADED, Json.objects(json, "loaded"), "");
     }
     return ExitCode.OK;
   }
 
-  private void checkOptions() {
+  @Override
+  protected void checkOptions() {
     require(
         peer.equals("none") || peer.equals(PostgresServer.NAME),
         "--peers " + peer + " is neither none nor postgres");
@@ -335,7 +319,7 @@ public final class MessengerBenchCommand extends LabCommand {
         where,
         LocalCluster.Hosts.loopback(nodes),
         NodePorts.free(nodes),
-        settings,
+        givenSettings(),
         context.nanoClock());
   }
 

@@ -1,7 +1,7 @@
 package io.tideline.lab.bench.peers;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.ToolsJar;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
       "  tideline bench peers --peers none --workloads poll --jvm-option=-XX:+UseParallelGC",
       "  tideline bench peers --peers none --workloads fan-out --baseline ../older/tools/target/dist/lib",
     })
-public final class PeersBenchCommand extends LabCommand {
+public final class PeersBenchCommand extends BenchCommand {
 
   private static final String REDIS = "redis";
   private static final String CASSANDRA = "cassandra";
@@ -206,12 +206,6 @@ public final class PeersBenchCommand extends LabCommand {
   private int partitions;
 
   @Option(
-      names = "--set",
-      paramLabel = "KEY=VALUE",
-      description = "A key of the configuration of Tideline's node; repeat.")
-  private List<String> settings = new ArrayList<>();
-
-  @Option(
       names = "--jvm-option",
       paramLabel = "OPTION",
       description = "Further option for the JVM of Tideline's node, as of a profiler; repeat.")
@@ -232,20 +226,12 @@ public final class PeersBenchCommand extends LabCommand {
       description = "The home of a Java 17 or 11 for Cassandra (default: one in /usr/lib/jvm).")
   private @Nullable Path cassandraJava;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   public PeersBenchCommand(ToolContext context) {
     super(context);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    checkOptions();
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     Servers.Setup setup = setup();
     Output output = output();
     Report report = new Report(PEERS, asked());
@@ -254,8 +240,7 @@ public final class PeersBenchCommand extends LabCommand {
     Contest contest =
         new Contest(
             duration(warmUpSeconds), duration(seconds), rounds, context.nanoClock(), this::tell);
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        Servers servers = new Servers(context, where, shape, setup)) {
+    try (Servers servers = new Servers(context, where, shape, setup)) {
       tell("starting " + Servers.TIDELINE + " ...");
       enter(contest, report, servers.startTideline());
       if (setup.baseline().isPresent()) {
@@ -298,10 +283,11 @@ public final class PeersBenchCommand extends LabCommand {
             + ToolsJar.PATTERN
             + "; name the lib directory of a build");
     Keys keys = !messageKeys ? Keys.NONE : callerKeys ? Keys.CALLERS : Keys.GENERATED;
-    return new Servers.Setup(nodes, partitions, keys, settings, jvmOptions, jar);
+    return new Servers.Setup(nodes, partitions, keys, jvmOptions, jar);
   }
 
-  private void checkOptions() {
+  @Override
+  protected void checkOptions() {
     require(
         peerNames.equals(List.of("none")) || PEERS.containsAll(peerNames),
         "--peers " + String.join(",", peerNames) + " is neither none nor some of " + PEERS);

@@ -43,17 +43,11 @@ final class Servers implements Closeable {
    * What is the same for all builds of Tideline.
    *
    * @param nodes and replicas
-   * @param settings of each node, each "key=value"
    * @param jvmOptions beside those that the launcher gives
    * @param baseline the tools jar of another build, if one is compared
    */
   record Setup(
-      int nodes,
-      int partitions,
-      Keys keys,
-      List<String> settings,
-      List<String> jvmOptions,
-      Optional<Path> baseline) {}
+      int nodes, int partitions, Keys keys, List<String> jvmOptions, Optional<Path> baseline) {}
 
   private final ToolContext context;
   private final WorkDirectory where;
@@ -80,7 +74,7 @@ final class Servers implements Closeable {
 
   /** This build once more, to be filled with so many times the entries. */
   Entrant startCrowded(int factor) throws IOException {
-    return startThisBuild(CROWDED, directory(CROWDED), shape.crowded(factor));
+    return startThisBuild(CROWDED, where.below(CROWDED), shape.crowded(factor));
   }
 
   private Entrant startThisBuild(String name, WorkDirectory directory, Shape filled)
@@ -92,20 +86,16 @@ final class Servers implements Closeable {
   }
 
   Entrant startBaseline(Path toolsJar) throws IOException {
-    LocalCluster nodes = startNodes(directory(BASELINE), toolsJar.toString());
+    LocalCluster nodes = startNodes(where.below(BASELINE), toolsJar.toString());
     BaselineClient classes = new BaselineClient(toolsJar);
     Contender client = classes.connect(nodes.endpoints(), rows, shape.timelines(), setup.keys());
     return entrant(BASELINE, nodes, client, shape);
   }
 
-  private WorkDirectory directory(String name) throws IOException {
-    return new WorkDirectory(context, where.path().resolve(name));
-  }
-
   /** With one store. */
   private LocalCluster startNodes(WorkDirectory directory, String classPath) throws IOException {
     JavaLaunch launch = NodeLaunch.of(classPath, setup.baseline().isEmpty(), setup.jvmOptions());
-    LocalCluster nodes = directory.cluster(setup.nodes(), setup.settings(), launch);
+    LocalCluster nodes = directory.cluster(setup.nodes(), List.of(), launch);
     opened.push(nodes::close);
     nodes.startAll();
     var _ =

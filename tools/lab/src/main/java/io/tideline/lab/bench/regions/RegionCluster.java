@@ -81,7 +81,8 @@ final class RegionCluster implements AutoCloseable {
             ports,
             Stream.concat(Stream.of(members.toString()), settings.stream()).toList(),
             nanoClock);
-    IntStream.range(0, zones.size()).forEach(node -> processes.placeIn(node, zones.get(node)));
+    IntStream.range(0, zones.size())
+        .forEach(node -> processes.set(node, "node.zone", zones.get(node)));
   }
 
   private static String host(int node) {

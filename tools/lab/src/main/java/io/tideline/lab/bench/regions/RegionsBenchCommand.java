@@ -5,14 +5,13 @@ import io.tideline.client.DevicePosition;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.TidelineClient;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -39,7 +37,7 @@ import picocli.CommandLine.Option;
       "  tideline bench regions --leases",
       "  tideline bench regions --zones east,east,west,west",
     })
-public final class RegionsBenchCommand extends LabCommand {
+public final class RegionsBenchCommand extends BenchCommand {
 
   private static final List<Column> COLUMNS =
       List.of(
@@ -78,27 +76,23 @@ public final class RegionsBenchCommand extends LabCommand {
   @Option(names = "--leases", description = "Set raft.lease_reads and reads.by_lease.")
   private boolean leases;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   public RegionsBenchCommand(ToolContext context) {
     super(context);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     requireInRange("the number of --zones", zones.size(), 3, 9);
     require(Set.copyOf(zones).size() > 1, "--zones " + zones + " names only one zone");
     requireInRange("--round-trip-ms", roundTripMillis, 1, 1_000);
     requireInRange("--calls", calls, 1, 10_000);
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     List<String> settings = List.of("raft.lease_reads=" + leases, "reads.by_lease=" + leases);
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        RegionCluster cluster =
-            new RegionCluster(where.path(), zones, settings, context.nanoClock());
+    try (RegionCluster cluster =
+            new RegionCluster(where.path(), zones, where.withGiven(settings), context.nanoClock());
         TidelineClient client = cluster.clientIn(zones.getFirst()).build()) {
       tell("starting " + zones.size() + " nodes");
       cluster.processes.startAll();

@@ -1,7 +1,7 @@
 package io.tideline.lab.bench.replication;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
@@ -10,13 +10,11 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -35,7 +33,7 @@ import picocli.CommandLine.Option;
       "  tideline bench backup --mib 128",
       "  tideline bench backup --mib 1024 --output json",
     })
-public final class BackupBenchCommand extends LabCommand {
+public final class BackupBenchCommand extends BenchCommand {
 
   private static final long MEBIBYTE = 1 << 20;
   private static final int VALUE_BYTES = 1_000;
@@ -109,40 +107,36 @@ public final class BackupBenchCommand extends LabCommand {
       description = "How long they write before they are measured (default: ${DEFAULT-VALUE}).")
   private int warmUpSeconds;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   public BackupBenchCommand(ToolContext context) {
     super(context);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     requireInRange("--mib", mib, 1, 1 << 20);
     requireInRange("--partitions", partitions, 1, BackupSteps.TIMELINES);
     requireInRange("--rounds", rounds, 1, 100);
     requireInRange("--writers", writers, 1, BackupSteps.TIMELINES);
     requireInRange("--warm-up", warmUpSeconds, 0, 3_600);
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     ObjectNode report = Json.object().put("partitions", partitions).put("rounds", rounds);
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        LocalCluster node = where.cluster(1, List.of())) {
-      where.requireRoom(DISK_PER_BYTE * mib * MEBIBYTE);
-      tell("starting a node");
-      node.startAll();
-      var _ = BenchStore.create(node.endpoints(), 1, partitions, BackupSteps.TIMELINES);
-      try (BackupSteps steps = new BackupSteps(node, where.path(), context.nanoClock())) {
-        Filler filler = new Filler(context, node.endpoints(), BackupSteps.TIMELINES, VALUE_BYTES);
-        long appended = filler.fill(mib * MEBIBYTE / 10);
-        measureMemory(steps, "small", report);
-        appended += filler.fill(mib * MEBIBYTE * 9 / 10);
-        measureMemory(steps, "large", report);
-        measureTimes(steps, appended, report);
-        measureWriters(node, steps, report);
-      }
+
+    LocalCluster node = where.cluster(1, List.of());
+    where.requireRoom(DISK_PER_BYTE * mib * MEBIBYTE);
+    tell("starting a node");
+    node.startAll();
+    var _ = BenchStore.create(node.endpoints(), 1, partitions, BackupSteps.TIMELINES);
+    try (BackupSteps steps = new BackupSteps(node, where.path(), context.nanoClock())) {
+      Filler filler = new Filler(context, node.endpoints(), BackupSteps.TIMELINES, VALUE_BYTES);
+      long appended = filler.fill(mib * MEBIBYTE / 10);
+      measureMemory(steps, "small", report);
+      appended += filler.fill(mib * MEBIBYTE * 9 / 10);
+      measureMemory(steps, "large", report);
+      measureTimes(steps, appended, report);
+      measureWriters(node, steps, report);
     }
     output().record(COLUMNS, report);
     return ExitCode.okIf(

@@ -2,20 +2,17 @@ package io.tideline.lab.bench.replication;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.TimelineKey;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
-import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -34,7 +31,7 @@ import picocli.CommandLine.Option;
       "  tideline bench catch-up --gib 0.5",
       "  tideline bench catch-up --gib 5 --output json",
     })
-public final class CatchUpBenchCommand extends LabCommand {
+public final class CatchUpBenchCommand extends BenchCommand {
 
   /** The writers' own come after them. */
   private static final int FILLED_TIMELINES = 1_000;
@@ -110,39 +107,27 @@ public final class CatchUpBenchCommand extends LabCommand {
           "Seconds the writers are watched while all is well (default: ${DEFAULT-VALUE}).")
   private int beforeSeconds;
 
-  @Option(
-      names = "--set",
-      paramLabel = "KEY=VALUE",
-      description = "A setting of every node, as in conf/tideline.yaml; may be repeated.")
-  private List<String> settings = List.of();
-
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   public CatchUpBenchCommand(ToolContext context) {
     super(context);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     require(gib > 0 && gib <= GIB_MAX, "--gib " + gib + " is not above 0 and at most " + GIB_MAX);
     require(nodes == 3 || nodes == 5, "--nodes " + nodes + " is neither 3 nor 5");
     requireInRange("--value", valueBytes, 1, 1 << 19);
     requireInRange("--writers", writerCount, 1, WRITERS_MAX);
     require(rate > 0 && rate <= 1_000, "--rate " + rate + " is not above 0 and at most 1000");
     require(beforeSeconds >= 1, "--before " + beforeSeconds + " is below 1");
-    ObjectNode report;
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        LocalCluster cluster = where.cluster(nodes, settings)) {
-      where.requireRoom((long) (nodes * (DISK_PER_BYTE * gib + DISK_BESIDE_GIB) * GIBIBYTE));
-      report = measure(cluster);
-    }
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
+    LocalCluster cluster = where.cluster(nodes, List.of());
+    where.requireRoom((long) (nodes * (DISK_PER_BYTE * gib + DISK_BESIDE_GIB) * GIBIBYTE));
+    ObjectNode report = measure(cluster);
     output().record(COLUMNS, report);
-    return ExitCode.okIf(report.path("lost").asLong() + report.path("duplicates").asLong() == 0);
+    return okIfWhole(report);
   }
 
   private ObjectNode measure(LocalCluster cluster) throws IOException, InterruptedException {

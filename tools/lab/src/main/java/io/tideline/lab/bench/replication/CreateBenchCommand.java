@@ -7,7 +7,7 @@ import io.tideline.client.Message;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.JitOption;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
@@ -16,11 +16,9 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -38,7 +36,7 @@ import picocli.CommandLine.Option;
       "  tideline bench create",
       "  tideline bench create --nodes 5 --stores 100 --output json",
     })
-public final class CreateBenchCommand extends LabCommand {
+public final class CreateBenchCommand extends BenchCommand {
 
   /** Fewer than a cluster may have. */
   private static final int STORES_MAX = 1_000;
@@ -66,13 +64,6 @@ public final class CreateBenchCommand extends LabCommand {
       description = "Stores to create (default: ${DEFAULT-VALUE}).")
   private int stores;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   @Mixin private JitOption jit;
 
   public CreateBenchCommand(ToolContext context) {
@@ -80,17 +71,19 @@ public final class CreateBenchCommand extends LabCommand {
   }
 
   @Override
-  public Integer call() throws IOException {
+  protected void checkOptions() {
     require(nodes == 1 || nodes == 3 || nodes == 5, "--nodes " + nodes + " is neither 1, 3 nor 5");
     requireInRange("--stores", stores, 1, STORES_MAX);
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        LocalCluster cluster = where.cluster(nodes, List.of(), jit)) {
-      tell("starting " + nodes + " nodes with --jit " + jit.name(nodes));
-      var _ = cluster.startAll();
-      try (TidelineClient client = cluster.connect(Duration.ofMinutes(1))) {
-        var _ = client.stores().list(); // Connecting is not measured.
-        output().record(COLUMNS, measure(client));
-      }
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException {
+    LocalCluster cluster = where.cluster(nodes, List.of(), jit);
+    tell("starting " + nodes + " nodes with --jit " + jit.name(nodes));
+    var _ = cluster.startAll();
+    try (TidelineClient client = cluster.connect(Duration.ofMinutes(1))) {
+      var _ = client.stores().list(); // Connecting is not measured.
+      output().record(COLUMNS, measure(client));
     }
     return ExitCode.OK;
   }

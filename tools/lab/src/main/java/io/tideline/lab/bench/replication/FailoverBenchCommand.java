@@ -4,21 +4,18 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.TimelineKey;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
-import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -40,7 +37,7 @@ import picocli.CommandLine.Option;
       "  tideline bench failover --partitions 30 --kills 50 --transfers 20 --seed 7 --output json",
       "  tideline bench failover --kills 10 --set raft.election_timeout_ms=1s",
     })
-public final class FailoverBenchCommand extends LabCommand {
+public final class FailoverBenchCommand extends BenchCommand {
 
   private static final int PARTITIONS_MAX = 1_000;
   private static final int EVENTS_MAX = 10_000;
@@ -132,25 +129,12 @@ public final class FailoverBenchCommand extends LabCommand {
       description = "Of who is killed and what is handed over (default: ${DEFAULT-VALUE}).")
   private long seed;
 
-  @Option(
-      names = "--set",
-      paramLabel = "KEY=VALUE",
-      description = "A setting of every node, as in conf/tideline.yaml; may be repeated.")
-  private List<String> settings = List.of();
-
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   public FailoverBenchCommand(ToolContext context) {
     super(context);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     require(nodes == 3 || nodes == 5, "--nodes " + nodes + " is neither 3 nor 5");
     requireInRange("--partitions", partitions, 1, PARTITIONS_MAX);
     requireInRange("--kills", kills, 0, EVENTS_MAX);
@@ -159,13 +143,14 @@ public final class FailoverBenchCommand extends LabCommand {
     requireInRange("--attempt-timeout", attemptTimeoutMillis, 1, 600_000);
     requireInRange("--warm-up", warmUpSeconds, 0, 3_600);
     require(rate > 0 && rate <= 1_000, "--rate " + rate + " is not above 0 and at most 1000");
-    ObjectNode report;
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        LocalCluster cluster = where.cluster(nodes, settings)) {
-      report = measure(cluster);
-    }
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
+    LocalCluster cluster = where.cluster(nodes, List.of());
+    ObjectNode report = measure(cluster);
     output().record(COLUMNS, report);
-    return ExitCode.okIf(report.path("lost").asLong() + report.path("duplicates").asLong() == 0);
+    return okIfWhole(report);
   }
 
   private ObjectNode measure(LocalCluster cluster) throws IOException, InterruptedException {
@@ -219,7 +204,7 @@ public final class FailoverBenchCommand extends LabCommand {
     json.put("attempt_timeout_ms", attemptTimeoutMillis);
     json.put("seed", seed);
     ArrayNode set = json.putArray("settings");
-    settings.forEach(set::add);
+    givenSettings().forEach(set::add);
     ArrayNode gaps = json.putArray("kill_gaps_ms");
     killed.forEach(kill -> gaps.add(Math.round(kill.gap())));
     return json;

@@ -3,7 +3,7 @@ package io.tideline.lab.bench.replication;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.TidelineClient;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.JitOption;
 import io.tideline.lab.bench.WorkDirectory;
@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
       "  tideline bench hot-range --nodes 5 --unbalanced --output json > off.json",
       "  tideline bench hot-range --nodes 5 --beside off.json",
     })
-public final class HotRangeBenchCommand extends LabCommand {
+public final class HotRangeBenchCommand extends BenchCommand {
 
   private static final List<Column> COLUMNS =
       List.of(
@@ -118,13 +118,6 @@ public final class HotRangeBenchCommand extends LabCommand {
       description = "Show another run beside this one: what it has printed with --output json.")
   private @Nullable Path beside;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   @Mixin private JitOption jit;
 
   public HotRangeBenchCommand(ToolContext context) {
@@ -132,37 +125,37 @@ public final class HotRangeBenchCommand extends LabCommand {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     require(nodes == 3 || nodes == 5, "--nodes " + nodes + " is neither 3 nor 5");
     requireInRange("--ranges", ranges, 1, HotRanges.RANGES_MAX);
     requireInRange("--seconds", seconds, 5, 600);
     requireInRange("--split-load", splitLoad, 1, 1_000_000);
     requireInRange("--value-bytes", valueBytes, 1, 1 << 18);
     require(rate > 0 && rate <= 1_000, "--rate " + rate + " is not above 0 and at most 1000");
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     List<HotRanges.Range> other = beside == null ? List.of() : readRanges(beside);
-    HotRangeRun run;
-    List<HotRanges.Range> measured;
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        LocalCluster cluster =
-            where.cluster(nodes, List.of("partition.split_load=" + splitLoad), jit)) {
-      tell("starting " + nodes + " nodes with --jit " + jit.name(nodes));
-      cluster.startAll();
-      var _ = BenchStore.create(cluster.endpoints(), 3, 1, HotRanges.TIMELINES_MAX);
-      if (unbalanced) {
-        try (TidelineClient operator = cluster.connect(Duration.ofMinutes(1))) {
-          operator.admin().setBalance(false);
-        }
+
+    LocalCluster cluster = where.cluster(nodes, List.of("partition.split_load=" + splitLoad), jit);
+    tell("starting " + nodes + " nodes with --jit " + jit.name(nodes));
+    cluster.startAll();
+    var _ = BenchStore.create(cluster.endpoints(), 3, 1, HotRanges.TIMELINES_MAX);
+    if (unbalanced) {
+      try (TidelineClient operator = cluster.connect(Duration.ofMinutes(1))) {
+        operator.admin().setBalance(false);
       }
-      run =
-          new HotRangeRun(
-              cluster,
-              nodes,
-              seconds,
-              new HotRanges.Traffic(rate, valueBytes),
-              context.nanoClock(),
-              this::tell);
-      measured = run.run(ranges);
     }
+    HotRangeRun run =
+        new HotRangeRun(
+            cluster,
+            nodes,
+            seconds,
+            new HotRanges.Traffic(rate, valueBytes),
+            context.nanoClock(),
+            this::tell);
+    List<HotRanges.Range> measured = run.run(ranges);
     report(measured, other, run.verdict());
     return ExitCode.okIf(run.verdict().lost() + run.verdict().duplicates() == 0);
   }

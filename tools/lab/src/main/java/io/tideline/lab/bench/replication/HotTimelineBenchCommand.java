@@ -1,7 +1,7 @@
 package io.tideline.lab.bench.replication;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
@@ -10,14 +10,12 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -37,7 +35,7 @@ import picocli.CommandLine.Option;
       "  tideline bench hot-timeline",
       "  tideline bench hot-timeline --limits 0,5000,20000,50000 --nodes 3 --output json",
     })
-public final class HotTimelineBenchCommand extends LabCommand {
+public final class HotTimelineBenchCommand extends BenchCommand {
 
   private static final int OTHERS = 32;
   private static final double OTHERS_PER_SECOND = 10;
@@ -86,13 +84,6 @@ public final class HotTimelineBenchCommand extends LabCommand {
       description = "Writers of the hot timeline (default: ${DEFAULT-VALUE}).")
   private int writers;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   private long wrong;
 
   public HotTimelineBenchCommand(ToolContext context) {
@@ -100,18 +91,22 @@ public final class HotTimelineBenchCommand extends LabCommand {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     requireInRange("--nodes", nodes, 1, 9);
     requireInRange("--seconds", seconds, 1, 600);
     requireInRange("--writers", writers, 1, 64);
     require(
         limits.stream().allMatch(limit -> limit >= 0 && limit <= 1_000_000_000),
         "--limits " + limits + " has one outside 0..1000000000");
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     List<ObjectNode> measured = new ArrayList<>();
-    Path all = directory == null ? null : WorkDirectory.unused(directory);
+
     for (long limit : limits) {
       String name = "run-" + (measured.size() + 1) + "-limit-" + limit;
-      measured.add(measure(limit, all == null ? null : all.resolve(name)));
+      measured.add(measure(limit, where.below(name)));
     }
     if (output().isJson()) {
       ObjectNode json = Json.object();
@@ -124,11 +119,10 @@ public final class HotTimelineBenchCommand extends LabCommand {
     return ExitCode.okIf(wrong == 0);
   }
 
-  private ObjectNode measure(long limit, @Nullable Path where)
+  private ObjectNode measure(long limit, WorkDirectory work)
       throws IOException, InterruptedException {
-    try (WorkDirectory work = new WorkDirectory(context, where);
-        LocalCluster cluster =
-            work.cluster(nodes, List.of("partition.timeline_entries_max=" + limit))) {
+    try (LocalCluster cluster =
+        work.cluster(nodes, List.of("partition.timeline_entries_max=" + limit))) {
       tell("starting " + nodes + " nodes with a limit of " + limit);
       cluster.startAll();
       var _ = BenchStore.create(cluster.endpoints(), nodes, 1, OTHERS + 1);

@@ -5,7 +5,7 @@ import io.tideline.client.Message;
 import io.tideline.client.NodeStatus;
 import io.tideline.client.PartitionStatus;
 import io.tideline.client.TidelineClient;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.ProcessUse;
 import io.tideline.lab.bench.WorkDirectory;
@@ -15,11 +15,9 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -39,7 +37,7 @@ import picocli.CommandLine.Option;
       "  tideline bench restart --log-mib 64",
       "  tideline bench restart --log-mib 512 --partitions 30 --output json",
     })
-public final class RestartBenchCommand extends LabCommand {
+public final class RestartBenchCommand extends BenchCommand {
 
   /** As many as one call asks the heads of. */
   private static final int TIMELINES = 1_000;
@@ -101,28 +99,22 @@ public final class RestartBenchCommand extends LabCommand {
       description = "Bytes of a value (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   public RestartBenchCommand(ToolContext context) {
     super(context);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     requireInRange("--log-mib", logMib, 1, LOG_MIB_MAX);
     requireInRange("--partitions", partitions, 1, TIMELINES);
     requireInRange("--value", valueBytes, 1, 1 << 19);
-    ObjectNode report;
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        LocalCluster node = where.cluster(1, settings())) {
-      where.requireRoom(DISK_PER_LOG_BYTE * logMib * MEBIBYTE);
-      report = measure(node);
-    }
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
+    LocalCluster node = where.cluster(1, settings());
+    where.requireRoom(DISK_PER_LOG_BYTE * logMib * MEBIBYTE);
+    ObjectNode report = measure(node);
     output().record(COLUMNS, report);
     return ExitCode.okIf(report.path("lost").asLong() == 0);
   }

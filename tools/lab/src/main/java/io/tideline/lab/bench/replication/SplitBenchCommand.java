@@ -7,7 +7,7 @@ import io.tideline.client.PartitionInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.JitOption;
 import io.tideline.lab.bench.WorkDirectory;
@@ -18,7 +18,6 @@ import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +49,7 @@ import picocli.CommandLine.Option;
       "  tideline bench split --splits 20 --moves 10 --output json",
       "  tideline bench split --nodes 3 --hot-ranges 0",
     })
-public final class SplitBenchCommand extends LabCommand {
+public final class SplitBenchCommand extends BenchCommand {
 
   private static final int COUNT_MAX = 1_000;
   private static final int VALUE_BYTES = 200;
@@ -151,13 +150,6 @@ public final class SplitBenchCommand extends LabCommand {
       description = "Seconds of writing before the first split (default: ${DEFAULT-VALUE}).")
   private int warmUpSeconds;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   @Mixin private JitOption jit;
 
   private final List<Double> gaps = new ArrayList<>();
@@ -171,7 +163,7 @@ public final class SplitBenchCommand extends LabCommand {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     require(
         nodes == 1 || (nodes >= COPIES && nodes <= 5),
         "--nodes " + nodes + " is neither 1, 3, 4 nor 5");
@@ -184,17 +176,19 @@ public final class SplitBenchCommand extends LabCommand {
     requireInRange("--writers", writerCount, 2, COUNT_MAX);
 
     require(rate > 0 && rate <= 1_000, "--rate " + rate + " is not above 0 and at most 1000");
-    ObjectNode report;
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        // No copy moves but those that are asked for.
-        LocalCluster cluster = where.cluster(nodes, List.of("partition.split_load=0"), jit)) {
-      report = measure(cluster);
-    }
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
+    // No copy moves but those that are asked for.
+    LocalCluster cluster = where.cluster(nodes, List.of("partition.split_load=0"), jit);
+    ObjectNode report = measure(cluster);
     if (hotRanges > 0) {
-      heat(report);
+      cluster.close();
+      heat(where.below("hot-ranges"), report);
     }
     output().record(COLUMNS, report);
-    return ExitCode.okIf(report.path("lost").asLong() + report.path("duplicates").asLong() == 0);
+    return okIfWhole(report);
   }
 
   private ObjectNode measure(LocalCluster cluster) throws IOException, InterruptedException {
@@ -350,11 +344,11 @@ public final class SplitBenchCommand extends LabCommand {
   }
 
   /** Has some timelines get most of the load, in a cluster of its own. */
-  private void heat(ObjectNode report) throws IOException, InterruptedException {
+  private void heat(WorkDirectory where, ObjectNode report)
+      throws IOException, InterruptedException {
     int count = Math.max(nodes, COPIES);
-    try (WorkDirectory where = new WorkDirectory(context, null);
-        LocalCluster cluster =
-            where.cluster(count, List.of("partition.split_load=" + HotRanges.SPLIT_LOAD), jit)) {
+    try (LocalCluster cluster =
+        where.cluster(count, List.of("partition.split_load=" + HotRanges.SPLIT_LOAD), jit)) {
       cluster.startAll();
       var _ = BenchStore.create(cluster.endpoints(), COPIES, 1, HotRanges.TIMELINES_MAX);
       HotRangeRun run =

@@ -2,6 +2,7 @@ package io.tideline.lab.bench.search;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Progress;
 import io.tideline.tools.cli.ToolContext;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import org.HdrHistogram.Histogram;
  */
 record Bench(
     ToolContext context,
-    Path directory,
+    WorkDirectory directory,
     Chat chat,
     int messages,
     Duration length,
@@ -46,7 +47,7 @@ record Bench(
   }
 
   Path newDirectory(String name) throws IOException {
-    return Files.createTempDirectory(directory, name + "-");
+    return Files.createTempDirectory(directory.path(), name + "-");
   }
 
   Progress progress(String title, String unit) {

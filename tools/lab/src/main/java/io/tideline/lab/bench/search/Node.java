@@ -71,7 +71,9 @@ final class Node implements AutoCloseable {
   private static Node start(Bench bench, String classPath, List<String> settings)
       throws IOException {
     LocalCluster process =
-        new WorkDirectory(bench.context(), bench.newDirectory("node"))
+        bench
+            .directory()
+            .below(String.valueOf(bench.newDirectory("node").getFileName()))
             .cluster(1, settings, launch(classPath));
     try {
       var _ = process.startAll();

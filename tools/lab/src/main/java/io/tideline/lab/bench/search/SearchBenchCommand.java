@@ -1,7 +1,7 @@
 package io.tideline.lab.bench.search;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.ProcessSample;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.ExitCode;
@@ -44,7 +44,7 @@ import picocli.CommandLine.Option;
       "  tideline bench search --only search,hostile --messages 500000",
       "  tideline bench search --only plain --baseline ../older/tools/target/dist/lib",
     })
-public final class SearchBenchCommand extends LabCommand {
+public final class SearchBenchCommand extends BenchCommand {
 
   private static final String CHAT_LOGS = "TIDELINE_CHAT_LOGS";
 
@@ -119,37 +119,28 @@ public final class SearchBenchCommand extends LabCommand {
           "How long they are left alone; an index closes after 20 (default: ${DEFAULT-VALUE}).")
   private int idleSeconds;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed in the end).")
-  private @Nullable Path directory;
-
   public SearchBenchCommand(ToolContext context) {
     super(context);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    checkOptions();
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     String logs = context.environment().getOrDefault(CHAT_LOGS, "");
     require(
         logs.isEmpty() || Files.isDirectory(Path.of(logs)),
         CHAT_LOGS + " " + logs + " is no directory");
     ObjectNode report =
         Json.object().put("messages", messages).put("texts", logs.isEmpty() ? "generated" : "real");
-    try (WorkDirectory work = new WorkDirectory(context, directory)) {
-      work.requireRoom(messages * DISK_BYTES_PER_MESSAGE);
-      Chat chat = logs.isEmpty() ? Chat.generated(messages) : Chat.read(Path.of(logs));
-      Duration length = Duration.ofMillis(Math.round(seconds * 1e3));
-      run(new Bench(context, work.path(), chat, messages, length, report));
-    }
+    where.requireRoom(messages * DISK_BYTES_PER_MESSAGE);
+    Chat chat = logs.isEmpty() ? Chat.generated(messages) : Chat.read(Path.of(logs));
+    Duration length = Duration.ofMillis(Math.round(seconds * 1e3));
+    run(new Bench(context, where, chat, messages, length, report));
     output().record(SearchTable.COLUMNS, report);
     return ExitCode.OK;
   }
 
-  private void checkOptions() {
+  @Override
+  protected void checkOptions() {
     requireInRange("--messages", messages, MESSAGES_MIN, MESSAGES_MAX);
     require(
         seconds > 0 && seconds <= SECONDS_MAX,

@@ -10,6 +10,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.lab.LabCommand;
 import io.tideline.lab.bench.BenchStore;
+import io.tideline.lab.bench.ThreadTimes;
 import io.tideline.tools.cli.Json;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -99,13 +100,13 @@ final class CostRounds {
     }
     List<CompletableFuture<?>> answers = new ArrayList<>();
     Semaphore free = new Semaphore(inFlight);
-    ThreadTimes before = ThreadTimes.of(subjects.pid(variant));
+    ThreadTimes before = new ThreadTimes(subjects.pid(variant));
     for (Supplier<CompletableFuture<?>> next : calls) {
       free.acquire();
       answers.add(next.get().whenComplete((_, _) -> free.release()));
     }
     answers.forEach(CompletableFuture::join);
-    return ThreadTimes.of(subjects.pid(variant)).nanosSince(before) / 1e3 / count;
+    return new ThreadTimes(subjects.pid(variant)).serverMicrosSince(before) / count;
   }
 
   private Supplier<CompletableFuture<?>> prepare(Variant variant, int number) {

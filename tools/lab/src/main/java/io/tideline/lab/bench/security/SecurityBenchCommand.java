@@ -2,7 +2,7 @@ package io.tideline.lab.bench.security;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.JitOption;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.server.tls.TlsException;
@@ -13,12 +13,10 @@ import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.Progress;
 import io.tideline.tools.cli.ToolContext;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -39,7 +37,7 @@ import picocli.CommandLine.Option;
       "  tideline bench security --seconds 600 --flood-seconds 0 --output json",
       "  tideline bench security --calls 100 --warm-up 0 --seconds 1 --flood-seconds 1",
     })
-public final class SecurityBenchCommand extends LabCommand {
+public final class SecurityBenchCommand extends BenchCommand {
 
   /** The answers of a turn are kept until it ends. */
   private static final int CALLS_MAX = 100_000;
@@ -110,13 +108,6 @@ public final class SecurityBenchCommand extends LabCommand {
           "Seconds of rounds with a user beyond his limit; 0 for none (default: ${DEFAULT-VALUE}).")
   private int floodSeconds;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   @Mixin private JitOption jit;
 
   private interface Round {
@@ -128,14 +119,17 @@ public final class SecurityBenchCommand extends LabCommand {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException, TlsException {
+  protected void checkOptions() {
     requireInRange("--calls", calls, 1, CALLS_MAX);
     requireInRange("--in-flight", inFlight, 1, IN_FLIGHT_MAX);
     requireInRange("--warm-up", warmUpSeconds, 0, SECONDS_MAX);
     requireInRange("--seconds", seconds, 1, SECONDS_MAX);
     requireInRange("--flood-seconds", floodSeconds, 0, SECONDS_MAX);
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        Subjects subjects = new Subjects(context, where.path())) {
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException, TlsException {
+    try (Subjects subjects = new Subjects(context, where)) {
       tell("starting two open nodes and a closed one with --jit " + jit.name(1));
       subjects.start(jit);
       ObjectNode report =

@@ -26,7 +26,6 @@ import io.tideline.server.tls.TlsException;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -72,6 +71,7 @@ final class Subjects implements AutoCloseable {
   private static final Duration TOKEN_TTL = Duration.ofHours(24);
 
   private final ToolContext context;
+  private final WorkDirectory where;
   private final Path certificates;
   private final String clusterId = UUID.randomUUID().toString();
   private final IssuerKeyPair keys = IssuerKeyPair.generate();
@@ -80,9 +80,10 @@ final class Subjects implements AutoCloseable {
   private final Map<Variant, List<TidelineClient>> clients = new EnumMap<>(Variant.class);
   private final UserTokenSigner signer = signer(UNLIMITED);
 
-  Subjects(ToolContext context, Path directory) throws IOException {
+  Subjects(ToolContext context, WorkDirectory where) {
     this.context = context;
-    this.certificates = Files.createTempDirectory(directory, "run-").resolve("certs");
+    this.where = where;
+    this.certificates = where.path().resolve("certs");
   }
 
   static String user(int number) {
@@ -139,10 +140,8 @@ final class Subjects implements AutoCloseable {
   }
 
   private LocalCluster add(String name, JitOption jit) throws IOException {
-    try (WorkDirectory home = new WorkDirectory(context, certificates.resolveSibling(name))) {
-      // One node: they take turns, so each has the machine.
-      nodes.add(home.cluster(1, List.of(), jit));
-    }
+    // One node: they take turns, so each has the machine.
+    nodes.add(where.below(name).cluster(1, List.of(), jit));
     return nodes.getLast();
   }
 

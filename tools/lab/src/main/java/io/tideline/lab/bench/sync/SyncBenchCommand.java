@@ -3,7 +3,7 @@ package io.tideline.lab.bench.sync;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Message;
 import io.tideline.client.TidelineClient;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.ProcessUse;
 import io.tideline.lab.bench.WorkDirectory;
@@ -14,12 +14,9 @@ import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.HdrHistogram.Histogram;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -40,7 +37,7 @@ import picocli.CommandLine.Option;
       "  tideline bench sync --users 10000 --tails 50000 --output json",
       "  tideline bench sync --nodes 3 --tails 0",
     })
-public final class SyncBenchCommand extends LabCommand {
+public final class SyncBenchCommand extends BenchCommand {
 
   private static final Duration DEADLINE = Duration.ofSeconds(60);
 
@@ -140,25 +137,12 @@ public final class SyncBenchCommand extends LabCommand {
       description = "Seconds before each of them (default: ${DEFAULT-VALUE}).")
   private int warmUpSeconds;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
-  @Option(
-      names = "--set",
-      paramLabel = "KEY=VALUE",
-      description = "A key of the nodes' configuration; repeat.")
-  private List<String> settings = new ArrayList<>();
-
   public SyncBenchCommand(ToolContext context) {
     super(context);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     require(nodes == 1 || nodes == 3 || nodes == 5, "--nodes " + nodes + " is none of 1, 3, 5");
     require(users >= 1, "--users " + users + " is below 1");
     requireInRange("--partitions", partitions, 1, users);
@@ -166,29 +150,32 @@ public final class SyncBenchCommand extends LabCommand {
     require(rate >= 1 && callers >= 1, "--rate and --callers must be at least 1");
     require(tails >= 0, "--tails " + tails + " is negative");
     require(seconds >= 1 && warmUpSeconds >= 0, "--seconds and --warm-up must not be negative");
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     Output output = output();
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        LocalCluster cluster = where.cluster(nodes, settings)) {
-      cluster.startAll();
-      ProcessUse.prepare(cluster);
-      var _ = BenchStore.create(cluster.endpoints(), nodes, partitions, users);
-      ObjectNode report =
-          Json.object()
-              .put("nodes", nodes)
-              .put("partitions", partitions)
-              .put("users", users)
-              .put("value_bytes", valueBytes)
-              .put("callers", callers);
-      try (TidelineClient client = cluster.connect(DEADLINE)) {
-        SyncLoad load = new SyncLoad(client, users, valueBytes, context.nanoClock());
-        pulls(output, cluster, load, report);
-        report.put("tails", tails);
-        if (tails > 0) {
-          waiting(output, cluster, load, report);
-        }
+
+    LocalCluster cluster = where.cluster(nodes, List.of());
+    cluster.startAll();
+    ProcessUse.prepare(cluster);
+    var _ = BenchStore.create(cluster.endpoints(), nodes, partitions, users);
+    ObjectNode report =
+        Json.object()
+            .put("nodes", nodes)
+            .put("partitions", partitions)
+            .put("users", users)
+            .put("value_bytes", valueBytes)
+            .put("callers", callers);
+    try (TidelineClient client = cluster.connect(DEADLINE)) {
+      SyncLoad load = new SyncLoad(client, users, valueBytes, context.nanoClock());
+      pulls(output, cluster, load, report);
+      report.put("tails", tails);
+      if (tails > 0) {
+        waiting(output, cluster, load, report);
       }
-      output.record(COLUMNS, report);
     }
+    output.record(COLUMNS, report);
     return ExitCode.OK;
   }
 

@@ -2,7 +2,7 @@ package io.tideline.lab.bench.tablestore;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.TidelineClient;
-import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.BenchCommand;
 import io.tideline.lab.bench.ProcessUse;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.lab.bench.tablestore.Callers.Call;
@@ -14,13 +14,11 @@ import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import io.tideline.tools.node.NodePorts;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -38,7 +36,7 @@ import picocli.CommandLine.Option;
       "  tideline bench tablestore",
       "  tideline bench tablestore --workloads batch --columns 5 --output json",
     })
-public final class TablestoreBenchCommand extends LabCommand {
+public final class TablestoreBenchCommand extends BenchCommand {
 
   /** What is compared. */
   enum Kind {
@@ -113,53 +111,49 @@ public final class TablestoreBenchCommand extends LabCommand {
       description = "Rounds before that (default: ${DEFAULT-VALUE}).")
   private int warmUpRounds;
 
-  @Option(
-      names = "--directory",
-      paramLabel = "DIR",
-      description =
-          "A new or empty directory for data and logs (default: a temporary one, removed).")
-  private @Nullable Path directory;
-
   public TablestoreBenchCommand(ToolContext context) {
     super(context);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void checkOptions() {
     requireInRange("--callers", callerCount, 1, 300);
     requireInRange("--columns", columns, 1, Workload.MESSAGE_BYTES);
     requireInRange("--calls", calls, CALLS_PER_BATCH, 1_000_000);
     requireInRange("--rounds", rounds, 1, 1_000);
     requireInRange("--warm-up", warmUpRounds, 0, 1_000);
+  }
+
+  @Override
+  protected int run(WorkDirectory where) throws IOException, InterruptedException {
     Output output = output();
     int port = NodePorts.free(1).getFirst().http();
     Callers callers = new Callers(callerCount, port, DEADLINE, context.wallClock());
-    try (WorkDirectory where = new WorkDirectory(context, directory);
-        LocalCluster cluster = where.cluster(1, List.of("tablestore.port=" + port))) {
-      cluster.startAll();
-      callers.run((connection, _) -> GatewayCalls.createTable(connection), 1);
-      try (TidelineClient streaming = cluster.connect(DEADLINE);
-          TidelineClient unary =
-              TidelineClient.builder()
-                  .addresses(cluster.endpoint(0))
-                  .deadline(DEADLINE)
-                  .multiplex(false)
-                  .build()) {
-        List<Map<String, String>> messages = Workload.messages(columns);
-        NativeCalls plain = new NativeCalls(unary, messages);
-        NativeCalls streamed = new NativeCalls(streaming, messages);
-        GatewayCalls gateway = new GatewayCalls(messages);
-        callers.run(
-            (_, number) -> plain.batchAppend(number),
-            Workload.TIMELINES * Workload.PAGE_ROWS / Workload.BATCH_ROWS);
-        List<ObjectNode> rows = new ArrayList<>();
-        // Batches last: the compactions that they cause would count for what follows.
-        for (Kind kind : workloads.stream().distinct().sorted().toList()) {
-          output.note("measuring " + kind.name().toLowerCase(Locale.ROOT) + " ...");
-          rows.addAll(measure(comparison(kind, gateway, plain, streamed), callers, cluster.pid(0)));
-        }
-        output.list(COLUMNS, rows.stream(), "");
+
+    LocalCluster cluster = where.cluster(1, List.of("tablestore.port=" + port));
+    cluster.startAll();
+    callers.run((connection, _) -> GatewayCalls.createTable(connection), 1);
+    try (TidelineClient streaming = cluster.connect(DEADLINE);
+        TidelineClient unary =
+            TidelineClient.builder()
+                .addresses(cluster.endpoint(0))
+                .deadline(DEADLINE)
+                .multiplex(false)
+                .build()) {
+      List<Map<String, String>> messages = Workload.messages(columns);
+      NativeCalls plain = new NativeCalls(unary, messages);
+      NativeCalls streamed = new NativeCalls(streaming, messages);
+      GatewayCalls gateway = new GatewayCalls(messages);
+      callers.run(
+          (_, number) -> plain.batchAppend(number),
+          Workload.TIMELINES * Workload.PAGE_ROWS / Workload.BATCH_ROWS);
+      List<ObjectNode> rows = new ArrayList<>();
+      // Batches last: the compactions that they cause would count for what follows.
+      for (Kind kind : workloads.stream().distinct().sorted().toList()) {
+        output.note("measuring " + kind.name().toLowerCase(Locale.ROOT) + " ...");
+        rows.addAll(measure(comparison(kind, gateway, plain, streamed), callers, cluster.pid(0)));
       }
+      output.list(COLUMNS, rows.stream(), "");
     }
     return ExitCode.OK;
   }

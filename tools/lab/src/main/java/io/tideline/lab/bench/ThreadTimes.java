@@ -1,6 +1,5 @@
-package io.tideline.lab.bench.messenger;
+package io.tideline.lab.bench;
 
-import io.tideline.lab.bench.ProcessSample;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -14,18 +13,26 @@ import java.util.function.Predicate;
  * The CPU time of each thread of a cluster. {@link ProcessSample}'s steps of 10 ms are too coarse
  * for one thread in a short turn, or for an idle node.
  */
-final class ThreadTimes {
+public final class ThreadTimes {
   private record Task(Path directory, String name) {}
 
   private final Map<Task, Long> nanos = new HashMap<>();
 
-  ThreadTimes(LocalCluster cluster) throws IOException {
+  public ThreadTimes(LocalCluster cluster) throws IOException {
     for (int node = 0; node < cluster.size(); node++) {
-      try (DirectoryStream<Path> tasks =
-          Files.newDirectoryStream(ProcessSample.PROCESSES.resolve(cluster.pid(node) + "/task"))) {
-        for (Path task : tasks) {
-          read(task);
-        }
+      readAll(cluster.pid(node));
+    }
+  }
+
+  public ThreadTimes(long pid) throws IOException {
+    readAll(pid);
+  }
+
+  private void readAll(long pid) throws IOException {
+    try (DirectoryStream<Path> tasks =
+        Files.newDirectoryStream(ProcessSample.PROCESSES.resolve(pid + "/task"))) {
+      for (Path task : tasks) {
+        read(task);
       }
     }
   }
@@ -44,11 +51,11 @@ final class ThreadTimes {
   }
 
   /** Without the JIT compilers, and without threads that have ended meanwhile. */
-  double serverMicrosSince(ThreadTimes earlier) {
+  public double serverMicrosSince(ThreadTimes earlier) {
     return microsSince(earlier, name -> !name.endsWith(" CompilerThre"));
   }
 
-  double courierMicrosSince(ThreadTimes earlier) {
+  public double courierMicrosSince(ThreadTimes earlier) {
     return microsSince(earlier, "courier"::equals);
   }
 

@@ -27,6 +27,9 @@ import java.util.stream.Collectors;
  * through all rounds. After each round they rest, for their replicas to be compared and a {@link
  * Sample} to be taken, and after some rounds for idle hours.
  *
+ * <p>With the messenger, each round also has a {@link MessengerWorkload}, and a {@link
+ * SteadyMessenger} goes on through all. The nodes then have HDDs and backups; see {@link Upkeep}.
+ *
  * <p>Threading: confined.
  */
 final class Endurance {
@@ -35,12 +38,35 @@ final class Endurance {
    * What is asked for.
    *
    * @param round how long faults are injected before a history is judged
-   * @param samples the file to which each sample is added as a line of JSON
+   * @param directory of the cluster; it also gets the samples, each a line of JSON, and backups
    */
-  record Plan(Duration length, Duration round, long seed, List<Fault> faults, Path samples) {}
+  record Plan(
+      Duration length,
+      Duration round,
+      long seed,
+      List<Fault> faults,
+      boolean withMessenger,
+      Path directory) {
 
-  /** Of the nodes, beside those of every torture. */
-  static final List<String> SETTINGS =
+    Path samples() {
+      return directory.resolve("samples.jsonl");
+    }
+
+    Path backups() {
+      return directory.resolve("backups");
+    }
+
+    /** Of the nodes, beside those of every torture. */
+    List<String> settings() {
+      List<String> settings = new ArrayList<>(SETTINGS);
+      if (withMessenger) {
+        settings.addAll(Upkeep.settings(backups()));
+      }
+      return settings;
+    }
+  }
+
+  private static final List<String> SETTINGS =
       List.of(
           // Shorter than most faults, and long enough for a busy machine.
           "raft.election_timeout_ms=2s",
@@ -55,6 +81,9 @@ final class Endurance {
 
   /** Idle hours follow the first round, and then each fifth. */
   private static final int IDLE_ROUNDS = 5;
+
+  /** With the messenger, whose backups are pruned only after idle hours. */
+  private static final int MESSENGER_IDLE_ROUNDS = 3;
 
   private static final int IDLE_HOURS = 12;
   private static final Duration IDLE_HOUR_TAKES = Duration.ofSeconds(1);
@@ -86,6 +115,7 @@ final class Endurance {
   private final LongSupplier nanoClock;
   private final long begunNanos;
   private final Random seeds;
+  private final Upkeep upkeep;
   private final List<Sample> samples = new ArrayList<>();
 
   /**
@@ -103,6 +133,7 @@ final class Endurance {
     this.plan = plan;
     this.seeds = new Random(plan.seed());
     this.tally = tally;
+    this.upkeep = new Upkeep(cluster, plan.backups(), tally);
     this.diary = diary;
     this.endEarly = endEarly;
     this.nanoClock = nanoClock;
@@ -111,6 +142,9 @@ final class Endurance {
 
   /** Returns the samples; all else is in the tally. */
   List<Sample> run() throws IOException, InterruptedException {
+    if (plan.withMessenger()) {
+      cluster.addHdds();
+    }
     cluster.startAll();
     try (TidelineClient client =
             TidelineClient.builder()
@@ -119,9 +153,13 @@ final class Endurance {
                 .retryPolicy(RetryPolicy.defaults().withAttemptTimeout(ATTEMPT_TIMEOUT))
                 .build();
         SteadyChat chat = new SteadyChat(client, tally, plan.seed(), nanoClock);
+        SteadyMessenger messenger = new SteadyMessenger(client, tally, plan.seed());
         Actors actors = new Actors(tally)) {
       Operating operating = new Operating(cluster, client, tally, plan.seed(), diary);
       chat.start(actors);
+      if (plan.withMessenger()) {
+        messenger.start(actors);
+      }
       operating.start(actors);
       Stalls stalls = new Stalls(tally, work());
       int broken = 0;
@@ -130,10 +168,10 @@ final class Endurance {
         try {
           restartDead();
           // What a round that broke off has left.
-          operating.delete(TortureWorld.STORE);
+          deleteWorld(operating);
           torture(number);
-          operating.delete(TortureWorld.STORE);
-          actors.inQuiet(() -> rest(number, client, chat));
+          deleteWorld(operating);
+          actors.inQuiet(() -> rest(number, client, chat, messenger));
           broken = 0;
         } catch (IOException | RuntimeException e) {
           tally.find("round " + round + " broke off: " + e);
@@ -161,6 +199,10 @@ final class Endurance {
     if (plan.round().compareTo(EXPIRY_ROUND_MIN) >= 0) {
       work.add("expiries_checked");
     }
+    if (plan.withMessenger()) {
+      work.addAll(SteadyMessenger.WORK);
+      work.addAll(Upkeep.WORK);
+    }
     return work;
   }
 
@@ -184,8 +226,31 @@ final class Endurance {
     tally.find(LocalCluster.nodeId(node) + " has ended by itself");
   }
 
+  private static void deleteWorld(Operating operating) throws InterruptedException {
+    operating.delete(TortureWorld.STORE);
+    for (String store : MessengerWorld.STORES) {
+      operating.delete(store);
+    }
+  }
+
   private void torture(int round) throws IOException, InterruptedException {
     long seed = seeds.nextInt(Integer.MAX_VALUE);
+    if (!plan.withMessenger()) {
+      torture(round, seed, Torture.Errand.NONE);
+      return;
+    }
+    // Its findings come with the round's result.
+    Tally ofRound = new Tally(_ -> {});
+    try (MessengerWorkload workload =
+        new MessengerWorkload(cluster, Torture.Errand.NONE, seed, ofRound, nanoClock)) {
+      workload.start(Pace.STEADY.restMillis(), diary);
+      torture(round, seed, workload);
+    }
+    ofRound.counts().forEach((what, count) -> tally.add("messenger_" + what, count));
+  }
+
+  private void torture(int round, long seed, Torture.Errand errand)
+      throws IOException, InterruptedException {
     Torture.Result result =
         new Torture(
                 cluster,
@@ -196,7 +261,7 @@ final class Endurance {
                 0,
                 Pace.STEADY,
                 nanoClock)
-            .run(plan.faults(), false, Torture.Errand.NONE, diary, (_, _) -> {}, endEarly);
+            .run(plan.faults(), false, errand, diary, (_, _) -> {}, endEarly);
     result.findings().forEach(finding -> tally.find("round " + round + ": " + finding));
     if (result.unexpectedExits() > 0) {
       tally.find("round " + round + ": " + result.unexpectedExits() + " nodes ended by themselves");
@@ -213,14 +278,21 @@ final class Endurance {
             (fault, count) -> tally.add("fault_" + fault.name().toLowerCase(Locale.ROOT), count));
   }
 
-  private void rest(int round, TidelineClient client, SteadyChat chat)
+  private void rest(int round, TidelineClient client, SteadyChat chat, SteadyMessenger messenger)
       throws IOException, InterruptedException {
     // First, for the inboxes expire while the chat rests.
     long liveBytes = chat.liveBytes();
+    if (plan.withMessenger()) {
+      liveBytes += messenger.liveBytes();
+      for (String store : SteadyMessenger.STORES) {
+        compareReplicas(client, store);
+      }
+      upkeep.look();
+    }
     compareReplicas(client, SteadyChat.CONVERSATIONS);
     compareReplicas(client, SteadyChat.INBOXES);
     sample(liveBytes);
-    if (round % IDLE_ROUNDS == 0 && goesOn()) {
+    if (round % (plan.withMessenger() ? MESSENGER_IDLE_ROUNDS : IDLE_ROUNDS) == 0 && goesOn()) {
       diary.accept(IDLE_HOURS + " idle hours pass");
       for (int hour = 0; hour < IDLE_HOURS; hour++) {
         cluster.clocks().skip(Duration.ofHours(1));
@@ -260,7 +332,8 @@ final class Endurance {
     for (int node = 0; node < cluster.size(); node++) {
       nodes.add(Sample.Node.of(cluster.processes(), node));
     }
-    Sample sample = new Sample(passed().toSeconds(), liveBytes, nodes);
+    Sample sample =
+        new Sample(passed().toSeconds(), liveBytes, Sample.bytesBelow(plan.backups()), nodes);
     samples.add(sample);
     Files.writeString(
         plan.samples(),

@@ -40,6 +40,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  tideline torture endurance",
+      "  tideline torture endurance --messenger --minutes 60",
       "  tideline torture endurance --nodes 5 --directory run --output json",
     })
 public final class EnduranceCommand extends LabCommand {
@@ -63,9 +64,7 @@ public final class EnduranceCommand extends LabCommand {
       names = "--minutes",
       paramLabel = "N",
       defaultValue = "120",
-      description =
-          "No round begins after so many minutes (default: ${DEFAULT-VALUE}). Caches fill for an"
-              + " hour, which a shorter run than the default may take for growth.")
+      description = "No round begins after so many minutes (default: ${DEFAULT-VALUE}).")
   private int minutes;
 
   @Option(
@@ -74,6 +73,13 @@ public final class EnduranceCommand extends LabCommand {
       defaultValue = "120",
       description = "How long a round injects faults (default: ${DEFAULT-VALUE}).")
   private int roundSeconds;
+
+  @Option(
+      names = "--messenger",
+      description =
+          "Add the messenger, with inboxes that expire, messages that cool, and backups that are"
+              + " pruned every few minutes.")
+  private boolean messenger;
 
   @Option(
       names = "--seed",
@@ -114,10 +120,11 @@ public final class EnduranceCommand extends LabCommand {
             Duration.ofSeconds(roundSeconds),
             seed,
             faults,
-            where.resolve("samples.jsonl"));
+            messenger,
+            where);
     try (TortureCluster cluster =
         new TortureCluster(
-            where, nodes, network, faults, Endurance.SETTINGS, Pace.STEADY, context.nanoClock())) {
+            where, nodes, network, faults, plan.settings(), Pace.STEADY, context.nanoClock())) {
       CountDownLatch endEarly = new CountDownLatch(1);
       Signals.handle(() -> onSignal(endEarly, cluster, where), "INT", "TERM");
       // A terminal that is closed may send it twice.

@@ -22,7 +22,11 @@ enum Measure {
   /** Of one node, without the log. */
   FILES_MIB(4),
   /** With the log. */
-  DISK_PER_LIVE_BYTE(2);
+  DISK_PER_LIVE_BYTE(2),
+  /** With the Java heap, so its noise is the limit of that heap. */
+  RESIDENT_MIB(384),
+  /** The target of backups, with the archived log. */
+  BACKUP_MIB(16);
 
   private static final double MIB = 1 << 20;
 
@@ -47,6 +51,8 @@ enum Measure {
       case LOG_MIB -> sample.mean(Sample.Node::logBytes) / MIB;
       case FILES_MIB -> sample.mean(node -> node.diskBytes() - node.logBytes()) / MIB;
       case DISK_PER_LIVE_BYTE -> sample.perLiveByte(Sample.Node::diskBytes);
+      case RESIDENT_MIB -> sample.first().residentBytes() / MIB;
+      case BACKUP_MIB -> sample.backupBytes() / MIB;
     };
   }
 

@@ -16,6 +16,10 @@ final class MessengerWorld implements AutoCloseable {
   static final String PREFIX = "messenger";
   static final String INBOXES = PREFIX + "_inboxes";
   static final String MEMBERSHIPS = PREFIX + "_memberships";
+
+  /** In the order in which they can be dropped. */
+  static final List<String> STORES = List.of(PREFIX + "_conversations", INBOXES, MEMBERSHIPS);
+
   static final List<String> USERS = IntStream.range(0, 8).mapToObj(i -> "user-" + i).toList();
 
   /** One conversation is open to all users, and so becomes a large group on the way. */

@@ -15,8 +15,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashMap;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Map;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -25,8 +26,9 @@ import java.util.stream.Stream;
  *
  * @param seconds since the run began
  * @param liveBytes of the messages that can be read, one copy
+ * @param backupBytes in the target of backups; 0 without one
  */
-record Sample(long seconds, long liveBytes, List<Node> nodes) {
+record Sample(long seconds, long liveBytes, long backupBytes, List<Node> nodes) {
 
   /**
    * One node.
@@ -36,7 +38,7 @@ record Sample(long seconds, long liveBytes, List<Node> nodes) {
    * @param handles open files and sockets
    * @param maps ranges of memory, of which each mapped file is one
    * @param logBytes of the shared log
-   * @param diskBytes of all files in the data directory, the log's too
+   * @param diskBytes of all files on its disks, the log's too
    * @param cpuMillis since the process began
    */
   record Node(
@@ -55,7 +57,7 @@ record Sample(long seconds, long liveBytes, List<Node> nodes) {
       long logBytes = NodeFigures.of(cluster.httpEndpoint(node)).sum("tideline_log_size_bytes");
       // Second: a node's first answer by HTTP leaves much garbage.
       long heapBytes = NodeFigures.liveHeapBytes(cluster, node);
-      return of(cluster.pid(node), cluster.data(node), heapBytes, logBytes);
+      return of(cluster.pid(node), cluster.home(node), heapBytes, logBytes);
     }
 
     /** Adds what Linux knows. */
@@ -84,14 +86,19 @@ record Sample(long seconds, long liveBytes, List<Node> nodes) {
     nodes = List.copyOf(nodes);
   }
 
-  private static long bytesBelow(Path directory) throws IOException {
-    AtomicLong bytes = new AtomicLong();
+  static long bytesBelow(Path directory) throws IOException {
+    return filesBelow(directory).values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /** With their sizes; none if the directory is missing. */
+  static Map<Path, Long> filesBelow(Path directory) throws IOException {
+    Map<Path, Long> files = new HashMap<>();
     Files.walkFileTree(
         directory,
         new SimpleFileVisitor<>() {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-            bytes.addAndGet(attributes.size());
+            files.put(file, attributes.size());
             return FileVisitResult.CONTINUE;
           }
 
@@ -104,7 +111,7 @@ record Sample(long seconds, long liveBytes, List<Node> nodes) {
             throw e;
           }
         });
-    return bytes.get();
+    return files;
   }
 
   /** The node that is never ended. */
@@ -124,6 +131,7 @@ record Sample(long seconds, long liveBytes, List<Node> nodes) {
 
   ObjectNode toJson() {
     ObjectNode json = Json.object().put("seconds", seconds).put("live_bytes", liveBytes);
+    json.put("backup_bytes", backupBytes);
     ArrayNode all = json.putArray("nodes");
     for (Node node : nodes) {
       all.addObject()

@@ -159,6 +159,19 @@ final class TortureCluster implements AutoCloseable {
     return processes.home(node);
   }
 
+  /** Gives each node a second disk, which it takes for an HDD. Before they start. */
+  void addHdds() throws IOException {
+    for (int node = 0; node < size(); node++) {
+      Files.createDirectories(hdd(node));
+      processes.set(node, "node.disks", "hdd=" + hdd(node).toAbsolutePath());
+    }
+  }
+
+  /** It exists after {@link #addHdds}. */
+  Path hdd(int node) {
+    return disk(node).resolve("hdd");
+  }
+
   void start(int node) throws IOException {
     processes.start(node);
   }
@@ -264,6 +277,10 @@ final class TortureCluster implements AutoCloseable {
   /** Deletes all data of a node that does not run. */
   void wipe(int node) throws IOException {
     FileTrees.deleteTree(processes.data(node));
+    if (Files.exists(hdd(node))) {
+      FileTrees.deleteTree(hdd(node));
+      Files.createDirectory(hdd(node));
+    }
   }
 
   /** Leaves no room on a node's disk. */
@@ -313,6 +330,9 @@ final class TortureCluster implements AutoCloseable {
     for (int i = 0; i < size() && ownDisks; i++) {
       Path kept = processes.log(i).resolveSibling(LocalCluster.nodeId(i) + ".data");
       Shell.run("cp", "-a", processes.data(i).toString(), kept.toString());
+      if (Files.exists(hdd(i))) {
+        Shell.run("cp", "-a", hdd(i).toString(), kept + "-hdd");
+      }
     }
   }
 

@@ -37,7 +37,7 @@ class EnduranceVerdictTest {
     List<Trend> trends =
         Trend.of(
             IntStream.range(0, ROUNDS)
-                .mapToObj(i -> new Sample(i, 4 * MIB, List.of(first.apply(i), other, other)))
+                .mapToObj(i -> new Sample(i, 4 * MIB, 0, List.of(first.apply(i), other, other)))
                 .toList());
     assertThat(trends).hasSize(Measure.values().length);
     return trends.stream().filter(trend -> !trend.isFlat()).map(Trend::measure).toList();
@@ -64,15 +64,28 @@ class EnduranceVerdictTest {
   }
 
   @Test
+  void backupsThatAreNeverPrunedShowInTheirMeasure() {
+    List<Sample> samples =
+        IntStream.range(0, ROUNDS)
+            .mapToObj(i -> new Sample(i, 4 * MIB, 5 * MIB * i, List.of(node(40, 200, 12))))
+            .toList();
+
+    assertThat(Trend.of(samples))
+        .filteredOn(trend -> !trend.isFlat())
+        .extracting(Trend::measure)
+        .containsExactly(Measure.BACKUP_MIB);
+  }
+
+  @Test
   void tooFewSamplesAreNotJudged() {
-    Sample sample = new Sample(0, MIB, List.of(node(40, 200, 12)));
+    Sample sample = new Sample(0, MIB, 0, List.of(node(40, 200, 12)));
 
     assertThat(Trend.of(Collections.nCopies(Trend.SAMPLES_MIN - 1, sample))).isEmpty();
   }
 
   @Test
   void bytesPerLiveByteAreOfOneCopy() {
-    Sample fiveNodes = new Sample(0, 10 * MIB, Collections.nCopies(5, node(40, 200, 12)));
+    Sample fiveNodes = new Sample(0, 10 * MIB, 0, Collections.nCopies(5, node(40, 200, 12)));
 
     assertThat(Measure.DISK_PER_LIVE_BYTE.of(fiveNodes)).isEqualTo(2.0);
   }

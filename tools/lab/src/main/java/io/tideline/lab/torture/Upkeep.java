@@ -1,0 +1,76 @@
+package io.tideline.lab.torture;
+
+import io.tideline.lab.bench.NodeFigures;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Counts what the nodes clear away by themselves: expired rows, cooled tables, cut logs and pruned
+ * backups. A run in which one of them stops would otherwise prove nothing about it.
+ *
+ * <p>Threading: confined.
+ */
+final class Upkeep {
+
+  /** Counts of the tally that must keep rising. */
+  static final List<String> WORK =
+      List.of("rows_expired", "cold_files_made", "log_bytes_cut", "backups_pruned");
+
+  private final TortureCluster cluster;
+  private final Path target;
+  private final Tally tally;
+  private Set<Path> coldFiles = Set.of();
+  private Set<Path> backups = Set.of();
+
+  /**
+   * @param target of the nodes' backups
+   */
+  Upkeep(TortureCluster cluster, Path target, Tally tally) {
+    this.cluster = cluster;
+    this.target = target;
+    this.tally = tally;
+  }
+
+  /** Of the nodes. They make each of those happen every few minutes. */
+  static List<String> settings(Path target) {
+    return List.of(
+        "backup.target=" + target.toAbsolutePath(),
+        "backup.interval_ms=1m",
+        // The shortest that is allowed, so backups are pruned after idle hours.
+        "backup.keep_ms=1h",
+        "backup.keep_count=2",
+        "backup.archive=true",
+        "backup.archive_interval_ms=10s",
+        "store.reclaim_within_ms=4m",
+        "store.reclaim_cold_within_ms=8m");
+  }
+
+  /** Looks at the first node, which is never ended, and at the target. */
+  void look() throws IOException, InterruptedException {
+    NodeFigures node = NodeFigures.of(cluster.processes().httpEndpoint(0));
+    raise("rows_expired", node.sum("tideline_engine_rows_expired_total"));
+    raise(
+        "log_bytes_cut",
+        node.sum("tideline_log_written_bytes_total") - node.sum("tideline_log_size_bytes"));
+    Set<Path> coldNow = filesIn(cluster.hdd(0).resolve("cold"));
+    tally.add("cold_files_made", countMissing(coldNow, coldFiles));
+    coldFiles = coldNow;
+    Set<Path> backupsNow = filesIn(target.resolve("backups"));
+    tally.add("backups_pruned", countMissing(backups, backupsNow));
+    backups = backupsNow;
+  }
+
+  private static long countMissing(Set<Path> files, Set<Path> in) {
+    return files.stream().filter(file -> !in.contains(file)).count();
+  }
+
+  private void raise(String count, long total) {
+    tally.add(count, Math.max(0, total - tally.count(count)));
+  }
+
+  private static Set<Path> filesIn(Path directory) throws IOException {
+    return Sample.filesBelow(directory).keySet();
+  }
+}

@@ -35,7 +35,7 @@ public abstract class BenchCommand extends LabCommand {
     super(context);
   }
 
-  /** Refuses wrong options, before anything is made. */
+  /** Refuses wrong values of options, before the directory is made. */
   protected abstract void checkOptions() throws IOException;
 
   /** Measures and reports, and returns the exit code. */

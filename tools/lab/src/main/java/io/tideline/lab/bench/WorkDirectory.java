@@ -40,6 +40,7 @@ public final class WorkDirectory implements AutoCloseable {
   private final List<String> givenSettings = new ArrayList<>();
   private final List<LocalCluster> clusters = new ArrayList<>();
   private final List<WorkDirectory> parts = new ArrayList<>();
+  private boolean isTemporaryPart;
 
   /**
    * @param given by the user, made if it is not there; null for a temporary one
@@ -104,13 +105,26 @@ public final class WorkDirectory implements AutoCloseable {
     return path;
   }
 
-  /** Gives all nodes that are made here these settings, which win over the benchmark's own. */
+  /** Gives all nodes that are made here these settings of the user. */
   void giveNodes(List<String> settings) {
     givenSettings.addAll(settings);
   }
 
-  /** For nodes that are not made here: their own settings, and then those of the user. */
+  /**
+   * A benchmark's own settings, and those of the user.
+   *
+   * @throws ToolException if both have the same key, for the report would name the wrong value
+   */
   public List<String> withGiven(List<String> own) {
+    for (String setting : own) {
+      String key = setting.substring(0, setting.indexOf('=') + 1);
+      if (givenSettings.stream().anyMatch(given -> given.startsWith(key))) {
+        throw new ToolException(
+            ExitCode.USAGE,
+            "--set cannot change " + setting + ", which the benchmark sets itself",
+            "See --help for an option that changes it.");
+      }
+    }
     return Stream.concat(own.stream(), givenSettings.stream()).toList();
   }
 
@@ -118,6 +132,7 @@ public final class WorkDirectory implements AutoCloseable {
   public WorkDirectory below(String name) throws IOException {
     WorkDirectory part = new WorkDirectory(context, path.resolve(name));
     part.giveNodes(givenSettings);
+    part.isTemporaryPart = isTemporaryPart || removalHook != null;
     parts.add(part);
     return part;
   }
@@ -153,8 +168,8 @@ public final class WorkDirectory implements AutoCloseable {
             path,
             LocalCluster.Hosts.loopback(nodes),
             NodePorts.free(nodes),
-            withGiven(
-                Stream.concat(Stream.of("partition.split_load=0"), settings.stream()).toList()),
+            Stream.concat(Stream.of("partition.split_load=0"), withGiven(settings).stream())
+                .toList(),
             context.nanoClock());
     clusters.add(cluster);
     return cluster;
@@ -190,7 +205,9 @@ public final class WorkDirectory implements AutoCloseable {
     for (LocalCluster cluster : clusters) {
       cluster.close();
     }
-    if (removalHook != null && ShutdownHooks.forget(removalHook)) {
+    boolean isRemoved =
+        isTemporaryPart || (removalHook != null && ShutdownHooks.forget(removalHook));
+    if (isRemoved && Files.exists(path)) {
       FileTrees.deleteTree(path);
     }
   }

@@ -182,7 +182,7 @@ final class Endurance {
     }
     cluster.dead().forEach(this::findDead);
     findLoggedErrors();
-    for (String work : FREQUENT_WORK) {
+    for (String work : frequentWork()) {
       if (tally.count(work) == 0) {
         tally.find("the run proves nothing: " + work + " is 0");
       }
@@ -190,8 +190,16 @@ final class Endurance {
     return List.copyOf(samples);
   }
 
-  private List<String> work() {
+  private List<String> frequentWork() {
     List<String> work = new ArrayList<>(FREQUENT_WORK);
+    if (plan.withMessenger()) {
+      work.addAll(SteadyMessenger.WORK);
+    }
+    return work;
+  }
+
+  private List<String> work() {
+    List<String> work = frequentWork();
     work.addAll(OTHER_WORK);
     if (cluster.size() > Torture.COPIES) {
       work.add("moves");
@@ -200,7 +208,6 @@ final class Endurance {
       work.add("expiries_checked");
     }
     if (plan.withMessenger()) {
-      work.addAll(SteadyMessenger.WORK);
       work.addAll(Upkeep.WORK);
     }
     return work;
@@ -301,6 +308,10 @@ final class Endurance {
       Thread.sleep(IDLE_HOURS_SETTLE);
       tally.add("idle_hours", IDLE_HOURS);
       chat.awaitExpiry();
+      long left = plan.withMessenger() ? messenger.liveBytes() : 0;
+      if (left > 0) {
+        tally.find("after idle hours the messenger still has " + left + " bytes of messages");
+      }
     }
   }
 

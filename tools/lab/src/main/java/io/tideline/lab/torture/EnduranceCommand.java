@@ -51,6 +51,9 @@ public final class EnduranceCommand extends LabCommand {
   /** A round's history is in memory, and its store on small disks. */
   private static final int ROUND_SECONDS_MAX = 600;
 
+  /** Backups are pruned every third round, which must not look like a stall. */
+  private static final int MESSENGER_ROUND_SECONDS_MAX = 240;
+
   private static final int TABLE_ROWS = 8;
 
   @Option(
@@ -103,7 +106,11 @@ public final class EnduranceCommand extends LabCommand {
   public Integer call() throws IOException, InterruptedException {
     require(nodes == 3 || nodes == 5, "--nodes " + nodes + " is neither 3 nor 5");
     requireInRange("--minutes", minutes, 1, MINUTES_MAX);
-    requireInRange("--round-seconds", roundSeconds, 1, ROUND_SECONDS_MAX);
+    requireInRange(
+        "--round-seconds",
+        roundSeconds,
+        1,
+        messenger ? MESSENGER_ROUND_SECONDS_MAX : ROUND_SECONDS_MAX);
     Output output = output();
     Path where =
         directory == null

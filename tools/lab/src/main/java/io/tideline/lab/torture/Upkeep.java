@@ -3,6 +3,7 @@ package io.tideline.lab.torture;
 import io.tideline.lab.bench.NodeFigures;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -21,6 +22,7 @@ final class Upkeep {
   private final TortureCluster cluster;
   private final Path target;
   private final Tally tally;
+  private long expired;
   private Set<Path> coldFiles = Set.of();
   private Set<Path> backups = Set.of();
 
@@ -47,14 +49,19 @@ final class Upkeep {
         "store.reclaim_cold_within_ms=8m");
   }
 
-  /** Looks at the first node, which is never ended, and at the target. */
+  /** Looks at the metrics of the first node, which is never ended, at HDDs and at the target. */
   void look() throws IOException, InterruptedException {
     NodeFigures node = NodeFigures.of(cluster.processes().httpEndpoint(0));
-    raise("rows_expired", node.sum("tideline_engine_rows_expired_total"));
-    raise(
-        "log_bytes_cut",
-        node.sum("tideline_log_written_bytes_total") - node.sum("tideline_log_size_bytes"));
-    Set<Path> coldNow = filesIn(cluster.hdd(0).resolve("cold"));
+    long expiredNow = node.sum("tideline_engine_rows_expired_total");
+    // The sum falls when a partition leaves the node.
+    tally.add("rows_expired", Math.max(0, expiredNow - expired));
+    expired = expiredNow;
+    long cut = node.sum("tideline_log_written_bytes_total") - node.sum("tideline_log_size_bytes");
+    tally.add("log_bytes_cut", Math.max(0, cut - tally.count("log_bytes_cut")));
+    Set<Path> coldNow = new HashSet<>();
+    for (int any = 0; any < cluster.size(); any++) {
+      coldNow.addAll(filesIn(cluster.hdd(any).resolve("cold")));
+    }
     tally.add("cold_files_made", countMissing(coldNow, coldFiles));
     coldFiles = coldNow;
     Set<Path> backupsNow = filesIn(target.resolve("backups"));
@@ -64,10 +71,6 @@ final class Upkeep {
 
   private static long countMissing(Set<Path> files, Set<Path> in) {
     return files.stream().filter(file -> !in.contains(file)).count();
-  }
-
-  private void raise(String count, long total) {
-    tally.add(count, Math.max(0, total - tally.count(count)));
   }
 
   private static Set<Path> filesIn(Path directory) throws IOException {

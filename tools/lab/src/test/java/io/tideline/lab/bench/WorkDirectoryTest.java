@@ -104,4 +104,19 @@ class WorkDirectoryTest {
           .hasMessageContaining(temporary.toString());
     }
   }
+
+  @Test
+  void aSettingOfTheUserCannotReplaceOneThatTheBenchmarkReports() throws Exception {
+    try (WorkDirectory directory = new WorkDirectory(surroundings.context(), null)) {
+      directory.giveNodes(List.of("log.segment_bytes=4MiB"));
+      WorkDirectory part = directory.below("part");
+
+      assertThat(part.withGiven(List.of("raft.lease_reads=true")))
+          .containsExactly("raft.lease_reads=true", "log.segment_bytes=4MiB");
+      assertThatThrownBy(() -> part.withGiven(List.of("log.segment_bytes=8MiB")))
+          .hasMessageContainingAll("--set", "log.segment_bytes=8MiB");
+      part.close();
+      assertThat(part.path()).doesNotExist();
+    }
+  }
 }

@@ -164,10 +164,10 @@ public final class HistoryBenchCommand extends BenchCommand {
         .put("read_ms", readMillis)
         .put("reads_in_flight", inFlightMax);
     for (Layout layout : layouts) {
-      measure(where.path().resolve(layout.toString()), layout, own, texts);
+      measure(where, layout.toString(), layout, own, texts);
     }
     if (other != null) {
-      measure(where.path().resolve("baseline"), Layout.HDD, other, texts);
+      measure(where, "baseline", Layout.HDD, other, texts);
     }
     print(output);
     return ExitCode.OK;
@@ -191,7 +191,8 @@ public final class HistoryBenchCommand extends BenchCommand {
     return NodeLaunch.of(tools + File.pathSeparator + Path.of(URI.create(lab)), false, jvmOptions);
   }
 
-  private void measure(Path home, Layout layout, JavaLaunch launch, List<String> texts)
+  private void measure(
+      WorkDirectory where, String name, Layout layout, JavaLaunch launch, List<String> texts)
       throws IOException, InterruptedException {
     Duration turn = Duration.ofSeconds(seconds);
     long cacheBytes = (long) cacheMebibytes << 20;
@@ -204,12 +205,12 @@ public final class HistoryBenchCommand extends BenchCommand {
             layout.messagesEach,
             Instant.ofEpochMilli(context.nowMillis()));
     List<String> settings =
-        new ArrayList<>(
+        where.withGiven(
             List.of("memory.block_cache_bytes=" + cacheBytes, "partition.split_load=0"));
-    settings.addAll(givenSettings());
+    Path home = where.path().resolve(name);
     try (Callers callers = new Callers(context.nanoClock());
         Node node = new Node(home.toAbsolutePath(), launch, settings, context.nanoClock())) {
-      Trial trial = new Trial(String.valueOf(home.getFileName()), plan, node, history, this::tell);
+      Trial trial = new Trial(name, plan, node, history, this::tell);
       trial.load(layout.store(), report.withArrayProperty("sizes"));
       trial.measure(callers, report.withArrayProperty("results"));
       if (layout == Layout.TIERED && rounds > 0) {

@@ -106,7 +106,9 @@ public final class HotTimelineBenchCommand extends BenchCommand {
 
     for (long limit : limits) {
       String name = "run-" + (measured.size() + 1) + "-limit-" + limit;
-      measured.add(measure(limit, where.below(name)));
+      try (WorkDirectory part = where.below(name)) {
+        measured.add(measure(limit, part));
+      }
     }
     if (output().isJson()) {
       ObjectNode json = Json.object();

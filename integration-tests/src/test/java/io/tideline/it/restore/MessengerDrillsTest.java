@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.tideline.client.ChangeEvent;
 import io.tideline.client.ChangePosition;
 import io.tideline.client.ConsumerStatus;
+import io.tideline.client.ConversationChange;
 import io.tideline.client.Cursor;
 import io.tideline.client.DeliverySettings;
 import io.tideline.client.DevicePosition;
@@ -147,7 +148,7 @@ final class MessengerDrillsTest {
 
     assertThat(run(0, "restore --messenger " + prefix + " --timeline team --in-place" + from(time)))
         .contains("Restored the conversation in place")
-        .doesNotContain("Note");
+        .doesNotContain("Note", "closed");
 
     assertThat(chat.send("team", "ana", Message.of("text", "later"), once).sequenceId())
         .isEqualTo(later);
@@ -175,6 +176,17 @@ final class MessengerDrillsTest {
         .map(Cursor::sequenceId)
         .containsExactly(2L);
     assertThat(client.stores().listWithDropped()).hasSize(3);
+  }
+
+  @Test
+  void aRestoreInPlaceSaysThatADissolvedConversationStaysClosed() {
+    send("team", "one");
+    long time = backUp();
+    var _ = chat.change("team", ConversationChange.by("ana").dissolve().build());
+    awaitDelivered();
+
+    assertThat(run(0, "restore --messenger " + prefix + " --timeline team --in-place" + from(time)))
+        .contains("Restored the conversation in place", "is closed, and stays so");
   }
 
   @Test

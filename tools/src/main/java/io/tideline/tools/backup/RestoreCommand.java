@@ -110,7 +110,7 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--in-place",
       description =
           "Put the messages of one --timeline of a messenger back into the live conversation, with their ids."
-              + " Later messages and the members stay. Repeat the command if it is interrupted.")
+              + " Later messages and the members stay. Repeat the command if it is interrupted. Not with --dry-run.")
   private boolean isInPlace;
 
   @Option(names = "--as", paramLabel = "NAME", description = "The name of the new store.")
@@ -216,14 +216,20 @@ public final class RestoreCommand implements Callable<Integer> {
     if (result.isResumed()) {
       output.warn("Note: this has finished an interrupted restore, with that one's time.");
     }
+    if (result.isClosed()) {
+      output.warn(
+          "The conversation is closed, and stays so. Its messages can be read, but nobody can send or join.");
+    }
     output.done(
         "Restored the conversation in place. It has "
             + Humans.count(result.restored())
-            + " entries, and its devices load it again.",
+            + (result.restored() == 1 ? " entry" : " entries")
+            + ", and its devices load it again.",
         Json.object()
             .put("store", name)
             .put("entries", result.restored())
-            .put("resumed", result.isResumed()));
+            .put("resumed", result.isResumed())
+            .put("closed", result.isClosed()));
     if (result.leftOut() > 0) {
       throw new ToolException(
           ExitCode.FAILED,

@@ -50,8 +50,10 @@ public final class ConversationRestore {
    * @param leftOut entries that the store no longer takes, since an earlier TTL has expired their
    *     times
    * @param lacksLater whether an earlier run's scratch store, with the later messages, was purged
+   * @param isClosed whether it was closed or dissolved, which a restore does not undo
    */
-  public record Result(long restored, boolean isResumed, long leftOut, boolean lacksLater) {}
+  public record Result(
+      long restored, boolean isResumed, long leftOut, boolean lacksLater, boolean isClosed) {}
 
   private record Copied(long entries, long leftOut) {}
 
@@ -87,7 +89,14 @@ public final class ConversationRestore {
     steps.finish();
     copyMissingRecords();
     removeScratch();
-    return new Result(copied.entries() - copied.leftOut(), isResumed, copied.leftOut(), lacksLater);
+    return new Result(
+        copied.entries() - copied.leftOut(), isResumed, copied.leftOut(), lacksLater, isClosed());
+  }
+
+  private boolean isClosed() {
+    return Iterables.any(
+        client.history().conversations(store).expiries(conversation.values()),
+        one -> one.conversation().equals(conversation) && one.isClosed());
   }
 
   private void clear() {

@@ -209,8 +209,8 @@ public final class HandOver {
   }
 
   private synchronized boolean begin(Replica replica) {
-    Timeout pause = notBefore.get(replica.partitionId());
-    if (pause != null && !pause.isExpired()) {
+    notBefore.values().removeIf(Timeout::isExpired);
+    if (notBefore.containsKey(replica.partitionId())) {
       return false;
     }
     notBefore.put(replica.partitionId(), monotonic.after(PAUSE_SECONDS, TimeUnit.SECONDS));

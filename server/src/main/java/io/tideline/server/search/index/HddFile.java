@@ -129,6 +129,11 @@ final class HddFile implements PagedInput.Pages, Closeable {
     return last.getLong(0);
   }
 
+  /** Frees the cache of its pages, once nobody can read it any more. */
+  void forgetPages() {
+    node.hddPages().asMap().keySet().removeIf(key -> key.file().equals(identity));
+  }
+
   /** Closes the handle. A further read opens the file again, wherever it lies then. */
   @Override
   public void close() throws IOException {

@@ -115,6 +115,7 @@ final class TieredDirectory extends FilterDirectory {
         file.size(),
         () -> {
           open.remove(file);
+          file.forgetPages();
           file.close();
         });
   }

@@ -1,14 +1,14 @@
 package io.tideline.server.service.write;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Write;
 import java.util.Arrays;
-import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.stream.Stream;
 
 /**
  * Locks for writes that depend on what was read before, by timeline: those that come through this
@@ -26,7 +26,13 @@ public final class UpdateLocks {
   /** A lock is a semaphore, because another thread may finish a write. This is all of one. */
   private static final int ALL_PERMITS = Integer.MAX_VALUE;
 
-  private final Map<Long, Semaphore[]> byPartition = new ConcurrentHashMap<>();
+  private record Stripe(long partitionId, int number) {}
+
+  /** Weak, so that those of ended partitions go. Whoever holds or awaits a lock refers to it. */
+  private final LoadingCache<Stripe, Semaphore> locks =
+      CacheBuilder.newBuilder()
+          .weakValues()
+          .build(CacheLoader.from(() -> new Semaphore(ALL_PERMITS, true)));
 
   /** Plans a write under the timeline's lock, which it holds until it has finished. */
   public <T> Write<T> exclusive(
@@ -61,13 +67,7 @@ public final class UpdateLocks {
   }
 
   Semaphore of(long partitionId, byte[] timeline) {
-    Semaphore[] locks = byPartition.computeIfAbsent(partitionId, id -> make());
-    return locks[Math.floorMod(Arrays.hashCode(timeline), LOCKS)];
-  }
-
-  private static Semaphore[] make() {
-    return Stream.generate(() -> new Semaphore(ALL_PERMITS, true))
-        .limit(LOCKS)
-        .toArray(Semaphore[]::new);
+    return locks.getUnchecked(
+        new Stripe(partitionId, Math.floorMod(Arrays.hashCode(timeline), LOCKS)));
   }
 }

@@ -127,6 +127,18 @@ final class ColdSegmentsTest {
   }
 
   @Test
+  void thePagesOfAClosedIndexLeaveTheCache() throws Exception {
+    IndexedEngine partition = cool(filled());
+    assertThat(allPages(partition)).hasSize(ROWS);
+
+    partition.close();
+
+    assertThat(hdd.reads.get()).isPositive();
+    assertThat(node.hddPages().size()).isZero();
+    partition.open();
+  }
+
+  @Test
   void recentMessagesAreWrittenEditedAndFoundWithoutTheHddAlsoAfterAStart() throws Exception {
     IndexedEngine partition = cool(filled());
     List<Path> cold = coldFiles(partition);

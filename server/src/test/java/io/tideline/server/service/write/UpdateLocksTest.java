@@ -2,6 +2,7 @@ package io.tideline.server.service.write;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.ref.WeakReference;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
@@ -21,6 +22,18 @@ final class UpdateLocksTest {
       assertThat(held.contains(locks.of(2, timeline(i)))).isFalse();
       assertThat(held.contains(locks.of(1, timeline(i)))).isTrue();
     }
+  }
+
+  @Test
+  void aLockThatNobodyUsesLeavesTheHeap() {
+    UpdateLocks locks = new UpdateLocks();
+    Semaphore held = locks.of(1, timeline(0));
+    WeakReference<Semaphore> unused = new WeakReference<>(locks.of(2, timeline(0)));
+
+    System.gc();
+
+    assertThat(unused.get()).isNull();
+    assertThat(locks.of(1, timeline(0))).isSameAs(held);
   }
 
   private static byte[] timeline(int number) {

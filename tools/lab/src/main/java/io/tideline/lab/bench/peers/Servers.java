@@ -49,7 +49,6 @@ final class Servers implements Closeable {
   record Setup(
       int nodes, int partitions, Keys keys, List<String> jvmOptions, Optional<Path> baseline) {}
 
-  private final ToolContext context;
   private final WorkDirectory where;
   private final Rows rows;
   private final Shape shape;
@@ -60,7 +59,6 @@ final class Servers implements Closeable {
   private final Deque<Closeable> opened = new ArrayDeque<>();
 
   Servers(ToolContext context, WorkDirectory where, Shape shape, Setup setup) {
-    this.context = context;
     this.where = where;
     this.rows = new Rows(shape.valueBytes());
     this.shape = shape;

@@ -38,7 +38,8 @@ final class InboxCheck {
           checkRow(run, conversation, user, row);
           delivered.add(origin.getSequenceId());
         } else if (origin.getKind() == OriginKind.ORIGIN_KIND_CHANGES
-            && !conversation.forgetters.contains(user)) {
+            && origin.getForgottenThrough() == 0) {
+          // The row of a forget has an id that is not the user's. It outlives a restore.
           assertThat(conversation.messages.keySet())
               .as("the messages of %s, beside a CHANGES row", conversation)
               .doesNotContain(origin.getSequenceId());

@@ -8,10 +8,13 @@ import java.util.function.BiConsumer;
 import org.HdrHistogram.Histogram;
 
 /**
- * The reads of a round. Each phase runs once unmeasured, which fills the caches, and once measured
- * over the same rows. Rows to read are drawn beforehand, each row as likely as any.
+ * The reads of a round. Each phase fills the caches unmeasured, and then runs once measured over
+ * the same rows. Rows to read are drawn beforehand, each row as likely as any.
  */
 final class ReadPhases {
+  /** Our block cache grows only for blocks that are loaded a second time. */
+  private static final int FILLING_PASSES = 2;
+
   private final RoundSpec spec;
   private final Subject subject;
   private final RowPlan plan;
@@ -71,10 +74,12 @@ final class ReadPhases {
       throws IOException {
     subject.beginReads();
     progress.accept(name, 0.0);
-    for (int i = 0; i < rows.count(); i++) {
-      read.of(rows, i);
+    for (int pass = 0; pass < FILLING_PASSES; pass++) {
+      for (int i = 0; i < rows.count(); i++) {
+        read.of(rows, i);
+      }
     }
-    progress.accept(name, 0.5);
+    progress.accept(name, FILLING_PASSES / (FILLING_PASSES + 1.0));
     Histogram latencies = Round.latencies();
     Reading before = meter.read();
     if (timed) {

@@ -84,7 +84,9 @@ public final class LeaderLoss implements SharedClient.LossWatch {
     /** The leader is not counted on, but it is another member's turn. */
     WAITING,
     /** The timeout is short. */
-    STANDING
+    STANDING,
+    /** The configured timeout, but it may be deposed before it has committed an entry. */
+    ELECTED
   }
 
   /** Runs tasks later, each on a thread that may block. */
@@ -183,7 +185,7 @@ public final class LeaderLoss implements SharedClient.LossWatch {
     if (place > 0) {
       delays.after(STAGGER_MILLIS * place, () -> stand(loss, gone));
     } else {
-      delays.after(LEADS_MILLIS, () -> calmIfLeading(loss));
+      delays.after(LEADS_MILLIS, () -> watchElection(loss));
     }
     delays.after(GIVE_UP_MILLIS, () -> calm(loss));
   }
@@ -215,24 +217,28 @@ public final class LeaderLoss implements SharedClient.LossWatch {
       pace = Pace.STANDING;
     }
     setPace();
-    delays.after(LEADS_MILLIS, () -> calmIfLeading(loss));
+    delays.after(LEADS_MILLIS, () -> watchElection(loss));
   }
 
   /**
-   * A leader calms down at once, not when it has committed its first entry: by the short timeout it
-   * would take members for dead that only have a slow disk.
+   * A leader takes the usual timeout at once, not when it has committed its first entry: by the
+   * short one it would take members for dead that only have a slow disk. If a later candidate
+   * deposes it before that commit, it stands again, for only its own log has that entry.
    */
-  private void calmIfLeading(long loss) {
+  private void watchElection(long loss) {
+    Pace due = node.get().isLeader(false) ? Pace.ELECTED : Pace.STANDING;
+    boolean changes;
     synchronized (this) {
-      if (loss != losses || pace != Pace.STANDING) {
+      if (loss != losses || pace == Pace.USUAL) {
         return;
       }
+      changes = pace != due;
+      pace = due;
     }
-    if (node.get().isLeader(false)) {
-      calm(loss);
-    } else {
-      delays.after(LEADS_MILLIS, () -> calmIfLeading(loss));
+    if (changes) {
+      setPace();
     }
+    delays.after(LEADS_MILLIS, () -> watchElection(loss));
   }
 
   /** The group has a leader. May be called by JRaft's threads; does not block. */
@@ -275,7 +281,7 @@ public final class LeaderLoss implements SharedClient.LossWatch {
         // Grants pre-votes; the timer is left alone, and what it asks for is not sent.
         case WAITING -> raft.getOptions().setElectionTimeoutMs(HURRIED_MILLIS);
         case STANDING -> setTimeout(raft, HURRIED_MILLIS, HURRIED_SPREAD_MILLIS);
-        case USUAL -> setTimeout(raft, timeoutMillis, spreadMillis);
+        case USUAL, ELECTED -> setTimeout(raft, timeoutMillis, spreadMillis);
       }
     } finally {
       setting.unlock();

@@ -89,6 +89,33 @@ final class LeaderLossTest {
   }
 
   @Test
+  void oneThatIsDeposedBeforeItHasCommittedAnythingStandsAgain() {
+    LeaderLoss loss = lossOf(A);
+    loss.memberGone(C.getEndpoint());
+    leads = true;
+    pass(200);
+    leads = false;
+    leader = PeerId.emptyPeer();
+    pass(200);
+    assertThat(timers).containsExactly(HURRIED, USUAL, HURRIED);
+  }
+
+  @Test
+  void oneThatIsDeposedAfterItsFirstCommitWaitsForTheUsualTimeout() {
+    LeaderLoss loss = lossOf(A);
+    loss.memberGone(C.getEndpoint());
+    leads = true;
+    pass(200);
+    loss.leaderKnown();
+    pass(0);
+    leads = false;
+    leader = PeerId.emptyPeer();
+    pass(200);
+    assertThat(timers).containsOnlyOnce(HURRIED).endsWith(USUAL);
+    assertThat(planned).as("only giving up is still planned").hasSize(1);
+  }
+
+  @Test
   void whoIsNotLedAfterLongGoesBackToTheUsualTimeout() {
     LeaderLoss loss = lossOf(A);
     loss.memberGone(C.getEndpoint());

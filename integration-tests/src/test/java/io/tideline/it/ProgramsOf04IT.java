@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The jars and commands of version 0.4.0, against today's nodes. */
-@Tag("slow")
+@Tag("long")
 final class ProgramsOf04IT {
 
   private static UnreadChats chats;

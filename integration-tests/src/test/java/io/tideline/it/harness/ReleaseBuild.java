@@ -89,6 +89,8 @@ final class ReleaseBuild {
             .redirectOutput(log.toFile());
     command.environment().put("JAVA_HOME", System.getProperty("java.home"));
     Process build = command.start();
+    // The lock ends with this JVM, so the build must not go on.
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> kill(build), "kill-release-build"));
     try {
       build.getOutputStream().close();
       if (!build.waitFor(BUILD_MAX) || build.exitValue() != 0) {
@@ -100,8 +102,15 @@ final class ReleaseBuild {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted during the build of " + commit, e);
     } finally {
-      build.descendants().forEach(ProcessHandle::destroyForcibly);
+      kill(build);
+    }
+  }
+
+  private static void kill(Process build) {
+    if (build.isAlive()) {
+      List<ProcessHandle> children = build.descendants().toList();
       build.destroyForcibly();
+      children.forEach(ProcessHandle::destroyForcibly);
     }
   }
 }

@@ -98,6 +98,9 @@ final class LeaderLossTest {
     leader = PeerId.emptyPeer();
     pass(200);
     assertThat(timers).containsExactly(HURRIED, USUAL, HURRIED);
+    pass(20_000);
+    assertThat(timers).containsExactly(HURRIED, USUAL, HURRIED, USUAL);
+    assertThat(planned).isEmpty();
   }
 
   @Test

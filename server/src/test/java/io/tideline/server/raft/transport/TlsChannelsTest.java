@@ -151,7 +151,8 @@ final class TlsChannelsTest {
     await()
         .atMost(Duration.ofMillis(ANSWER_MILLIS))
         .pollInterval(Duration.ofMillis(10))
-        .ignoreException(RemotingException.class)
+        // JRaft's class, not Bolt's of the same name.
+        .ignoreExceptionsInstanceOf(com.alipay.sofa.jraft.error.RemotingException.class)
         .until(() -> links.link(n1).isUp() && client.invokeSync(n1, hello, null, 1_000) != null);
     CompletableFuture<Object> answer = new CompletableFuture<>();
     client.invokeAsync(

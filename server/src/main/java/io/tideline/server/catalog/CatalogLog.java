@@ -63,16 +63,8 @@ public final class CatalogLog {
 
   /** By a read of the catalog's own partition: what it shows is applied here by then. */
   public CompletableFuture<Boolean> current() {
-    return everywhere
-        .read(Freshness.LINEARIZABLE)
-        .thenApply(
-            outcome -> {
-              if (outcome instanceof ReadOutcome.Ready(var view)) {
-                view.close();
-                return true;
-              }
-              return false;
-            });
+    return ReadOutcome.closeView(everywhere.read(Freshness.LINEARIZABLE))
+        .thenApply(Optional::isEmpty);
   }
 
   /** As {@link Catalog#erasures}. */

@@ -21,6 +21,7 @@ import io.tideline.server.log.LogHolds;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.ReadOutcome;
+import io.tideline.server.replica.Refusal;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -127,19 +128,10 @@ public final class LocalLogs extends LogServiceGrpc.LogServiceImplBase {
     }
     return replicas
         .apply(asked.getPartitionId())
-        .map(replica -> replica.read(Freshness.LINEARIZABLE).thenApply(LocalLogs::problemOf))
+        .map(replica -> ReadOutcome.closeView(replica.read(Freshness.LINEARIZABLE)))
+        .map(read -> read.thenApply(refusal -> refusal.map(Refusal::detail).orElse("")))
         .orElseGet(() -> CompletableFuture.completedFuture("no replica runs"))
         .completeOnTimeout("no read index in time", CONFIRM_MILLIS, TimeUnit.MILLISECONDS);
-  }
-
-  private static String problemOf(ReadOutcome outcome) {
-    return switch (outcome) {
-      case ReadOutcome.Ready(var view) -> {
-        view.close();
-        yield "";
-      }
-      case ReadOutcome.Refused(var refusal) -> refusal.detail();
-    };
   }
 
   /** Sets how far the log is committed; false if the reader's log is not a prefix of this one. */

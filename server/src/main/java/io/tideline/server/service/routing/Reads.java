@@ -141,12 +141,6 @@ public final class Reads {
 
   /** A view that arrives after its reader gave up, or that was refused, must not be held. */
   public static void closeWhenReady(CompletableFuture<ReadOutcome> future) {
-    var unused =
-        future.thenAccept(
-            outcome -> {
-              if (outcome instanceof ReadOutcome.Ready(ReadView view)) {
-                view.close();
-              }
-            });
+    var _ = ReadOutcome.closeView(future);
   }
 }

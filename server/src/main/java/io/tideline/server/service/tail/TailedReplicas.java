@@ -14,6 +14,7 @@ import io.tideline.server.replica.Refusal;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.routing.Forwarding;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -142,7 +143,8 @@ public final class TailedReplicas {
       public CompletableFuture<Boolean> isFresh(PartitionDescriptor partition) {
         return router
             .route(present(partition))
-            .map(here -> here.read(new Freshness.Applied(0)).thenApply(TailedReplicas::isReady))
+            .map(here -> ReadOutcome.closeView(here.read(new Freshness.Applied(0))))
+            .map(read -> read.thenApply(TailedReplicas::isReady))
             .orElseGet(() -> CompletableFuture.completedFuture(false));
       }
 
@@ -170,7 +172,6 @@ public final class TailedReplicas {
       public CompletableFuture<Boolean> isInMajority() {
         return catalog
             .current()
-            .copy() // The read itself must go on to close its view.
             .completeOnTimeout(false, MAJORITY_MILLIS_MAX, TimeUnit.MILLISECONDS);
       }
 
@@ -184,14 +185,9 @@ public final class TailedReplicas {
     };
   }
 
-  private static boolean isReady(ReadOutcome outcome) {
-    if (outcome instanceof ReadOutcome.Ready(var view)) {
-      view.close();
-      return true;
-    }
+  private static boolean isReady(Optional<Refusal> refusal) {
     // The successors of a partition that was split tell of news in its stead.
-    return outcome instanceof ReadOutcome.Refused(Refusal refusal)
-        && refusal.reason() == Refusal.Reason.SPLIT;
+    return refusal.isEmpty() || refusal.get().reason() == Refusal.Reason.SPLIT;
   }
 
   /** Looks after the replicas from now on. */

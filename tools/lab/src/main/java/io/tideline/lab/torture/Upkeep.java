@@ -52,6 +52,9 @@ final class Upkeep {
   /** Looks at the metrics of the first node, which is never ended, at HDDs and at the target. */
   void look() throws IOException, InterruptedException {
     NodeFigures node = NodeFigures.of(cluster.processes().httpEndpoint(0));
+    if (node.sum("tideline_reclaim_overdue") > 0) {
+      tally.find("the first node keeps removed data for longer than its settings allow");
+    }
     long expiredNow = node.sum("tideline_engine_rows_expired_total");
     // The sum falls when a partition leaves the node.
     tally.add("rows_expired", Math.max(0, expiredNow - expired));

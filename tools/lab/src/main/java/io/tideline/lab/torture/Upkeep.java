@@ -53,7 +53,10 @@ final class Upkeep {
   void look() throws IOException, InterruptedException {
     NodeFigures node = NodeFigures.of(cluster.processes().httpEndpoint(0));
     if (node.sum("tideline_reclaim_overdue") > 0) {
-      tally.find("the first node keeps removed data for longer than its settings allow");
+      tally.find(
+          "the first node is overdue with reclaiming, and may hold data that was removed "
+              + node.sum("tideline_reclaim_age_seconds")
+              + " s ago. Look for ReclaimSchedule and ColdRounds in its log");
     }
     long expiredNow = node.sum("tideline_engine_rows_expired_total");
     // The sum falls when a partition leaves the node.

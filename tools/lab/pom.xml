@@ -224,7 +224,7 @@
       <id>long</id>
       <properties>
         <!-- The plain build lacks this module, so its tests without a tag belong here. -->
-        <tideline.test.groups>!slow</tideline.test.groups>
+        <tideline.test.groups>long | !slow</tideline.test.groups>
       </properties>
     </profile>
   </profiles>

@@ -5,20 +5,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 
 /**
  * The times of day of {@link SteeredNode}s: a file for each says by how many milliseconds it is
  * ahead of the machine's. Monotonic clocks are left alone.
  *
- * <p>Threading: confined.
+ * <p>Threading: confined, but any thread may read a {@link #right} clock.
  */
 final class Clocks {
 
   private final List<Path> files;
 
   /** How far the right time is ahead of the machine's. */
-  private Duration skipped = Duration.ZERO;
+  private volatile Duration skipped = Duration.ZERO;
 
   /**
    * @param dataDirectories one for each node
@@ -43,6 +44,11 @@ final class Clocks {
     Path next = Path.of(files.get(node) + ".new");
     Files.writeString(next, Long.toString(skipped.plus(error).toMillis()));
     Files.move(next, files.get(node), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  /** The time of a node whose clock is not wrong. */
+  InstantSource right(InstantSource machine) {
+    return () -> machine.instant().plus(skipped);
   }
 
   /** Has time pass for all nodes. */

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -112,6 +113,7 @@ final class Endurance {
   private final Tally tally;
   private final Consumer<String> diary;
   private final CountDownLatch endEarly;
+  private final InstantSource wallClock;
   private final LongSupplier nanoClock;
   private final long begunNanos;
   private final Random seeds;
@@ -128,6 +130,7 @@ final class Endurance {
       Tally tally,
       Consumer<String> diary,
       CountDownLatch endEarly,
+      InstantSource wallClock,
       LongSupplier nanoClock) {
     this.cluster = cluster;
     this.plan = plan;
@@ -136,6 +139,7 @@ final class Endurance {
     this.upkeep = new Upkeep(cluster, plan.backups(), tally);
     this.diary = diary;
     this.endEarly = endEarly;
+    this.wallClock = wallClock;
     this.nanoClock = nanoClock;
     this.begunNanos = nanoClock.getAsLong();
   }
@@ -249,7 +253,7 @@ final class Endurance {
     // Its findings come with the round's result.
     Tally ofRound = new Tally(_ -> {});
     try (MessengerWorkload workload =
-        new MessengerWorkload(cluster, Torture.Errand.NONE, seed, ofRound, nanoClock)) {
+        new MessengerWorkload(cluster, Torture.Errand.NONE, seed, ofRound, wallClock, nanoClock)) {
       workload.start(Pace.STEADY.restMillis(), diary);
       torture(round, seed, workload);
     }

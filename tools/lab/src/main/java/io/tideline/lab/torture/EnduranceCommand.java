@@ -138,7 +138,15 @@ public final class EnduranceCommand extends LabCommand {
       Signals.handle(endEarly::countDown, "HUP");
       Tally tally = new Tally(this::diary);
       List<Sample> samples =
-          new Endurance(cluster, plan, tally, this::diary, endEarly, context.nanoClock()).run();
+          new Endurance(
+                  cluster,
+                  plan,
+                  tally,
+                  this::diary,
+                  endEarly,
+                  context.wallClock(),
+                  context.nanoClock())
+              .run();
       List<Trend> trends = Trend.of(samples);
       boolean isGood = tally.findings() == 0 && trends.stream().allMatch(Trend::isFlat);
       report(output, samples, trends, tally, isGood);

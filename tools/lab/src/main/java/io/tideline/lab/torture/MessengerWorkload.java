@@ -7,6 +7,7 @@ import io.tideline.client.RetryPolicy;
 import io.tideline.client.TidelineClient;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -68,6 +69,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
       Torture.Errand beside,
       long seed,
       Tally tally,
+      InstantSource wallClock,
       LongSupplier nanoClock) {
     this.cluster = cluster;
     this.beside = beside;
@@ -77,7 +79,8 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
     this.client = connect();
     try {
       this.world = new MessengerWorld(client, tally);
-      this.state = new StateWorld(client, world, seeds, tally, nanoClock);
+      this.state =
+          new StateWorld(client, world, seeds, tally, cluster.clocks().right(wallClock), nanoClock);
     } catch (RuntimeException e) {
       client.close();
       throw e;

@@ -7,6 +7,7 @@ import io.tideline.client.DeviceState;
 import io.tideline.client.DeviceTail;
 import io.tideline.client.Messenger;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -56,12 +57,12 @@ final class StateDevice implements AutoCloseable {
   private boolean asksForState;
   private @Nullable DeviceTail tail;
 
-  StateDevice(Messenger messenger, String user, Habit habit, Tally tally) {
+  StateDevice(Messenger messenger, String user, Habit habit, Tally tally, InstantSource clock) {
     this.messenger = messenger;
     this.user = user;
     this.habit = habit;
     this.tally = tally;
-    this.state = new DeviceState(user);
+    this.state = new DeviceState(user, clock);
     if (habit.beginsWithoutState()) {
       syncAll(DeviceOptions.defaults());
     }

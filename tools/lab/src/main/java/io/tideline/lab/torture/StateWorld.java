@@ -8,6 +8,7 @@ import io.tideline.client.Messenger;
 import io.tideline.client.TidelineClient;
 import io.tideline.lab.torture.StateDevice.Habit;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -39,6 +40,7 @@ final class StateWorld implements AutoCloseable {
   private final TidelineClient client;
   private final Messenger messenger;
   private final Tally tally;
+  private final InstantSource wallClock;
   private final LongSupplier nanoClock;
   private final StateWriter writer;
 
@@ -49,16 +51,23 @@ final class StateWorld implements AutoCloseable {
   private final List<StateDevice> devices = new ArrayList<>();
   private volatile boolean hasState;
 
-  /** Writes a little, and saves positions. In an upgrade, the earlier release still serves that. */
+  /**
+   * Writes a little, and saves positions. In an upgrade, the earlier release still serves that.
+   *
+   * @param wallClock the cluster's. A former member's device hides expired messages by its clock,
+   *     because no expiry wakes its tail.
+   */
   StateWorld(
       TidelineClient client,
       MessengerWorld world,
       Random random,
       Tally tally,
+      InstantSource wallClock,
       LongSupplier nanoClock) {
     this.client = client;
     this.messenger = client.messenger(MessengerWorld.PREFIX);
     this.tally = tally;
+    this.wallClock = wallClock;
     this.nanoClock = nanoClock;
     this.writer = new StateWriter(client, messenger);
     int half = USERS.size() / 2;
@@ -68,12 +77,14 @@ final class StateWorld implements AutoCloseable {
     this.all = Stream.concat(world.talks().stream(), fading.stream()).toList();
     for (int i = 0; i < USERS.size(); i++) {
       String user = USERS.get(i);
-      devices.add(
-          new StateDevice(messenger, user, i < half ? Habit.TAILING : Habit.SYNCING, tally));
-      devices.add(
-          new StateDevice(messenger, user, i % 3 == 0 ? Habit.UPDATED : Habit.RETURNING, tally));
+      devices.add(device(user, i < half ? Habit.TAILING : Habit.SYNCING));
+      devices.add(device(user, i % 3 == 0 ? Habit.UPDATED : Habit.RETURNING));
     }
     checkVersion();
+  }
+
+  private StateDevice device(String user, Habit habit) {
+    return new StateDevice(messenger, user, habit, tally, wallClock);
   }
 
   private void open(String name, List<String> users, Random random) {
@@ -193,7 +204,7 @@ final class StateWorld implements AutoCloseable {
         .ifPresent(what -> findings.add("as delivered, the list of " + user + " " + what));
     List<StateDevice> owned = new ArrayList<>(devices);
     owned.removeIf(device -> !device.user().equals(user));
-    owned.add(new StateDevice(messenger, user, Habit.NEW, tally));
+    owned.add(device(user, Habit.NEW));
     for (StateDevice device : owned) {
       device
           .catchUp(talks)

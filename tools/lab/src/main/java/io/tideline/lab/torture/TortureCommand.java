@@ -298,7 +298,8 @@ public final class TortureCommand extends LabCommand {
     }
     Tally tally = new Tally(diary);
     try (MessengerWorkload workload =
-        new MessengerWorkload(cluster, errand, seed, tally, context.nanoClock())) {
+        new MessengerWorkload(
+            cluster, errand, seed, tally, context.wallClock(), context.nanoClock())) {
       workload.start(thinkMillis, diary);
       Torture.Result result = run(cluster, faults, workload, diary, progress);
       messengerCounts = tally.counts();

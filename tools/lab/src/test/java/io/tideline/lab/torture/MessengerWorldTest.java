@@ -1,6 +1,7 @@
 package io.tideline.lab.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.Entry;
 import io.tideline.client.MemberChange;
@@ -11,6 +12,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
@@ -57,7 +59,9 @@ final class MessengerWorldTest {
       node.startAll();
       try (TidelineClient client = node.processes().connect(Duration.ofMinutes(1));
           MessengerWorld world = new MessengerWorld(client, tally);
-          StateWorld state = new StateWorld(client, world, random, tally, System::nanoTime)) {
+          StateWorld state =
+              new StateWorld(
+                  client, world, random, tally, InstantSource.system(), System::nanoTime)) {
         for (int step = 0; step < 600; step++) {
           var _ = world.anyTalk(random).step(random);
           state.step(random);
@@ -74,10 +78,47 @@ final class MessengerWorldTest {
     assertThat(StateChange.values()).allMatch(change -> tally.count(change.toString()) > 0);
   }
 
-  private static TortureCluster oneNode(Path directory) throws Exception {
+  @Test
+  @Tag("long")
+  void aFormerMembersDeviceHidesWhatHasExpiredAfterIdleHours(@TempDir Path directory)
+      throws Exception {
+    Tally tally = new Tally(_ -> {});
+    Random random = new Random(1);
+    String group = "town-fading";
+    try (TortureCluster node = oneNode(directory, Fault.CLOCK)) {
+      node.startAll();
+      InstantSource clock = node.clocks().right(InstantSource.system());
+      try (TidelineClient client = node.processes().connect(Duration.ofMinutes(1));
+          MessengerWorld world = new MessengerWorld(client, tally);
+          StateWorld state =
+              new StateWorld(client, world, random, tally, clock, System::nanoTime)) {
+        Messenger messenger = client.messenger(MessengerWorld.PREFIX);
+        StateDevice tailing = state.devices().getFirst();
+        String user = tailing.user();
+        messenger.join(group, user);
+        messenger.setTimer(group, Duration.ofMinutes(30));
+        MemberChange leaving =
+            MemberChange.builder().leave(user).message(Message.of(Talk.LEFT, user)).build();
+        long id = messenger.changeMembers(group, leaving).sequenceId().orElseThrow();
+        messenger.awaitDelivery(group);
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() -> tailing.catchUp(List.of(group)).messages(group).containsKey(id));
+
+        node.clocks().skip(Duration.ofHours(1));
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() -> !Screen.ofServer(messenger, user).messages(group).containsKey(id));
+
+        assertThat(state.judge(random)).isEmpty();
+      }
+    }
+  }
+
+  private static TortureCluster oneNode(Path directory, Fault... faults) throws Exception {
     Network network = Network.readyFor(List.of(), 1, _ -> {});
     return new TortureCluster(
-        directory, 1, network, List.of(), List.of(), Pace.STEADY, System::nanoTime);
+        directory, 1, network, List.of(faults), List.of(), Pace.STEADY, System::nanoTime);
   }
 
   /** Has a stranger join, and deletes the copy of the announcement. */

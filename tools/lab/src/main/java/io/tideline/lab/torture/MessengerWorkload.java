@@ -80,7 +80,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
     try {
       this.world = new MessengerWorld(client, tally);
       this.state =
-          new StateWorld(client, world, seeds, tally, cluster.clocks().right(wallClock), nanoClock);
+          new StateWorld(client, world, seeds, tally, cluster.clocks(), wallClock, nanoClock);
     } catch (RuntimeException e) {
       client.close();
       throw e;

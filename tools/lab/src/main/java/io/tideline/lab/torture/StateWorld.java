@@ -40,7 +40,7 @@ final class StateWorld implements AutoCloseable {
   private final TidelineClient client;
   private final Messenger messenger;
   private final Tally tally;
-  private final InstantSource wallClock;
+  private final InstantSource deviceClock;
   private final LongSupplier nanoClock;
   private final StateWriter writer;
 
@@ -54,20 +54,21 @@ final class StateWorld implements AutoCloseable {
   /**
    * Writes a little, and saves positions. In an upgrade, the earlier release still serves that.
    *
-   * @param wallClock the cluster's. A former member's device hides expired messages by its clock,
-   *     because no expiry wakes its tail.
+   * @param clocks the nodes'. Devices must skip time with them: no expiry wakes a former member's
+   *     tail, so their device hides the message by its own clock.
    */
   StateWorld(
       TidelineClient client,
       MessengerWorld world,
       Random random,
       Tally tally,
+      Clocks clocks,
       InstantSource wallClock,
       LongSupplier nanoClock) {
     this.client = client;
     this.messenger = client.messenger(MessengerWorld.PREFIX);
     this.tally = tally;
-    this.wallClock = wallClock;
+    this.deviceClock = clocks.right(wallClock);
     this.nanoClock = nanoClock;
     this.writer = new StateWriter(client, messenger);
     int half = USERS.size() / 2;
@@ -84,7 +85,7 @@ final class StateWorld implements AutoCloseable {
   }
 
   private StateDevice device(String user, Habit habit) {
-    return new StateDevice(messenger, user, habit, tally, wallClock);
+    return new StateDevice(messenger, user, habit, tally, deviceClock);
   }
 
   private void open(String name, List<String> users, Random random) {

@@ -10,6 +10,7 @@ import io.tideline.client.Messenger;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.lab.torture.StateDevice.Habit;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -21,6 +22,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 final class MessengerWorldTest {
+  private static final String LARGE = "town-fading";
+
+  /** Longer than the minute after which a node reads a tail that nothing has woken. */
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
   @Test
   void devicesEqualTheModelUntilADeliveryIsLost(@TempDir Path directory) throws Exception {
     Tally tally = new Tally(_ -> {});
@@ -61,7 +67,13 @@ final class MessengerWorldTest {
           MessengerWorld world = new MessengerWorld(client, tally);
           StateWorld state =
               new StateWorld(
-                  client, world, random, tally, InstantSource.system(), System::nanoTime)) {
+                  client,
+                  world,
+                  random,
+                  tally,
+                  node.clocks(),
+                  InstantSource.system(),
+                  System::nanoTime)) {
         for (int step = 0; step < 600; step++) {
           var _ = world.anyTalk(random).step(random);
           state.step(random);
@@ -84,35 +96,40 @@ final class MessengerWorldTest {
       throws Exception {
     Tally tally = new Tally(_ -> {});
     Random random = new Random(1);
-    String group = "town-fading";
+    String user = MessengerWorld.USERS.getFirst();
     try (TortureCluster node = oneNode(directory, Fault.CLOCK)) {
       node.startAll();
-      InstantSource clock = node.clocks().right(InstantSource.system());
+      InstantSource machine = InstantSource.system();
       try (TidelineClient client = node.processes().connect(Duration.ofMinutes(1));
           MessengerWorld world = new MessengerWorld(client, tally);
           StateWorld state =
-              new StateWorld(client, world, random, tally, clock, System::nanoTime)) {
+              new StateWorld(
+                  client, world, random, tally, node.clocks(), machine, System::nanoTime);
+          StateDevice behind =
+              new StateDevice(
+                  client.messenger(MessengerWorld.PREFIX), user, Habit.TAILING, tally, machine)) {
         Messenger messenger = client.messenger(MessengerWorld.PREFIX);
         StateDevice tailing = state.devices().getFirst();
-        String user = tailing.user();
-        messenger.join(group, user);
-        messenger.setTimer(group, Duration.ofMinutes(30));
+        messenger.join(LARGE, user);
+        messenger.setTimer(LARGE, Duration.ofMinutes(30));
         MemberChange leaving =
             MemberChange.builder().leave(user).message(Message.of(Talk.LEFT, user)).build();
-        long id = messenger.changeMembers(group, leaving).sequenceId().orElseThrow();
-        messenger.awaitDelivery(group);
-        await()
-            .atMost(Duration.ofMinutes(1))
-            .until(() -> tailing.catchUp(List.of(group)).messages(group).containsKey(id));
+        long id = messenger.changeMembers(LARGE, leaving).sequenceId().orElseThrow();
+        messenger.awaitDelivery(LARGE);
+        await().atMost(PATIENCE).until(() -> shows(tailing, id) && shows(behind, id));
 
         node.clocks().skip(Duration.ofHours(1));
-        await()
-            .atMost(Duration.ofMinutes(1))
-            .until(() -> !Screen.ofServer(messenger, user).messages(group).containsKey(id));
 
+        assertThat(shows(tailing, id)).isFalse();
+        // A device whose clock is behind gets the removal from the node.
+        await().atMost(PATIENCE).until(() -> !shows(behind, id));
         assertThat(state.judge(random)).isEmpty();
       }
     }
+  }
+
+  private static boolean shows(StateDevice device, long id) throws InterruptedException {
+    return device.catchUp(List.of(LARGE)).messages(LARGE).containsKey(id);
   }
 
   private static TortureCluster oneNode(Path directory, Fault... faults) throws Exception {

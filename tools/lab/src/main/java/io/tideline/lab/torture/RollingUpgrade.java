@@ -1,5 +1,6 @@
 package io.tideline.lab.torture;
 
+import io.tideline.client.ClusterVersions;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.TidelineClient;
@@ -148,10 +149,11 @@ final class RollingUpgrade implements Torture.Errand, AutoCloseable {
     }
   }
 
-  private void finalizeUpgrade() {
+  private void finalizeUpgrade() throws InterruptedException {
     try (TidelineClient admin = connect(0)) {
-      if (!admin.admin().versions().isFinalizeDue()) {
-        findings.add("finalize is not due: " + admin.admin().versions());
+      ClusterVersions versions = cluster.awaitAllVersions(admin);
+      if (!versions.isFinalizeDue()) {
+        findings.add("finalize is not due: " + versions);
       }
       diary.accept("cluster version " + admin.admin().finalizeUpgrade() + " is active");
     }

@@ -1,5 +1,6 @@
 package io.tideline.lab.torture;
 
+import io.tideline.client.ClusterVersions;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.TidelineClient;
@@ -57,6 +58,7 @@ final class TortureCluster implements AutoCloseable {
   private static final Duration LEAVE_MAX = Duration.ofSeconds(30);
   private static final long LOOK_MILLIS = 200;
   private static final Duration CATCH_UP_MAX = Duration.ofSeconds(120);
+  private static final Duration RECONNECT_MAX = Duration.ofSeconds(30);
   private static final String BALLAST = "ballast";
   private static final int BALLAST_CHUNK_BYTES = 1 << 20;
 
@@ -193,6 +195,21 @@ final class TortureCluster implements AutoCloseable {
     try (ReplicaWatch watch = new ReplicaWatch(endpoint((node + 1) % size()), nanoClock)) {
       var _ = watch.awaitCaughtUp(LocalCluster.nodeId(node), CATCH_UP_MAX);
     }
+  }
+
+  /**
+   * Asks until all nodes answer, or else returns the last reply. A node that has just started looks
+   * silent until the asked node has reconnected, which it tries once a second.
+   */
+  ClusterVersions awaitAllVersions(TidelineClient client) throws InterruptedException {
+    long start = nanoClock.getAsLong();
+    ClusterVersions versions = client.admin().versions();
+    while (versions.nodes().stream().anyMatch(node -> node.supported().isEmpty())
+        && nanoClock.getAsLong() - start < RECONNECT_MAX.toNanos()) {
+      Thread.sleep(LOOK_MILLIS);
+      versions = client.admin().versions();
+    }
+    return versions;
   }
 
   /** Nodes whose process has ended by itself. */

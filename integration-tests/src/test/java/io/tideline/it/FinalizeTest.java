@@ -67,7 +67,7 @@ class FinalizeTest {
               () ->
                   assertThat(run(endpoint, "cluster status", ExitCode.OK))
                       .containsPattern("VERSION +0\\.2")
-                      .containsPattern("n2 +up +0\\.6"));
+                      .containsPattern("n2 +up +0\\.7"));
       await()
           .atMost(PATIENCE)
           .untilAsserted(
@@ -87,21 +87,21 @@ class FinalizeTest {
 
       cluster.start(2);
       assertThat(run(cluster.grpcAddress(2), "cluster finalize", ExitCode.OK))
-          .contains("Cluster version 0.6 is active.");
+          .contains("Cluster version 0.7 is active.");
 
       assertThat(client.search().messages(SearchSpec.builder("chat", BOX).build()).hits())
           .hasSize(1);
       assertThat(countAfterAnInsert(client, "after")).isEqualTo(2);
       assertThat(textField(client, "chat").folding()).isEqualTo(TextFolding.CASE);
-      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.6");
+      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.7");
       assertThat(run(endpoint, "cluster status", ExitCode.OK))
-          .containsPattern("VERSION +0\\.6")
+          .containsPattern("VERSION +0\\.7")
           .doesNotContain("UPGRADE");
       for (int i = 0; i < 3; i++) {
         Path identity = identity(cluster.config(i));
         await()
             .atMost(PATIENCE)
-            .untilAsserted(() -> assertThat(identity).content().startsWith("tideline-data 5\n"));
+            .untilAsserted(() -> assertThat(identity).content().startsWith("tideline-data 6\n"));
       }
     }
   }
@@ -119,8 +119,8 @@ class FinalizeTest {
     }
     try (TestNode node = TestNode.start(config, InstantSource.system());
         TidelineClient client = connect(endpoint(node))) {
-      assertThat(client.admin().versions().active()).isEqualTo("0.6");
-      assertThat(identity(config)).content().startsWith("tideline-data 5\n");
+      assertThat(client.admin().versions().active()).isEqualTo("0.7");
+      assertThat(identity(config)).content().startsWith("tideline-data 6\n");
       assertThat(countAfterAnInsert(client, "after")).isEqualTo(2);
     }
   }
@@ -131,7 +131,7 @@ class FinalizeTest {
         TidelineClient client = connect(cluster.grpcAddress(0))) {
       createStores(client, 3);
 
-      assertThat(client.admin().versions().active()).isEqualTo("0.6");
+      assertThat(client.admin().versions().active()).isEqualTo("0.7");
       assertThat(textField(client, "chat").folding()).isEqualTo(TextFolding.DEFAULT);
       assertThat(countAfterAnInsert(client, "new")).isEqualTo(2);
     }

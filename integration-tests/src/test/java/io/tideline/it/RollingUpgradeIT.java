@@ -55,7 +55,7 @@ final class RollingUpgradeIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"V0_4, 0.4", "V0_5, 0.5"})
+  @CsvSource({"V0_4, 0.4", "V0_5, 0.5", "V0_6, 0.6"})
   void oldAndNewNodesServeAtEveryStep(PreviousRelease from, String clusterVersion)
       throws IOException {
     JavaLaunch current =

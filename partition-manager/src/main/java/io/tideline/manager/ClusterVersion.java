@@ -16,10 +16,12 @@ public enum ClusterVersion {
 
   V0_5(3, "0.5"),
 
-  V0_6(4, "0.6");
+  V0_6(4, "0.6"),
+
+  V0_7(5, "0.7");
 
   /** The newest that this program supports. */
-  public static final ClusterVersion NEWEST = V0_6;
+  public static final ClusterVersion NEWEST = V0_7;
 
   private final int number;
   private final String text;

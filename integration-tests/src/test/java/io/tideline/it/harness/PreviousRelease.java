@@ -16,7 +16,9 @@ public enum PreviousRelease {
   /** Release 0.4.0 calls itself 0.2.0, also in the names of its jars. */
   V0_4("0.2.0", "ad21fb41e734db3b861c89ce84fce6ab8433edd0", "tideline.release.0.4.0"),
 
-  V0_5("0.5.0", "7d3e3d8b59c22c7640da581f2551a7f6ebba4fc6", "tideline.release.0.5.0");
+  V0_5("0.5.0", "7d3e3d8b59c22c7640da581f2551a7f6ebba4fc6", "tideline.release.0.5.0"),
+
+  V0_6("0.6.0", "d4d293b64f73ad67b9f79d76bade859e5cb78846", "tideline.release.0.6.0");
 
   private final String version;
   private final String commit;

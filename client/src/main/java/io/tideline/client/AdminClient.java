@@ -73,7 +73,12 @@ public final class AdminClient {
    * @param lagMax log entries that a follower may be behind
    */
   public ClusterHealth health(long lagMax) {
-    return ClusterHealth.fromWire(
+    return healthReport(lagMax).health();
+  }
+
+  /** As {@link #health}, with all else that the check has found. */
+  public HealthReport healthReport(long lagMax) {
+    return new HealthReport(
         Caller.await(
             caller.call(
                 AdminServiceGrpc.getGetHealthMethod(),

@@ -57,7 +57,7 @@ final class PartitionProblems {
     PartitionProblems problems = new PartitionProblems(Set.of(), 0);
     ZoneLosses losses = new ZoneLosses(nodes);
     for (PartitionState state : partitions) {
-      if (nodes.getHomeCount() > 0 && losses.votersOutside(nodes.getHome(0), state) == 0) {
+      if (nodes.getHomeCount() > 0 && losses.votersOutside(nodes.getHome(0), state).isEmpty()) {
         problems.add(
             Kind.ONLY_AT_HOME,
             state,

@@ -6,6 +6,7 @@ import io.tideline.client.AdminClient;
 import io.tideline.client.ClusterHealth;
 import io.tideline.client.ClusterPlan;
 import io.tideline.client.ClusterVersions;
+import io.tideline.client.HealthReport;
 import io.tideline.client.Regions;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
@@ -23,6 +24,7 @@ import io.tideline.tools.data.ConnectionOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -106,11 +108,15 @@ public final class ClusterCommands {
       return ExitCode.okIf(answer.health().state() == ClusterHealth.State.HEALTHY);
     }
 
-    private record Answer(ClusterHealth health, List<String> storesNotInBackup, Regions regions) {}
+    /**
+     * @param report empty from a node that lacks the call
+     */
+    private record Answer(ClusterHealth health, Optional<HealthReport> report) {}
 
     private Answer ask(AdminClient admin) {
       try {
-        return new Answer(admin.health(lagMax), admin.storesNotInBackup(), admin.regions());
+        HealthReport report = admin.healthReport(lagMax);
+        return new Answer(report.health(), Optional.of(report));
       } catch (TidelineException e) {
         if (!e.status().equals("UNIMPLEMENTED")) {
           throw e;
@@ -118,8 +124,7 @@ public final class ClusterCommands {
         return new Answer(
             new Findings(admin.nodes(), PartitionView.of(admin.replicas("")))
                 .health(lagMax, admin.versions()),
-            List.of(),
-            new Regions(List.of(), List.of()));
+            Optional.empty());
       }
     }
 
@@ -128,9 +133,30 @@ public final class ClusterCommands {
       return !HostNames.isLoopback(grpcAddress);
     }
 
+    /** Adds what does not change the state. */
+    private static void addNotes(HealthReport report, List<String> lines, ObjectNode json) {
+      Regions regions = report.regions();
+      if (!regions.losses().isEmpty() || !regions.home().isEmpty()) {
+        HomeCommand.describe(regions.home(), report, lines, json);
+      }
+      if (!report.storesNotInBackup().isEmpty()) {
+        report.storesNotInBackup().forEach(json.putArray("stores_not_in_backup")::add);
+        lines.add(
+            "Not in the last backup: "
+                + String.join(", ", report.storesNotInBackup())
+                + ". 'tideline backup create' makes a new one.");
+      }
+      if (!report.storesLoading().isEmpty()) {
+        report.storesLoading().forEach(json.putArray("stores_loading")::add);
+        lines.add(
+            "Incomplete, and closed to writes: "
+                + String.join(", ", report.storesLoading())
+                + ". If their load or copy was interrupted, repeat it.");
+      }
+    }
+
     private void report(Output output, Answer answer, RecentCrashes crashes) {
       ClusterHealth health = answer.health();
-      List<String> storesNotInBackup = answer.storesNotInBackup();
       ClusterHealth.State state = health.state();
       List<ClusterHealth.Node> nodes = health.nodes();
       List<ClusterHealth.Problem> problems = health.problems();
@@ -160,16 +186,7 @@ public final class ClusterCommands {
         lines.add("- " + problem.what());
         lines.add("  " + problem.advice());
       }
-      if (!answer.regions().losses().isEmpty() || !answer.regions().home().isEmpty()) {
-        HomeCommand.describe(answer.regions(), lines, json);
-      }
-      if (!storesNotInBackup.isEmpty()) {
-        storesNotInBackup.forEach(json.putArray("stores_not_in_backup")::add);
-        lines.add(
-            "Not in the last backup: "
-                + String.join(", ", storesNotInBackup)
-                + ". 'tideline backup create' makes a new one.");
-      }
+      answer.report().ifPresent(report -> addNotes(report, lines, json));
       crashes.addTo(lines, json);
       json.put("finalize_due", versions.isFinalizeDue());
       UpgradeCommands.nextStep(versions).ifPresent(lines::add);

@@ -2,8 +2,10 @@ package io.tideline.tools.cluster;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.HealthReport;
 import io.tideline.client.Regions;
 import io.tideline.client.TidelineClient;
+import io.tideline.server.health.Diagnosis;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.OutputOptions;
@@ -63,44 +65,56 @@ public final class HomeCommand implements Callable<Integer> {
     if (none && !zones.isEmpty()) {
       throw new ParameterException(spec.commandLine(), "Give either zones or --none.");
     }
-    Regions regions;
+    HealthReport report;
+    List<String> home;
     try (TidelineClient client = connection.connect()) {
       List<String> wanted = zones.stream().map(String::strip).toList();
       boolean isChanged = none || !wanted.isEmpty();
       if (isChanged) {
         client.admin().setHome(wanted);
       }
-      Regions told = client.admin().regions();
-      regions = isChanged ? new Regions(wanted, told.losses()) : told;
+      report = client.admin().healthReport(Diagnosis.LAG_MAX_DEFAULT);
+      home = isChanged ? wanted : report.regions().home();
     }
     List<String> lines = new ArrayList<>();
     ObjectNode json = Json.object();
-    if (regions.home().isEmpty()) {
+    if (home.isEmpty()) {
       lines.add("The cluster has no home.");
     }
-    describe(regions, lines, json);
+    describe(home, report, lines, json);
     outputOptions.output(context).done(lines, json);
     return ExitCode.OK;
   }
 
-  static void describe(Regions regions, List<String> lines, ObjectNode json) {
-    regions.home().forEach(json.putArray("home")::add);
-    if (!regions.home().isEmpty()) {
-      lines.add("Home: " + String.join(", then ", regions.home()) + ".");
+  static void describe(
+      List<String> home, HealthReport report, List<String> lines, ObjectNode json) {
+    home.forEach(json.putArray("home")::add);
+    if (!home.isEmpty()) {
+      lines.add("Home: " + String.join(", then ", home) + ".");
     }
     ArrayNode losses = json.putArray("zone_losses");
-    for (Regions.Loss loss : regions.losses()) {
-      lines.add("The loss of " + loss.zone() + " would cost " + cost(loss) + ".");
-      losses
-          .addObject()
-          .put("zone", loss.zone())
-          .put("recovered_partitions", loss.recoveredPartitions())
-          .put("lost_writes_ms", loss.lostWrites().map(Duration::toMillis).orElse(null))
-          .put("lost_partitions", loss.lostPartitions());
+    for (Regions.Loss loss : report.regions().losses()) {
+      int paused = report.partitionsPausedByLossOf(loss.zone());
+      List<String> unready = report.unreadyNodesBeside(loss.zone());
+      lines.add(
+          "The loss of %s would cost %s.%s"
+              .formatted(
+                  loss.zone(),
+                  cost(loss, paused),
+                  unready.isEmpty() ? "" : " Down or behind: " + String.join(", ", unready) + "."));
+      ObjectNode described =
+          losses
+              .addObject()
+              .put("zone", loss.zone())
+              .put("recovered_partitions", loss.recoveredPartitions())
+              .put("lost_writes_ms", loss.lostWrites().map(Duration::toMillis).orElse(null))
+              .put("lost_partitions", loss.lostPartitions())
+              .put("paused_partitions", paused);
+      unready.forEach(described.putArray("unready_nodes")::add);
     }
   }
 
-  private static String cost(Regions.Loss loss) {
+  private static String cost(Regions.Loss loss, int paused) {
     List<String> costs = new ArrayList<>();
     if (loss.lostPartitions() > 0) {
       costs.add("ALL DATA of " + partitions(loss.lostPartitions()));
@@ -115,6 +129,9 @@ public final class HomeCommand implements Callable<Integer> {
                           + " s")
               .orElse("all writes that no other zone has received");
       costs.add("a recovery of " + partitions(loss.recoveredPartitions()) + ", with " + writes);
+    }
+    if (paused > 0) {
+      costs.add("a pause of " + partitions(paused) + " until a majority has caught up");
     }
     return costs.isEmpty() ? "nothing" : String.join(", and ", costs);
   }

@@ -6,6 +6,7 @@ import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import io.grpc.Context;
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.GetHealthRequest;
 import io.tideline.proto.v1.GetHealthResponse;
 import io.tideline.proto.v1.HealthProblem;
@@ -117,12 +118,21 @@ public final class HealthCalls {
         .addAllNodes(nodes)
         .setPartitionCount(partitions.size())
         .addAllHome(image.nodes().getHomeList())
-        .addAllZoneLosses(new ZoneLosses(image.nodes()).of(partitions))
+        .addAllZoneLosses(new ZoneLosses(image.nodes()).of(partitions, lagMax))
         .setClusterVersion(active)
         .setFinalizeDue(isFinalizeDue(nodes, active))
         .setLastBackupMs(image.nodes().getLastBackupMs())
         .addAllStoresNotInBackup(LastBackup.missingStores(image))
+        .addAllStoresLoading(loadingStores())
         .build();
+  }
+
+  private List<String> loadingStores() {
+    return catalog.list(false).stream()
+        .filter(store -> !store.options().getLoading().isEmpty())
+        .map(StoreDescriptor::name)
+        .sorted()
+        .toList();
   }
 
   /** A node without a vote does not notice that it is cut off, and so misses new partitions. */

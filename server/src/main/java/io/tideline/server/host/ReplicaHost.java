@@ -4,6 +4,7 @@ import io.grpc.BindableService;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.server.backup.restore.RestoreParts;
 import io.tideline.server.catalog.Catalog;
@@ -277,6 +278,7 @@ public final class ReplicaHost implements AutoCloseable {
             clock::passed,
             monotonic);
     Catalog catalog = metadata.catalog();
+    groups.expectOldMembers(() -> !catalog.image().activeVersion().isAtLeast(ClusterVersion.V0_7));
     groups.stretchLearnerHeartbeats(
         PartitionHost.CATALOG_PARTITION,
         () -> CallPeriod.factor(settings.members(), catalog.image()));

@@ -63,6 +63,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -393,6 +394,15 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
    */
   public void prefer(ToIntFunction<String> ofNode) {
     preference = ofNode;
+  }
+
+  /**
+   * Tells whether nodes before 0.7 may be members.
+   *
+   * @param whether must not block
+   */
+  public void expectOldMembers(BooleanSupplier whether) {
+    port.expectOldMembers(whether);
   }
 
   private int preference(PeerId member) {

@@ -5,6 +5,7 @@ import com.alipay.remoting.rpc.protocol.RpcProtocol;
 import com.alipay.remoting.rpc.protocol.RpcProtocolV2;
 import com.alipay.remoting.rpc.protocol.RpcResponseProcessor;
 import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
+import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
@@ -35,6 +36,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +51,9 @@ final class RaftPort implements AutoCloseable {
 
   private final InetSocketAddress address;
   private final RpcServer server;
+
+  /** True until the catalog is open and can tell. */
+  private volatile BooleanSupplier hasOldMembers = () -> true;
 
   /**
    * @throws IOException if the port is in use
@@ -97,7 +102,7 @@ final class RaftPort implements AutoCloseable {
   }
 
   /** Only what members say to each other: no administration and no file transfer by this port. */
-  private static FrameService registerProcessors(
+  private FrameService registerProcessors(
       RpcServer server,
       NodeName self,
       OpenGroups open,
@@ -121,7 +126,7 @@ final class RaftPort implements AutoCloseable {
                 new MemberProcessors.Votes(threads, open), RequestVoteRequest::getServerId),
             security.guarded(
                 new MemberProcessors.TakeOver(threads, open), TimeoutNowRequest::getServerId),
-            security.guarded(new ReadIndexRequestProcessor(threads), ReadIndexRequest::getServerId),
+            readIndexes(threads, security),
             // Blocks for a whole copy: on this executor nothing waits behind it.
             security.guarded(
                 new MemberProcessors.Snapshots(threads, open), InstallSnapshotRequest::getServerId))
@@ -140,6 +145,27 @@ final class RaftPort implements AutoCloseable {
             threads.execute(() -> pings.handleRequest(call, ping));
           }
         });
+  }
+
+  /**
+   * A node before 0.7 passes a request for a read index on in the asker's name. So that name is
+   * checked only once no such node can be a member. The request changes nothing.
+   */
+  private RpcProcessor<ReadIndexRequest> readIndexes(Executor threads, ChannelSecurity security) {
+    RpcProcessor<ReadIndexRequest> unguarded = new ReadIndexRequestProcessor(threads);
+    RpcProcessor<ReadIndexRequest> guarded =
+        security.guarded(unguarded, ReadIndexRequest::getServerId);
+    return new ReadIndexRequestProcessor(threads) {
+      @Override
+      public void handleRequest(RpcContext call, ReadIndexRequest request) {
+        (hasOldMembers.getAsBoolean() ? unguarded : guarded).handleRequest(call, request);
+      }
+    };
+  }
+
+  /** As {@link JRaftGroups#expectOldMembers}. */
+  void expectOldMembers(BooleanSupplier whether) {
+    hasOldMembers = whether;
   }
 
   @Override

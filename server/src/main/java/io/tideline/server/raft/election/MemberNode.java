@@ -499,7 +499,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     // One that follows passes the question on: the leader knows whether it has a lease.
     ReadIndexRequest sent =
         leads && asksForLease(request) && !holdsLease(before) ? withoutLease(request) : request;
-    super.handleReadIndexRequest(
+    answerOrPassOn(
         sent,
         new RpcResponseClosureAdapter<>() {
           @Override
@@ -527,6 +527,24 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
             done.run(Status.OK());
           }
         });
+  }
+
+  /**
+   * JRaft would pass a question on in the asker's name, which the leader takes for a sign of a
+   * stolen key. The lock keeps the state until JRaft has looked at it too.
+   */
+  private void answerOrPassOn(
+      ReadIndexRequest request, RpcResponseClosure<ReadIndexResponse> done) {
+    readLock.lock();
+    try {
+      super.handleReadIndexRequest(
+          getNodeState() == State.STATE_LEADER
+              ? request
+              : request.toBuilder().setServerId(getServerId().toString()).build(),
+          done);
+    } finally {
+      readLock.unlock();
+    }
   }
 
   private static boolean asksForLease(ReadIndexRequest request) {

@@ -18,6 +18,7 @@ import com.google.common.net.HostAndPort;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestNode;
@@ -56,6 +57,11 @@ final class TlsChannelsTest {
                     .with("node.id=n1", "tls.directory=" + certificates.node("n1")),
                 InstantSource.system());
         NodeTls second = certificates.tls("n2")) {
+      await()
+          .until(
+              () ->
+                  node.admin().listNodes(ListNodesRequest.getDefaultInstance()).getClusterVersion(),
+              ClusterVersion.NEWEST.toString()::equals);
       String address = node.server().info().address().raftAddress();
       TlsChannels security = new TlsChannels(second, PlainNodes.NEVER);
       try (PeerLinks links =

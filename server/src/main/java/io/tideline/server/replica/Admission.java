@@ -51,6 +51,7 @@ public final class Admission {
   private final long inFlightBytesMax;
   private final long diskReserveBytes;
   private final long logBacklogBytesMax;
+  private final ReserveUse reserve;
   private final AtomicLong inFlightBytes = new AtomicLong();
 
   /** Of writes that were admitted: what is refused takes no space. */
@@ -85,6 +86,7 @@ public final class Admission {
     this.inFlightBytesMax = inFlightBytesMax;
     this.diskReserveBytes = diskReserveBytes;
     this.logBacklogBytesMax = logBacklogBytesMax;
+    this.reserve = new ReserveUse(diskReserveBytes);
     this.unstored = new UnstoredEntries(inFlightBytesMax / UNSTORED_PART);
   }
 
@@ -106,6 +108,9 @@ public final class Admission {
     boolean isLogLong = logBytes > logBacklogBytesMax;
     isLogFull = isLogLong || logSpaceLow;
     longLogSamples = isLogLong ? longLogSamples + 1 : 0;
+    if (usableBytes >= diskReserveBytes) {
+      reserve.diskHasRoom();
+    }
     if (usableBytes < diskReserveBytes || logSpaceLow) {
       nodeRefusal = diskFull(usableBytes);
       lastingRefusal = nodeRefusal;
@@ -176,7 +181,11 @@ public final class Admission {
     return acquireUnless(nodeRefusal(), bytes, diskReserveBytes);
   }
 
-  /** As {@link #tryAcquire}, for a write that only removes data. It may use most of the reserve. */
+  ReserveUse reserve() {
+    return reserve;
+  }
+
+  /** As {@link #tryAcquire}, for a write that {@link ReserveUse} lets use most of the reserve. */
   @Nullable Refusal tryAcquireForRemoval(long bytes) {
     return acquireUnless(logRefusal(), bytes, removalFloorBytes());
   }

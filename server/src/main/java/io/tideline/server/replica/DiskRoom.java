@@ -13,6 +13,7 @@ public final class DiskRoom {
 
   private final Path directory;
   private final long reserveBytes;
+  private final ReserveUse reserve;
   private volatile long usableBytes = Long.MAX_VALUE;
 
   /**
@@ -21,11 +22,19 @@ public final class DiskRoom {
   public DiskRoom(Path directory, long reserveBytes) {
     this.directory = directory;
     this.reserveBytes = reserveBytes;
+    this.reserve = new ReserveUse(reserveBytes);
   }
 
   /** Takes a new sample of what is free. */
   public void sampled(long bytes) {
     usableBytes = bytes;
+    if (!isFull()) {
+      reserve.diskHasRoom();
+    }
+  }
+
+  ReserveUse reserve() {
+    return reserve;
   }
 
   /** Why writes are refused; null while they are not. */

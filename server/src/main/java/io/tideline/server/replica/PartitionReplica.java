@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -327,7 +328,23 @@ public final class PartitionReplica implements Replica, AutoCloseable {
 
   /** Null if a client's write is admitted; else why not. */
   private @Nullable Refusal admit(PendingWrite<?> write) {
-    Refusal refusal = write.isRemoval() ? pressure.removalRefusal() : pressure.refusal();
+    Refusal refusal = admit(write, false);
+    if (refusal == null || refusal.reason() != Refusal.Reason.DISK_FULL) {
+      return refusal;
+    }
+    ReserveUse reserve = pressure.reserve();
+    OptionalLong cost = reserve.costOf(write.commands());
+    if (cost.isPresent()) {
+      refusal = admit(write, true);
+      if (refusal == null) {
+        reserve.charge(cost.getAsLong());
+      }
+    }
+    return refusal;
+  }
+
+  private @Nullable Refusal admit(PendingWrite<?> write, boolean usesReserve) {
+    Refusal refusal = usesReserve ? pressure.removalRefusal() : pressure.refusal();
     Command first = write.commands().getFirst();
     if (refusal == null && CommandTraits.of(first).contains(CommandTraits.Trait.APPENDS)) {
       refusal = appendRefusal;
@@ -338,7 +355,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     if (refusal != null) {
       return refusal;
     }
-    return write.isRemoval()
+    return usesReserve
         ? context.admission().tryAcquireForRemoval(write.bytes())
         : context.admission().tryAcquire(write.bytes());
   }

@@ -90,16 +90,6 @@ final class PendingWrite<R> {
     return commands;
   }
 
-  /** Whether it does nothing but remove data. */
-  boolean isRemoval() {
-    for (Command command : commands) {
-      if (!CommandTraits.of(command).contains(Trait.REMOVES)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
   /** Upper bound of the bytes it adds to a log entry. */
   long bytes() {
     return bytes;

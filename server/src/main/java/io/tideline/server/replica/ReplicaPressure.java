@@ -63,6 +63,12 @@ final class ReplicaPressure {
     return room != null && !room.takesEntries() ? room.full() : engineRefusal(room);
   }
 
+  /** The reserve of the partition's own disk if that is full, and else of the node's. */
+  ReserveUse reserve() {
+    DiskRoom room = home.room();
+    return room != null && room.isFull() ? room.reserve() : admission.reserve();
+  }
+
   /** As {@link #lacksRoom}, for an erasure. It may use the reserve if its flush fits. */
   Optional<Refusal> lacksRoomToErase() {
     return lacksRoom()

@@ -61,7 +61,18 @@ final class Expunging {
       if (present.isEmpty() || begun != index) {
         begin(index, expireBeforeMillis);
       }
-      if (index.mergeDeletions(firstNewSegment, alsoCold()) || !commitsClean(index)) {
+      if (index.mergeDeletions(firstNewSegment, alsoCold())) {
+        return;
+      }
+      if (index.bytesWithoutRoom() > 0) {
+        // Whoever waits holds up the rewrites of other partitions, which may make the room.
+        fail(
+            new IOException(
+                "its disk is too full to rewrite an index segment of %d bytes; free space on it"
+                    .formatted(index.bytesWithoutRoom())));
+        return;
+      }
+      if (!commitsClean(index)) {
         return;
       }
       IOUtils.fsync(index.directory(), true);

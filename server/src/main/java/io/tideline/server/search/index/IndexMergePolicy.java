@@ -34,7 +34,11 @@ final class IndexMergePolicy extends FilterMergePolicy {
   /** Space on an HDD is cheap, and its time is not. A split deletes about half. */
   private static final double COLD_DELETED_PERCENT_MAX = 33;
 
+  /** A merge for deleted documents may take this part of what is free, the reserve included. */
+  private static final int EXPUNGING_PART = 2;
+
   private final LongSupplier roomBytes;
+  private final LongSupplier usableBytes;
   private final LongSupplier coldRoomBytes;
   private final Runnable ended;
   private final MergePolicy coldTiers = tiers().setDeletesPctAllowed(COLD_DELETED_PERCENT_MAX);
@@ -54,18 +58,27 @@ final class IndexMergePolicy extends FilterMergePolicy {
   /** Whether a merge for that has yet to end. There is one at a time, for the disk's sake. */
   private volatile boolean isExpunging;
 
+  /** The size of a segment that the last search for such a merge had no room for; else 0. */
+  private volatile long bytesWithoutRoom;
+
   private final AtomicLong bytesExpunging = new AtomicLong();
 
   /**
    * @param roomBytes what may still be written to the disk
-   * @param coldRoomBytes the same for cold storage
+   * @param usableBytes the same with the disk's reserve
+   * @param coldRoomBytes what may still be written to cold storage
    * @param ended told, by any thread, when a merge that was asked for has ended
    */
-  IndexMergePolicy(LongSupplier roomBytes, LongSupplier coldRoomBytes, Runnable ended) {
+  IndexMergePolicy(
+      LongSupplier roomBytes,
+      LongSupplier usableBytes,
+      LongSupplier coldRoomBytes,
+      Runnable ended) {
     super(tiers());
     this.ended = ended;
     this.coldRoomBytes = coldRoomBytes;
     this.roomBytes = roomBytes;
+    this.usableBytes = usableBytes;
   }
 
   private static TieredMergePolicy tiers() {
@@ -222,6 +235,10 @@ final class IndexMergePolicy extends FilterMergePolicy {
     return isExpunging;
   }
 
+  long bytesWithoutRoom() {
+    return bytesWithoutRoom;
+  }
+
   /** Written by the merges for deleted documents. */
   long bytesExpunging() {
     return bytesExpunging.get();
@@ -241,7 +258,10 @@ final class IndexMergePolicy extends FilterMergePolicy {
       }
     }
     boolean areCold = expungesCold && hot.isEmpty();
-    List<SegmentCommitInfo> chosen = fitting(areCold ? cold : hot, mergeableBytes());
+    List<SegmentCommitInfo> due = areCold ? cold : hot;
+    long withReserve = usableBytes.getAsLong() / EXPUNGING_PART / DISK_BYTES_PER_BYTE;
+    List<SegmentCommitInfo> chosen = fitting(due, Math.max(mergeableBytes(), withReserve));
+    bytesWithoutRoom = chosen.isEmpty() && !due.isEmpty() ? due.getFirst().sizeInBytes() : 0;
     if (chosen.isEmpty()) {
       return null;
     }

@@ -167,7 +167,12 @@ public final class NodeIndexes implements AutoCloseable {
 
   /** What indexes may still write to the disk of a directory; may be negative. */
   long roomBytes(Path directory) {
-    return usableBytes.applyAsLong(directory) - budget.diskReserveBytes();
+    return usableBytes(directory) - budget.diskReserveBytes();
+  }
+
+  /** What is free on the disk of a directory, the reserve included. */
+  long usableBytes(Path directory) {
+    return usableBytes.applyAsLong(directory);
   }
 
   void add(PartitionIndex index) {

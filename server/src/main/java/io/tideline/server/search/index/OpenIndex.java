@@ -151,7 +151,10 @@ final class OpenIndex implements AutoCloseable {
     this.analyzer = documents.newAnalyzer();
     this.policy =
         new IndexMergePolicy(
-            () -> node.roomBytes(directory), setting::coldRoomBytes, setting.troubled());
+            () -> node.roomBytes(directory),
+            () -> node.usableBytes(directory),
+            setting::coldRoomBytes,
+            setting.troubled());
     this.merges = new PooledMerges(node, setting.engine().disk(), setting.isOnHdd(), this::failed);
     this.disks = new TieredDirectory(setting, directory);
     this.files =
@@ -378,6 +381,11 @@ final class OpenIndex implements AutoCloseable {
       writer.forceMergeDeletes(false);
     }
     return policy.isExpunging();
+  }
+
+  /** The size of a segment for which the last {@link #mergeDeletions} had no room; else 0. */
+  long bytesWithoutRoom() {
+    return policy.bytesWithoutRoom();
   }
 
   /** Written by {@link #mergeDeletions} since it was opened. */

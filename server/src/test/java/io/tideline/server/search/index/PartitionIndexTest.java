@@ -369,7 +369,7 @@ final class PartitionIndexTest {
   @Test
   void aLargeMergeIsNotBegunWithoutRoomAndASmallOneIs() throws Exception {
     AtomicLong roomBytes = new AtomicLong();
-    IndexMergePolicy policy = new IndexMergePolicy(roomBytes::get, () -> 0, () -> {});
+    IndexMergePolicy policy = new IndexMergePolicy(roomBytes::get, () -> 0, () -> 0, () -> {});
     IndexWriterConfig config =
         new IndexWriterConfig()
             .setMergePolicy(policy)
@@ -385,6 +385,28 @@ final class PartitionIndexTest {
       roomBytes.set(2 * NodeIndexes.SMALL_MERGE_BYTES);
       assertThat(segmentsAfterMerges(writer)).hasSize(1);
       assertThat(writer.hasDeletions()).isFalse();
+    }
+  }
+
+  @Test
+  void deletedDocumentsOfALargeSegmentAreExpungedWithinTheReserve() throws Exception {
+    AtomicLong usableBytes = new AtomicLong(NodeIndexes.SMALL_MERGE_BYTES);
+    IndexMergePolicy policy = new IndexMergePolicy(() -> -1, usableBytes::get, () -> 0, () -> {});
+    policy.expungeBelow(Long.MAX_VALUE, false);
+    IndexWriterConfig config =
+        new IndexWriterConfig()
+            .setMergePolicy(policy)
+            .setMergeScheduler(new SerialMergeScheduler());
+    try (IndexWriter writer = new IndexWriter(new ByteBuffersDirectory(), config)) {
+      addMostlyDeletedSegment(writer, (int) NodeIndexes.SMALL_MERGE_BYTES / 2);
+      writer.forceMergeDeletes();
+      assertThat(writer.hasDeletions()).isTrue();
+      assertThat(policy.bytesWithoutRoom()).isGreaterThan(NodeIndexes.SMALL_MERGE_BYTES / 2);
+
+      usableBytes.set(64L << 20);
+      writer.forceMergeDeletes();
+      assertThat(writer.hasDeletions()).isFalse();
+      assertThat(policy.bytesWithoutRoom()).isZero();
     }
   }
 

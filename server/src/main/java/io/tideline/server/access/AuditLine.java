@@ -4,17 +4,9 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.google.common.base.Ascii;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
-import com.google.protobuf.TextFormat;
-import io.tideline.proto.v1.AdoptMembersRequest;
-import io.tideline.proto.v1.ChangeMembersRequest;
-import io.tideline.proto.v1.EraseRequest;
-import io.tideline.proto.v1.EraseUserRequest;
 import io.tideline.proto.v1.IdentifierValue;
-import io.tideline.proto.v1.LoadTimelinesRequest;
-import io.tideline.proto.v1.Need;
-import io.tideline.proto.v1.RemoveCursorsRequest;
-import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.text.Graphemes;
 import io.tideline.server.trace.Trace;
@@ -24,16 +16,18 @@ import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
- * One line of the audit log, while it is put together. It takes of a request either its timelines
- * alone, or all of one that has neither content nor a token.
+ * One line of the audit log, while it is put together. It takes of a call what the method's {@link
+ * AuditRule} says.
  *
  * <p>Threading: safe for many threads.
  */
@@ -42,14 +36,17 @@ final class AuditLine {
   static final JsonFactory JSON =
       JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
 
-  /** As many as a read may name. Searches and fan-outs may name more, which are counted. */
-  private static final int TIMELINES_MAX = 1_000;
+  /**
+   * Of timelines, and of users: as many as a read may name. Searches and fan-outs may name more,
+   * which are counted.
+   */
+  private static final int NAMES_MAX = 1_000;
 
   /** Of a field of an identifier: enough to know it. */
   private static final int FIELD_CHARS_MAX = 128;
 
-  /** Of all timelines as they are written: room for a thousand with two long fields in ASCII. */
-  private static final int TIMELINES_CHARS_MAX = 256 << 10;
+  /** Of all timelines and users as written: room for a thousand with two long fields in ASCII. */
+  private static final int NAMES_CHARS_MAX = 256 << 10;
 
   /** The time, the names of the fields, and what is added while the call runs. */
   private static final int OTHER_CHARS_MAX = 1 << 10;
@@ -60,16 +57,15 @@ final class AuditLine {
   /** Room for all grants of an account. */
   private static final int REQUEST_CHARS_MAX = 16 << 10;
 
-  /** Larger ones are split points, or not valid; their text would be several times as large. */
-  private static final int REQUEST_BYTES_MAX = 64 << 10;
-
   // Guarded by this.
   private final Map<String, String> fields = new LinkedHashMap<>();
   private final Set<String> stores = new LinkedHashSet<>();
   private final List<List<String>> timelines = new ArrayList<>();
-  private int timelinesChars;
-  private int timelinesCharsMax = TIMELINES_CHARS_MAX;
+  private final Set<String> users = new LinkedHashSet<>();
+  private int namesChars;
+  private int namesCharsMax = NAMES_CHARS_MAX;
   private long moreTimelines;
+  private long moreUsers;
   private long count;
   private ContentUse content = ContentUse.NONE;
 
@@ -99,78 +95,83 @@ final class AuditLine {
     return this;
   }
 
-  /** Only of a method that changes stores, partitions or accounts. */
-  AuditLine withRequest(Message request) {
-    // It must keep neither content nor the names that are to leave the disks.
-    String text =
-        switch (request) {
-          case EraseRequest erase ->
-              "timelines: %d prefixes: %d"
-                  .formatted(erase.getTimelinesCount(), erase.getPrefixesCount());
-          case EraseUserRequest erase -> "with_messages: " + erase.getWithMessages();
-          case RemoveCursorsRequest remove ->
-              remove.getAllTimelines()
-                  ? "all_timelines: true"
-                  : "timelines: " + remove.getTimelinesCount();
-          case AdoptMembersRequest adopt -> "page_token: " + adopt.getPageToken().size() + " bytes";
-          case LoadTimelinesRequest load -> "pieces: " + load.getPiecesCount();
-          default ->
-              request.getSerializedSize() > REQUEST_BYTES_MAX
-                  ? request.getSerializedSize() + " bytes"
-                  : TextFormat.printer().emittingSingleLine(true).printToString(request).strip();
-        };
-    return put("request", Graphemes.truncate(text, REQUEST_CHARS_MAX, "..."));
-  }
-
-  /** Those that it names, at whatever depth. */
-  synchronized AuditLine withTimelinesOf(Message request) {
-    collect(request);
+  /** Leaves timelines and users less room than usual. */
+  synchronized AuditLine withNamesMax(int chars) {
+    namesCharsMax = chars;
     return this;
   }
 
-  /** Tells a read of content from one that lists ids and times. */
-  synchronized AuditLine withContentOf(Need need, Message request) {
-    content = need == Need.NEED_READ ? ContentUse.of(request) : ContentUse.NONE;
-    return this;
-  }
-
-  /** As {@link #withTimelinesOf}, with less room; how many characters they have taken. */
-  synchronized int addTimelinesOf(Message request, int charsMax) {
-    timelinesCharsMax = charsMax;
-    collect(request);
-    return timelinesChars;
-  }
-
-  private void collect(Object value) {
-    switch (value) {
-      case TimelineId timeline -> add(timeline.getFieldsList());
-      // Its lists of users are no prefixes, and an erasure would not find them here.
-      case ChangeMembersRequest change -> collect(change.getTimeline());
-      case List<?> values when !values.isEmpty() && values.getFirst() instanceof IdentifierValue ->
-          add(values.stream().map(IdentifierValue.class::cast).toList());
-      case List<?> values -> values.forEach(this::collect);
-      case Message message -> message.getAllFields().values().forEach(this::collect);
-      default -> {}
-    }
-  }
-
-  private void add(List<IdentifierValue> identifier) {
-    if (moreTimelines == 0 && timelines.size() < TIMELINES_MAX) {
-      List<String> timeline =
-          identifier.stream().limit(IdentifierCodec.FIELDS_MAX).map(AuditLine::text).toList();
-      int chars = writtenChars(timeline);
-      if (timelinesChars + chars <= timelinesCharsMax) {
-        timelines.add(timeline);
-        timelinesChars += chars;
-        return;
+  synchronized AuditLine withRequest(AuditRule rule, Message request) {
+    switch (rule) {
+      case AuditRule.OfChange change ->
+          fields.put(
+              "request",
+              Graphemes.truncate(change.text().apply(request), REQUEST_CHARS_MAX, "..."));
+      case AuditRule.OfContent ofContent -> {
+        content = ofContent.use().apply(request);
+        new NamedIdentifiers(timeline -> addTimeline(texts(timeline)), this::addUser)
+            .find(request.getDescriptorForType(), request.toByteString().newCodedInput());
       }
     }
-    moreTimelines++;
+    return this;
   }
 
-  /** How long it will be at most, when its call has ended. */
+  /** Adds the timelines that the server has chosen, each once. */
+  synchronized void addReply(AuditRule rule, byte[] reply, int size) {
+    if (rule instanceof AuditRule.OfContent ofContent && ofContent.reply() != null) {
+      Set<List<String>> known = new HashSet<>(timelines);
+      Consumer<List<IdentifierValue>> addOnce =
+          identifier -> {
+            List<String> timeline = texts(identifier);
+            if (known.add(timeline)) {
+              addTimeline(timeline);
+            }
+          };
+      // The users in a reply are content.
+      new NamedIdentifiers(addOnce, _ -> {})
+          .find(ofContent.reply(), CodedInputStream.newInstance(reply, 0, size));
+    }
+  }
+
+  /** How many characters its timelines and users take. */
+  synchronized int namesChars() {
+    return namesChars;
+  }
+
+  private void addTimeline(List<String> timeline) {
+    if (moreTimelines == 0 && timelines.size() < NAMES_MAX && takeRoom(timeline)) {
+      timelines.add(timeline);
+    } else {
+      moreTimelines++;
+    }
+  }
+
+  private void addUser(IdentifierValue value) {
+    String user = text(value);
+    if (users.contains(user)) {
+      return;
+    }
+    if (users.size() < NAMES_MAX && takeRoom(List.of(user))) {
+      users.add(user);
+    } else {
+      moreUsers++;
+    }
+  }
+
+  private boolean takeRoom(List<String> name) {
+    int chars = writtenChars(name);
+    boolean fits = namesChars + chars <= namesCharsMax;
+    namesChars += fits ? chars : 0;
+    return fits;
+  }
+
+  private static List<String> texts(List<IdentifierValue> identifier) {
+    return identifier.stream().limit(IdentifierCodec.FIELDS_MAX).map(AuditLine::text).toList();
+  }
+
+  /** How long it will be at most when its call has ended, but for the timelines of its reply. */
   synchronized int charsMax() {
-    return OTHER_CHARS_MAX + writtenChars(fields.values()) + writtenChars(stores) + timelinesChars;
+    return OTHER_CHARS_MAX + writtenChars(fields.values()) + writtenChars(stores) + namesChars;
   }
 
   /** At most, as an array of JSON and a comma. */
@@ -219,6 +220,13 @@ final class AuditLine {
       }
       if (moreTimelines > 0) {
         json.writeNumberField("more_timelines", moreTimelines);
+      }
+      if (!users.isEmpty()) {
+        json.writeFieldName("users");
+        json.writeArray(users.toArray(String[]::new), 0, users.size());
+      }
+      if (moreUsers > 0) {
+        json.writeNumberField("more_users", moreUsers);
       }
       if (content != ContentUse.NONE) {
         json.writeStringField("content", Ascii.toLowerCase(content.name()));

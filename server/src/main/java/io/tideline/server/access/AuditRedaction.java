@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -58,13 +59,19 @@ public final class AuditRedaction {
   }
 
   /**
-   * Returns when no line of a call that has ended names such a timeline.
+   * Returns when no line of a call that has ended names such a timeline or user.
    *
+   * @param messengers the conversation stores whose users are the first field of the store's
+   *     identifiers
    * @param isErased asked about encoded identifiers and prefixes
    */
-  public void redact(String store, List<IdentifierField> schema, Predicate<byte[]> isErased)
+  public void redact(
+      String store,
+      Set<String> messengers,
+      List<IdentifierField> schema,
+      Predicate<byte[]> isErased)
       throws IOException, InterruptedException {
-    RedactedLines lines = new RedactedLines(store, schema, isErased);
+    RedactedLines lines = new RedactedLines(store, messengers, schema, isErased);
     lock.lockInterruptibly();
     try {
       for (Path file : betweenWrites(files::all)) {

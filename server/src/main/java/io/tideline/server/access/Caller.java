@@ -14,8 +14,12 @@ public sealed interface Caller {
   /** In messages and in the audit log. */
   String name();
 
-  /** Has the certificate of a node of this cluster. */
-  record Node(String nodeId) implements Caller {
+  /**
+   * Has the certificate of a node of this cluster.
+   *
+   * @param isPassingOn whether the call is that of a caller whom the node has checked
+   */
+  record Node(String nodeId, boolean isPassingOn) implements Caller {
     @Override
     public String name() {
       return "node:" + nodeId;

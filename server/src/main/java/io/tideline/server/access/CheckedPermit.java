@@ -72,13 +72,20 @@ final class CheckedPermit implements Permit {
   }
 
   private void require(Standing standing, Need need, String store) {
-    if (!standing.meets(need, store)) {
+    if (!standing.meets(need, store) && !isPassedOnWith(need)) {
       AccessRefusal invalid = standing.invalid();
       // No application of an open cluster needs secure, and it would outlast the observing.
       refuse(
           invalid != null ? invalid : lacks(need, shorten(store)),
           !door.isEnforcing() && rule.need() != Need.NEED_SECURE && need != Need.NEED_SECURE);
     }
+  }
+
+  private boolean isPassedOnWith(Need need) {
+    return caller instanceof Caller.Node node
+        && node.isPassingOn()
+        && need == rule.need()
+        && NodeRights.mayPassOn(rule);
   }
 
   private AccessRefusal lacks(Need need, String store) {
@@ -171,13 +178,12 @@ final class CheckedPermit implements Permit {
 
   private void auditChange(Message request, String store, Room room) {
     if (!(caller instanceof Caller.Node)) {
-      audited = door.audit().begin(newLine(store).withRequest(request), room);
+      audited = door.audit().begin(newLine(store).withRequest(rule.audit(), request), room);
     }
   }
 
   private void auditContent(Message request, String store) {
-    AuditLine line = newLine(store).withTimelinesOf(request).withContentOf(rule.need(), request);
-    audited = door.audit().begin(line, Room.CONTENT);
+    audited = door.audit().begin(newLine(store).withRequest(rule.audit(), request), Room.CONTENT);
   }
 
   private synchronized void auditAfterAll() {
@@ -241,6 +247,14 @@ final class CheckedPermit implements Permit {
     Begun begun = audited;
     if (begun != null) {
       begun.line().put(name, value);
+    }
+  }
+
+  @Override
+  public void replies(byte[] reply, int size) {
+    Begun begun = audited;
+    if (begun != null) {
+      begun.line().addReply(rule.audit(), reply, size);
     }
   }
 

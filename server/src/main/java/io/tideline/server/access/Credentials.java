@@ -57,7 +57,10 @@ final class Credentials {
       return ofToken(authorization, session, accounts);
     }
     Caller ofPage = connection.get(Doorkeeper.PAGE_CALLER);
-    return ofPage != null ? ofPage : ofCertificate(session, clusterId);
+    Caller caller = ofPage != null ? ofPage : ofCertificate(session, clusterId);
+    return caller instanceof Caller.Node node && headers.containsKey(NodeRights.FORWARDED_BY)
+        ? new Caller.Node(node.nodeId(), true)
+        : caller;
   }
 
   private static Caller ofCertificate(SSLSession session, String clusterId) {
@@ -126,7 +129,7 @@ final class Credentials {
     }
     return switch (identity) {
       case CertificateIdentity.Node(String cluster, String nodeId) ->
-          cluster.equals(clusterId) ? new Caller.Node(nodeId) : FOREIGN;
+          cluster.equals(clusterId) ? new Caller.Node(nodeId, false) : FOREIGN;
       case CertificateIdentity.Account(String cluster, String name) ->
           cluster.equals(clusterId) ? new Caller.Certified(name, endMillis(session)) : FOREIGN;
     };

@@ -33,12 +33,16 @@ public final class MethodRule {
   /** Where requests name their store; the first that a request has counts. */
   private static final List<String> STORE_FIELDS = List.of("store", "inbox_store", "name");
 
+  private static final Set<Need> UNAUDITED =
+      Set.of(Need.NEED_MONITOR, Need.NEED_ANY_RIGHT, Need.NEED_IDENTITY);
+
   private final String name;
   private final Audience audience;
   private final Need need;
   private final @Nullable FieldDescriptor storeField;
   private final boolean isForUsers;
   private final boolean isTail;
+  private final @Nullable AuditRule audit;
 
   private MethodRule(String name, Audience audience) {
     this.name = name;
@@ -47,6 +51,7 @@ public final class MethodRule {
     this.storeField = null;
     this.isForUsers = false;
     this.isTail = false;
+    this.audit = null;
   }
 
   private MethodRule(
@@ -60,6 +65,7 @@ public final class MethodRule {
     this.storeField = storeField;
     this.isForUsers = method.getOptions().getExtension(NeedsOption.forEndUsers);
     this.isTail = need == Need.NEED_READ && method.isServerStreaming();
+    this.audit = UNAUDITED.contains(need) ? null : AuditRules.of(name);
   }
 
   /**
@@ -69,8 +75,7 @@ public final class MethodRule {
    */
   public static MethodRule of(MethodDescriptor<?, ?> method) {
     String service = Objects.requireNonNullElse(method.getServiceName(), "");
-    String name =
-        service.substring(service.lastIndexOf('.') + 1) + "/" + method.getBareMethodName();
+    String name = nameOf(method);
     if (service.startsWith("tideline.internal.")) {
       return new MethodRule(name, Audience.NODES);
     }
@@ -84,6 +89,12 @@ public final class MethodRule {
       return of(name, proto.getMethodDescriptor());
     }
     throw new IllegalArgumentException(method.getFullMethodName() + " is not of a proto");
+  }
+
+  /** As {@link #name}. */
+  static String nameOf(MethodDescriptor<?, ?> method) {
+    String full = method.getFullMethodName();
+    return full.substring(full.lastIndexOf('.') + 1);
   }
 
   static MethodRule of(String name, Descriptors.MethodDescriptor method) {
@@ -133,6 +144,11 @@ public final class MethodRule {
 
   boolean isTail() {
     return isTail;
+  }
+
+  /** Only of a method whose calls the audit log may record. */
+  AuditRule audit() {
+    return Objects.requireNonNull(audit, name);
   }
 
   /** Whether what an account must have depends on the store. */

@@ -59,6 +59,9 @@ public interface Permit {
   /** Adds to the call's line in the audit log, if it has one. */
   void note(String name, String value);
 
+  /** The call has this encoded reply, whose timelines its line in the audit log may need. */
+  default void replies(byte[] reply, int size) {}
+
   /**
    * The call is answered, or its stream is open.
    *

@@ -14,6 +14,7 @@ import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -21,7 +22,8 @@ import java.util.regex.Pattern;
 
 /**
  * Gives lines of the audit log without erased identifiers: an empty array takes their place among
- * the timelines, and the word "erased" in a request. All other lines come back unchanged.
+ * the timelines, an empty text among the users, and the word "erased" in a request. Those are all
+ * the places that an {@link AuditRule} has for them. Other lines come back unchanged.
  */
 final class RedactedLines implements UnaryOperator<String> {
 
@@ -29,12 +31,22 @@ final class RedactedLines implements UnaryOperator<String> {
   private static final Pattern IDENTIFIER =
       Pattern.compile("(?:fields \\{ \\w+_value: (?:-?\\d+|\"(?:[^\"\\\\]++|\\\\.)*+\") \\} )+");
 
+  /** Release 0.6 wrote this method's lists of users as timelines, after the conversation. */
+  private static final String WITH_USERS_AS_TIMELINES = "MemberService/ChangeConversation";
+
   private final String store;
+  private final Set<String> messengers;
   private final List<IdentifierField> schema;
   private final Predicate<byte[]> isErased;
 
-  RedactedLines(String store, List<IdentifierField> schema, Predicate<byte[]> isErased) {
+  /** As {@link AuditRedaction#redact}. */
+  RedactedLines(
+      String store,
+      Set<String> messengers,
+      List<IdentifierField> schema,
+      Predicate<byte[]> isErased) {
     this.store = store;
+    this.messengers = messengers;
     this.schema = schema;
     this.isErased = isErased;
   }
@@ -43,7 +55,8 @@ final class RedactedLines implements UnaryOperator<String> {
   public String apply(String line) {
     boolean mayName =
         line.contains("fields { ")
-            || (line.contains("\"timelines\":") && line.contains('"' + store + '"'));
+            || (line.contains("\"timelines\":") && line.contains('"' + store + '"'))
+            || messengers.stream().anyMatch(one -> line.contains('"' + one + '"'));
     if (!mayName) {
       return line;
     }
@@ -52,6 +65,7 @@ final class RedactedLines implements UnaryOperator<String> {
     try (JsonParser in = AuditLine.JSON.createParser(line);
         JsonGenerator out = AuditLine.JSON.createGenerator(text)) {
       boolean isOfStore = false;
+      boolean isOfMessenger = false;
       in.nextToken();
       out.writeStartObject();
       while (in.nextToken() == JsonToken.FIELD_NAME) {
@@ -67,15 +81,24 @@ final class RedactedLines implements UnaryOperator<String> {
           case "stores" -> {
             List<String> stores = texts(in);
             isOfStore = stores.contains(store);
+            isOfMessenger = stores.stream().anyMatch(messengers::contains);
             write(stores, out);
+          }
+          case "users" -> {
+            List<String> users = texts(in);
+            List<String> kept = isOfMessenger ? withoutErased(users) : users;
+            isChanged |= !kept.equals(users);
+            write(kept, out);
           }
           case "timelines" -> {
             out.writeStartArray();
-            while (in.nextToken() == JsonToken.START_ARRAY) {
+            boolean hasUsers = isOfMessenger && line.contains(WITH_USERS_AS_TIMELINES);
+            for (int i = 0; in.nextToken() == JsonToken.START_ARRAY; i++) {
               List<String> fields = texts(in);
+              List<String> kept = hasUsers && i > 0 ? withoutErased(fields) : fields;
               boolean goes = isOfStore && isErased(typed(fields));
-              isChanged |= goes;
-              write(goes ? List.of() : fields, out);
+              isChanged |= goes || !kept.equals(fields);
+              write(goes ? List.of() : kept, out);
             }
             out.writeEndArray();
           }
@@ -122,6 +145,10 @@ final class RedactedLines implements UnaryOperator<String> {
       }
     }
     return values;
+  }
+
+  private List<String> withoutErased(List<String> users) {
+    return users.stream().map(user -> isErased(typed(List.of(user))) ? "" : user).toList();
   }
 
   /** Of any store: a request to split a partition does not name it. */

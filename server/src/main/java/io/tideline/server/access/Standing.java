@@ -45,14 +45,7 @@ record Standing(
           List.of(RIGHT_MONITOR, RIGHT_OPERATE, RIGHT_SECURE),
           List.of(RIGHT_READ, RIGHT_APPEND, RIGHT_EDIT, RIGHT_MANAGE));
 
-  /** What nodes pass on to each other, after the first of them has checked its caller. */
-  private static final Standing NODE =
-      builtIn(
-          AccountKind.ACCOUNT_KIND_SERVICE,
-          List.of(RIGHT_MONITOR, RIGHT_OPERATE),
-          List.of(RIGHT_READ, RIGHT_APPEND, RIGHT_EDIT));
-
-  private static Standing builtIn(AccountKind kind, List<Right> onCluster, List<Right> onStores) {
+  static Standing builtIn(AccountKind kind, List<Right> onCluster, List<Right> onStores) {
     return new Standing(
         Account.newBuilder()
             .setKind(kind)
@@ -69,7 +62,7 @@ record Standing(
    */
   static Standing of(Caller caller, AccessImage accounts, InstantSource clock) {
     return switch (caller) {
-      case Caller.Node _ -> NODE;
+      case Caller.Node _ -> NodeRights.STANDING;
       case Caller.Certified certified -> of(certified, accounts, clock);
       case Caller.Bearer bearer -> of(bearer, accounts, clock);
       case Caller.Signer signer -> of(signer, accounts, clock);

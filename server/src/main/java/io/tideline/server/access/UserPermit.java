@@ -246,8 +246,9 @@ public final class UserPermit implements Permit {
     Message request = unaudited;
     if (request != null) {
       AuditLine line = new AuditLine(user.name(), address, method.name());
-      line.withContentOf(method.need(), request).addStore(store);
-      int chars = line.addTimelinesOf(request, AUDITED_CHARS_MAX);
+      line.addStore(store);
+      int chars =
+          line.withNamesMax(AUDITED_CHARS_MAX).withRequest(method.audit(), request).namesChars();
       audited = door.audit().begin(line, AuditLog.Room.USERS);
       user.usage().chargeCalls(limits, chars / AUDITED_CHARS_PER_CALL);
       unaudited = null;

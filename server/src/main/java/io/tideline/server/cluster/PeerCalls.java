@@ -15,6 +15,8 @@ import io.tideline.proto.internal.v1.NewsServiceGrpc;
 import io.tideline.proto.internal.v1.TableUploadServiceGrpc;
 import io.tideline.proto.internal.v1.UploadTablesRequest;
 import io.tideline.proto.internal.v1.UploadTablesResponse;
+import io.tideline.server.access.MethodRule;
+import io.tideline.server.access.NodeRights;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,8 +34,7 @@ import java.util.concurrent.TimeUnit;
 public final class PeerCalls {
 
   /** Header of a call that was passed on: the id of the node it came to first. */
-  public static final Metadata.Key<String> FORWARDED_BY =
-      Metadata.Key.of("tideline-forwarded-by", Metadata.ASCII_STRING_MARSHALLER);
+  public static final Metadata.Key<String> FORWARDED_BY = NodeRights.FORWARDED_BY;
 
   /** Header of all calls of a member: its id. It tells an open node from an application. */
   public static final Metadata.Key<String> SENDER =
@@ -169,6 +170,8 @@ public final class PeerCalls {
       long millis,
       int entryBytesMax,
       List<Metadata.Key<String>> flags) {
+    // Also on an open cluster, where most tests run and no node would refuse it.
+    assert NodeRights.mayPassOn(MethodRule.of(method)) : "nodes refuse " + method;
     Metadata headers = new Metadata();
     headers.put(FORWARDED_BY, self);
     if (entryBytesMax != NO_LIMIT) {

@@ -301,6 +301,17 @@ public final class OwnFiles {
     }
   }
 
+  /** The names of the conversation stores that have their inboxes or memberships in a store. */
+  private Set<String> deliveringTo(StoreDescriptor store) {
+    return catalog.image().stores().stream()
+        .filter(
+            other ->
+                store.name().equals(other.options().getDelivery().getInboxStore())
+                    || store.name().equals(other.options().getDelivery().getMembershipStore()))
+        .map(StoreDescriptor::name)
+        .collect(Collectors.toSet());
+  }
+
   /** Returns why the target does not have them; empty if it does. */
   private String copy(Clearing clearing, List<OpenErasure> open) {
     if (clearing.copied.containsAll(ids(open))) {
@@ -344,7 +355,10 @@ public final class OwnFiles {
     if (store.isPresent()) {
       Erasures erased = Erasures.of(due);
       audit.redact(
-          store.get().name(), store.get().schema(), key -> erased.prefixOf(key).isPresent());
+          store.get().name(),
+          deliveringTo(store.get()),
+          store.get().schema(),
+          key -> erased.prefixOf(key).isPresent());
     }
     // Side by side, they wait for followers at the same time.
     clearing.jobs =

@@ -4,6 +4,10 @@ import static io.tideline.proto.v1.IdentifierType.IDENTIFIER_TYPE_INT64;
 import static io.tideline.proto.v1.IdentifierType.IDENTIFIER_TYPE_STRING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.Message;
+import io.tideline.proto.v1.AlterConsumerRequest;
+import io.tideline.proto.v1.ChangeEvent;
+import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.IdentifierField;
@@ -12,6 +16,7 @@ import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.nio.file.Files;
@@ -21,6 +26,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,16 +52,22 @@ class AuditRedactionTest {
   }
 
   private static AuditLine read(String store) {
-    AuditLine line = new AuditLine("ops", "127.0.0.1", "TimelineService/Heads");
+    AuditLine line =
+        line(
+            "TimelineService/Heads",
+            HeadsRequest.newBuilder().addTimelines(ERASED).addTimelines(OTHER).build());
     line.addStore(store);
-    return line.withTimelinesOf(
-        HeadsRequest.newBuilder().addTimelines(ERASED).addTimelines(OTHER).build());
+    return line;
+  }
+
+  private static AuditLine line(String method, Message request) {
+    return new AuditLine("ops", "127.0.0.1", method).withRequest(AuditRules.of(method), request);
   }
 
   private static AuditLine split(TimelineId point) {
-    return new AuditLine("ops", "127.0.0.1", "AdminService/SplitPartition")
-        .withRequest(
-            SplitPartitionRequest.newBuilder().setPartitionId(4).setSplitPoint(point).build());
+    return line(
+        "AdminService/SplitPartition",
+        SplitPartitionRequest.newBuilder().setPartitionId(4).setSplitPoint(point).build());
   }
 
   @Test
@@ -64,8 +76,9 @@ class AuditRedactionTest {
     Path older = directory.resolve("2027-01-30.jsonl");
     Files.writeString(older, whole.substring(0, whole.indexOf("ben")) + "\n" + whole);
     AuditLine erase =
-        new AuditLine("ops", "127.0.0.1", "ErasureService/Erase")
-            .withRequest(EraseRequest.newBuilder().setStore("mail").addTimelines(ERASED).build());
+        line(
+            "ErasureService/Erase",
+            EraseRequest.newBuilder().setStore("mail").addTimelines(ERASED).build());
     byte[] key = IdentifierCodec.encode(ERASED.getFieldsList());
 
     try (AuditLog log =
@@ -74,7 +87,8 @@ class AuditRedactionTest {
           List.of(read("mail"), read("other"), split(ERASED), split(OTHER), erase)) {
         log.write(log.begin(line, AuditLog.Room.MANAGE));
       }
-      new AuditRedaction(directory, log).redact("mail", SCHEMA, other -> Arrays.equals(other, key));
+      new AuditRedaction(directory, log)
+          .redact("mail", Set.of(), SCHEMA, other -> Arrays.equals(other, key));
       log.write(log.begin(split(OTHER), AuditLog.Room.MANAGE));
     }
 
@@ -96,8 +110,7 @@ class AuditRedactionTest {
   @Test
   void theLineOfARemovalOfCursorsLacksTheReader() {
     var request = RemoveCursorsRequest.newBuilder().setReader("ana").setAllTimelines(true).build();
-    AuditLine line =
-        new AuditLine("ops", "127.0.0.1", "CursorService/RemoveCursors").withRequest(request);
+    AuditLine line = line("CursorService/RemoveCursors", request);
 
     assertThat(line.toJson(Instant.EPOCH)).contains("all_timelines").doesNotContain("ana");
   }
@@ -106,10 +119,55 @@ class AuditRedactionTest {
   void theLineOfALoadLacksWhatIsLoaded() {
     LoadTimelinesRequest.Builder request = LoadTimelinesRequest.newBuilder();
     request.addPiecesBuilder().addCursorsBuilder().setReader("ana");
-    AuditLine line =
-        new AuditLine("ops", "127.0.0.1", "HistoryService/LoadTimelines")
-            .withRequest(request.build());
+    AuditLine line = line("HistoryService/LoadTimelines", request.build());
 
     assertThat(line.toJson(Instant.EPOCH)).contains("pieces: 1").doesNotContain("ana");
+  }
+
+  @Test
+  void theLineOfASkipLacksTheContentOfItsEvent() {
+    AlterConsumerRequest.Builder request = AlterConsumerRequest.newBuilder();
+    ChangeEvent.Builder skip = request.getSkipBuilder().setTimeline(OTHER).setReader("ana");
+    skip.getEntryBuilder().getMessageBuilder().putFields("secret", Value.getDefaultInstance());
+    skip.getMetaBuilder().putFields("secret", Value.getDefaultInstance());
+
+    assertThat(line("ConsumerService/AlterConsumer", request.build()).toJson(Instant.EPOCH))
+        .contains("ben")
+        .doesNotContain("ana", "secret");
+  }
+
+  @Test
+  void anErasedUserLeavesOnlyTheLinesOfTheirMessenger() {
+    ChangeMembersRequest join =
+        ChangeMembersRequest.newBuilder()
+            .setTimeline(ERASED)
+            .addJoin(OTHER.getFields(0))
+            .addJoin(ERASED.getFields(0))
+            .build();
+    AuditLine own = line("MemberService/ChangeMembers", join);
+    own.addStore("chat");
+    String written = own.toJson(Instant.EPOCH).strip();
+    String ofAnother = written.replace("chat", "other");
+
+    assertThat(withoutTheUser().apply(written))
+        .contains("\"users\":[\"ben\",\"\"]")
+        .as("a conversation of the same name")
+        .contains("\"timelines\":[[\"zo");
+    assertThat(withoutTheUser().apply(ofAnother)).isEqualTo(ofAnother);
+  }
+
+  @Test
+  void anErasedUserLeavesTheListsThatRelease06WroteAsTimelines() {
+    String line =
+        """
+        {"method":"MemberService/ChangeConversation","stores":["chat"],"timelines":[["team"],["ben",%s]]}""";
+
+    assertThat(withoutTheUser().apply(line.formatted("\"zo\\u00EB \\\"z\\\"\"")))
+        .isEqualTo(line.formatted("\"\""));
+  }
+
+  private static RedactedLines withoutTheUser() {
+    byte[] user = IdentifierCodec.encodePrefix(List.of(ERASED.getFields(0)));
+    return new RedactedLines("inboxes", Set.of("chat"), SCHEMA, key -> Arrays.equals(key, user));
   }
 }

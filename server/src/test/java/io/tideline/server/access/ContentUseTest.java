@@ -2,6 +2,7 @@ package io.tideline.server.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.Message;
 import io.tideline.proto.v1.AggregateRequest;
 import io.tideline.proto.v1.BatchReadRequest;
 import io.tideline.proto.v1.Filter;
@@ -22,14 +23,15 @@ final class ContentUseTest {
 
   @Test
   void idsAndHeadsAreNoContent() {
-    assertThat(ContentUse.of(LISTING)).isEqualTo(ContentUse.NONE);
-    assertThat(ContentUse.of(HeadsRequest.getDefaultInstance())).isEqualTo(ContentUse.NONE);
+    assertThat(use("TimelineService/Scan", LISTING)).isEqualTo(ContentUse.NONE);
+    assertThat(use("TimelineService/Heads", HeadsRequest.getDefaultInstance()))
+        .isEqualTo(ContentUse.NONE);
   }
 
   @Test
   void idsOfWhatMatchesTellOfContent() {
     Filter filter = Filter.newBuilder().setExists("text").build();
-    assertThat(ContentUse.of(LISTING.toBuilder().setFilter(filter).build()))
+    assertThat(use("TimelineService/Scan", LISTING.toBuilder().setFilter(filter).build()))
         .isEqualTo(ContentUse.SEARCHED);
     assertThat(ofSearch(HITS.toBuilder())).isEqualTo(ContentUse.SEARCHED);
   }
@@ -39,19 +41,25 @@ final class ContentUseTest {
     assertThat(ofSearch(HITS.toBuilder().setHighlight(true))).isEqualTo(ContentUse.READ);
     assertThat(ofSearch(HITS.toBuilder().addSort(SortKey.newBuilder().setField("sender"))))
         .isEqualTo(ContentUse.READ);
-    assertThat(ContentUse.of(AggregateRequest.getDefaultInstance())).isEqualTo(ContentUse.READ);
+    assertThat(use("SearchService/Aggregate", AggregateRequest.getDefaultInstance()))
+        .isEqualTo(ContentUse.READ);
   }
 
   @Test
   void aBatchCountsAsItsMostRevealingRead() {
     BatchReadRequest.Builder batch =
         BatchReadRequest.newBuilder().addReads(Read.newBuilder().setScan(LISTING));
-    assertThat(ContentUse.of(batch.build())).isEqualTo(ContentUse.NONE);
+    assertThat(use("TimelineService/BatchRead", batch.build())).isEqualTo(ContentUse.NONE);
     batch.addReads(Read.newBuilder().setSync(SyncRequest.getDefaultInstance()));
-    assertThat(ContentUse.of(batch.build())).isEqualTo(ContentUse.READ);
+    assertThat(use("TimelineService/BatchRead", batch.build())).isEqualTo(ContentUse.READ);
   }
 
   private static ContentUse ofSearch(SearchPage.Builder page) {
-    return ContentUse.of(SearchMessagesRequest.newBuilder().setPage(page).build());
+    return use(
+        "SearchService/SearchMessages", SearchMessagesRequest.newBuilder().setPage(page).build());
+  }
+
+  private static ContentUse use(String method, Message request) {
+    return ((AuditRule.OfContent) AuditRules.of(method)).use().apply(request);
   }
 }

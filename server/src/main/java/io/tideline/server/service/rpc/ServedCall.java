@@ -209,6 +209,7 @@ public final class ServedCall<Q> {
    */
   public void succeed(Reply reply) {
     endWork();
+    context.permit().replies(reply.bytes(), reply.size());
     record(Status.Code.OK, reply.size());
   }
 

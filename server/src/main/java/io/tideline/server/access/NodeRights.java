@@ -1,0 +1,55 @@
+package io.tideline.server.access;
+
+import static io.tideline.proto.v1.Right.RIGHT_APPEND;
+import static io.tideline.proto.v1.Right.RIGHT_EDIT;
+import static io.tideline.proto.v1.Right.RIGHT_MONITOR;
+import static io.tideline.proto.v1.Right.RIGHT_OPERATE;
+import static io.tideline.proto.v1.Right.RIGHT_READ;
+
+import io.grpc.Metadata;
+import io.tideline.proto.v1.AccountKind;
+import io.tideline.proto.v1.ConsumerServiceGrpc;
+import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.StoreServiceGrpc;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What a node may do for a caller whom it has checked. It passes the call on under its own
+ * certificate, and the other node checks and audits the caller no more.
+ *
+ * <p>The rule: a node may ask of another what it could do itself with a replica. That is all work
+ * on the content of partitions, and operating them. It may not change which stores and accounts
+ * exist, nor erase or restore. The called node does those itself, so each has a line in its audit
+ * log.
+ */
+public final class NodeRights {
+  /** Header of a call that was passed on: the id of the node that it came to first. */
+  public static final Metadata.Key<String> FORWARDED_BY =
+      Metadata.Key.of("tideline-forwarded-by", Metadata.ASCII_STRING_MARSHALLER);
+
+  static final Standing STANDING =
+      Standing.builtIn(
+          AccountKind.ACCOUNT_KIND_SERVICE,
+          List.of(RIGHT_MONITOR, RIGHT_OPERATE),
+          List.of(RIGHT_READ, RIGHT_APPEND, RIGHT_EDIT));
+
+  /** The methods that need manage, but only work on the content of a partition. */
+  private static final Set<String> MANAGING_CONTENT =
+      Stream.of(
+              ConsumerServiceGrpc.getAlterConsumerMethod(),
+              ConsumerServiceGrpc.getDeleteConsumerMethod(),
+              CursorServiceGrpc.getRemoveCursorsMethod(),
+              StoreServiceGrpc.getEstimateRemovalMethod())
+          .map(MethodRule::nameOf)
+          .collect(Collectors.toUnmodifiableSet());
+
+  private NodeRights() {}
+
+  /** Whether other nodes take a method's call with {@link #FORWARDED_BY}. */
+  public static boolean mayPassOn(MethodRule method) {
+    return STANDING.meets(method.need(), "store") || MANAGING_CONTENT.contains(method.name());
+  }
+}

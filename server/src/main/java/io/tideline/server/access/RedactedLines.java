@@ -124,7 +124,7 @@ final class RedactedLines implements UnaryOperator<String> {
     out.writeArray(texts.toArray(String[]::new), 0, texts.size());
   }
 
-  /** The leading fields that fit the schema: a line also has identifiers that were refused. */
+  /** The leading fields that are valid: a line also has names that were refused, or erased. */
   private List<IdentifierValue> typed(List<String> fields) {
     List<IdentifierValue> values = new ArrayList<>();
     for (int i = 0; i < Math.min(fields.size(), schema.size()); i++) {
@@ -140,8 +140,9 @@ final class RedactedLines implements UnaryOperator<String> {
                       .build();
               default -> value.setStringValue(fields.get(i)).build();
             });
-      } catch (IllegalArgumentException ofAnotherType) {
-        break;
+        var _ = IdentifierCodec.encodePrefix(values);
+      } catch (IllegalArgumentException refused) {
+        return values.subList(0, i);
       }
     }
     return values;

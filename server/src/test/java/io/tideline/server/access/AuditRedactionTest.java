@@ -166,6 +166,16 @@ class AuditRedactionTest {
         .isEqualTo(line.formatted("\"\""));
   }
 
+  @Test
+  void namesThatNoStoreCanHaveDoNotStopAnErasure() {
+    String line =
+        """
+        {"stores":["chat","inboxes"],"timelines":[[""],["%s"],["ben","x"]],"users":[""]}"""
+            .formatted("a".repeat(5_000));
+
+    assertThat(withoutTheUser().apply(line)).isEqualTo(line);
+  }
+
   private static RedactedLines withoutTheUser() {
     byte[] user = IdentifierCodec.encodePrefix(List.of(ERASED.getFields(0)));
     return new RedactedLines("inboxes", Set.of("chat"), SCHEMA, key -> Arrays.equals(key, user));

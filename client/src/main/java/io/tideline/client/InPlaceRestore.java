@@ -28,6 +28,11 @@ public final class InPlaceRestore {
     return take(request(Step.STEP_UNSPECIFIED)).getCleared();
   }
 
+  /** Whether a restore has begun, and has not finished. A node before 0.7 always says no. */
+  public boolean isFrozen() {
+    return take(request(Step.STEP_UNSPECIFIED)).getFrozen();
+  }
+
   /**
    * Has sends, edits and changes of members wait.
    *

@@ -10,6 +10,7 @@ import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.service.conversation.Posts;
 import io.tideline.server.service.delivery.DeliveryCalls;
 import io.tideline.server.service.member.ConversationRestores;
+import io.tideline.server.service.member.Rosters;
 import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.read.BatchReads;
 import io.tideline.server.service.read.ManyTimelineReads;
@@ -73,6 +74,7 @@ final class TimelineServices {
                 new ConversationRestores(
                         node.catalog(),
                         shared.stores,
+                        new Rosters(shared.stores, shared.forwarding),
                         shared.versions,
                         node.controller()::noteConversationRestored)
                     ::step)

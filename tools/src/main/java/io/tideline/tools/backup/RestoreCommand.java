@@ -12,6 +12,7 @@ import io.tideline.client.RestoredStore;
 import io.tideline.client.StoreDefinition;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
+import io.tideline.server.backup.restore.Shortfall;
 import io.tideline.server.search.syntax.TimeText;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
@@ -24,6 +25,7 @@ import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.IdentifierText;
 import io.tideline.tools.dump.ConversationRestore;
+import io.tideline.tools.dump.Readback;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,6 +36,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -52,6 +55,7 @@ import picocli.CommandLine.Spec;
       "The new stores appear together, or not at all. Only --replace and --in-place touch live ones. Ctrl-C cancels.",
       "If the command is killed or loses its connection, the restore goes on: see 'tideline job'.",
       "If the target lacks a store, the others are restored, and the command names it and fails.",
+      "It also fails if users cannot read what it has restored, and says why.",
       "",
       "Examples:",
       "  tideline restore --from /var/backups/tideline",
@@ -188,6 +192,13 @@ public final class RestoreCommand implements Callable<Integer> {
     Duration took = Duration.ofNanos(context.nanoClock().getAsLong() - startNanos);
     output.done(
         lines(plan, took), json(plan).put("duration_ms", took.toMillis()).put("job_id", jobId));
+    List<String> shortfalls = Shortfall.among(plan.warnings());
+    if (!isDryRun && !shortfalls.isEmpty()) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          "users cannot read all that was restored: " + shortfalls.getFirst(),
+          "The stores stay. To restore one again, drop and purge it first.");
+    }
     return plan.leavesStoresOut() ? ExitCode.FAILED : ExitCode.OK;
   }
 
@@ -202,32 +213,33 @@ public final class RestoreCommand implements Callable<Integer> {
           "Leave out --in-place to get the timeline in a store beside this one.");
     }
     Identifier conversation = identifier(timelines.getFirst(), live.info().identifierSchema());
+    Consumer<String> notes = note -> output.warn("Note: " + note + ".");
+    ConversationRestore.Restorer restorer =
+        scratch -> {
+          RestoreSpec one = spec.withNewName(scratch).withTimeline(conversation);
+          RestorePlan asBackedUp = client.restores().plan(one);
+          watch.warn(
+              new FollowedRestore(client, output).run(one.withTtl(Duration.ZERO), watch::update));
+          return asBackedUp.stores().getFirst().store().options();
+        };
     ConversationRestore.Result result =
-        new ConversationRestore(client, name, conversation)
-            .run(
-                scratch ->
-                    watch.warn(
-                        new FollowedRestore(client, output)
-                            .run(
-                                spec.withNewName(scratch)
-                                    .withTimeline(conversation)
-                                    .withTtl(live.info().options().ttl().orElse(Duration.ZERO)),
-                                watch::update)));
+        new ConversationRestore(client, name, conversation).run(restorer, notes);
+    Readback readback = result.readback();
     if (result.isResumed()) {
       output.warn("Note: this has finished an interrupted restore, with that one's time.");
     }
     if (result.isClosed()) {
-      output.warn(
-          "The conversation is closed, and stays so. Its messages can be read, but nobody can send or join.");
+      output.warn("The conversation is closed, and stays so. Nobody can send or join.");
     }
     output.done(
         "Restored the conversation in place. It has "
-            + Humans.count(result.restored())
-            + (result.restored() == 1 ? " entry" : " entries")
+            + Humans.count(readback.messages())
+            + (readback.messages() == 1 ? " message" : " messages")
             + ", and its devices load it again.",
         Json.object()
             .put("store", name)
-            .put("entries", result.restored())
+            .put("entries", readback.entries())
+            .put("messages", readback.messages())
             .put("resumed", result.isResumed())
             .put("closed", result.isClosed()));
     if (result.leftOut() > 0) {
@@ -243,6 +255,7 @@ public final class RestoreCommand implements Callable<Integer> {
           "an interrupted restore had set the later messages aside, and their store is gone; messages after --time may be lost",
           "To get them back, restore the conversation again with a --time just before that restore.");
     }
+    readback.requireReadable(notes);
     return ExitCode.OK;
   }
 
@@ -436,11 +449,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
     void warn(RestorePlan plan) {
       plan.warnings().stream()
-          .filter(
-              one ->
-                  !isInPlace
-                      || !(one.contains(" gets no delivery, ")
-                          || one.contains("with a longer TTL")))
+          .filter(one -> !isInPlace || !one.contains(" gets no delivery, "))
           .filter(warned::add)
           .forEach(one -> output.warn("Note: " + one + "."));
     }

@@ -6,6 +6,7 @@ import io.tideline.client.JobClient;
 import io.tideline.client.JobList;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
+import io.tideline.server.backup.restore.Shortfall;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
@@ -217,7 +218,8 @@ public final class JobCommands {
       }
       output.record(DETAILS, json(job));
       job.warnings().forEach(warning -> output.note("Note: " + warning + "."));
-      return ExitCode.okIf(!waits || job.state() == Job.State.SUCCEEDED);
+      boolean isWhole = job.kind() != Job.Kind.RESTORE || Shortfall.among(job.warnings()).isEmpty();
+      return ExitCode.okIf(!waits || (job.state() == Job.State.SUCCEEDED && isWhole));
     }
 
     private Job awaitEnd(JobClient jobs) throws InterruptedException {

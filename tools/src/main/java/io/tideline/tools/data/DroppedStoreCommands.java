@@ -1,10 +1,16 @@
 package io.tideline.tools.data;
 
-import io.tideline.client.StoreInfo;
+import io.tideline.client.DeliverySettings;
+import io.tideline.client.StoreClient;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.cli.ToolException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -21,6 +27,7 @@ public final class DroppedStoreCommands {
       footer = {
         "",
         "This works until the store's data is deleted; 'store list --dropped' shows such stores.",
+        "A messenger's conversation store brings back its dropped inboxes and memberships too.",
         "",
         "Examples:",
         "  tideline store recover inbox",
@@ -36,12 +43,49 @@ public final class DroppedStoreCommands {
     @Override
     public Integer call() {
       try (TidelineClient client = target.connect()) {
-        StoreInfo store = client.stores().recover(target.store());
-        target
-            .output(context)
-            .done("Recovered store " + store.name() + ".", StoreJson.write(store));
+        StoreClient stores = client.stores();
+        Output output = target.output(context);
+        String name = target.store();
+        if (isLive(stores, name) && !stores.deliveringTo(name).isEmpty()) {
+          // A script may recover the three stores of a messenger one by one.
+          output.done(
+              "Store " + name + " is not dropped.", StoreJson.write(stores.describe(name).store()));
+          return ExitCode.OK;
+        }
+        output.done("Recovered store " + name + ".", StoreJson.write(stores.recover(name)));
+        stores.delivery(name).ifPresent(delivery -> recoverTargets(stores, delivery, output));
       }
       return ExitCode.OK;
+    }
+
+    private static boolean isLive(StoreClient stores, String name) {
+      return stores.list().stream().anyMatch(store -> store.name().equals(name));
+    }
+
+    /** Without its inboxes and memberships, the users of a messenger cannot sync or list. */
+    private void recoverTargets(StoreClient stores, DeliverySettings delivery, Output output) {
+      List<String> missing = new ArrayList<>();
+      for (String name : List.of(delivery.inboxStore(), delivery.membershipStore())) {
+        try {
+          var _ = stores.recover(name);
+          output.warn("Recovered store " + name + " too, because its users need it.");
+        } catch (TidelineException refused) {
+          switch (refused.code()) {
+            case CONDITION_FAILED -> {} // It is not dropped.
+            case STORE_NOT_FOUND -> missing.add(name);
+            case PERMISSION_DENIED ->
+                output.warn("Store " + name + " was not checked: " + refused.getMessage());
+            default -> throw refused;
+          }
+        }
+      }
+      if (!missing.isEmpty()) {
+        throw new ToolException(
+            ExitCode.FAILED,
+            "the users of store %s cannot sync or list without %s"
+                .formatted(target.store(), String.join(" and ", missing)),
+            "Bring each back with 'tideline restore --store', or make empty ones with 'tideline messenger create'.");
+      }
     }
   }
 

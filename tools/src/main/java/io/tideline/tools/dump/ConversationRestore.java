@@ -1,13 +1,16 @@
 package io.tideline.tools.dump;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Streams;
 import com.google.common.hash.Hashing;
+import io.tideline.client.ConversationExpiry;
 import io.tideline.client.ConversationHistory;
 import io.tideline.client.Cursor;
 import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.InPlaceRestore;
+import io.tideline.client.ScanSpec;
 import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreDefinition;
 import io.tideline.client.StoreOptions;
@@ -19,9 +22,13 @@ import io.tideline.client.TimelinePiece;
 import io.tideline.client.Value;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.dump.Readback.Backup;
+import io.tideline.tools.dump.Readback.Limits;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -38,6 +45,9 @@ public final class ConversationRestore {
   /** The annotation of a scratch store that was given the later messages before the clearing. */
   private static final String HAS_LATER = "tideline.has_later_messages";
 
+  /** The annotation with the scratch store's {@link Backup}. A run of version 0.6 has left none. */
+  private static final String BACKUP = "tideline.backup";
+
   private final TidelineClient client;
   private final String store;
   private final Identifier conversation;
@@ -45,7 +55,7 @@ public final class ConversationRestore {
   private final InPlaceRestore steps;
 
   /**
-   * @param restored how many entries the conversation has now
+   * @param readback what the conversation has now
    * @param isResumed whether an earlier run had chosen the backup
    * @param leftOut entries that the store no longer takes, since an earlier TTL has expired their
    *     times
@@ -53,9 +63,13 @@ public final class ConversationRestore {
    * @param isClosed whether it was closed or dissolved, which a restore does not undo
    */
   public record Result(
-      long restored, boolean isResumed, long leftOut, boolean lacksLater, boolean isClosed) {}
+      Readback readback, boolean isResumed, long leftOut, boolean lacksLater, boolean isClosed) {}
 
-  private record Copied(long entries, long leftOut) {}
+  /** Restores the conversation into a new store. */
+  public interface Restorer {
+    /** The new store gets no TTL. Returns the options that the backup's store had. */
+    StoreOptions restoreAs(String name);
+  }
 
   public ConversationRestore(TidelineClient client, String store, Identifier conversation) {
     this.client = client;
@@ -70,33 +84,68 @@ public final class ConversationRestore {
   }
 
   /**
-   * @param restorer restores the conversation into a new store of the name that it is given
+   * @param notes told when a run that fails has ended the freeze of an earlier one
    */
-  public Result run(Consumer<String> restorer) throws IOException {
+  public Result run(Restorer restorer, Consumer<String> notes) throws IOException {
     boolean wasCleared = steps.isCleared();
     if (wasCleared && !exists(scratch) && isKept(scratch)) {
       var _ = client.stores().recover(scratch);
     }
     boolean isResumed = wasCleared && exists(scratch);
     if (!isResumed) {
-      removeScratch();
-      restorer.accept(scratch);
+      noteBackup(restoreScratch(restorer, notes));
       prepare();
       clear();
     }
-    boolean lacksLater = !client.stores().annotations(scratch).containsKey(HAS_LATER);
-    Copied copied = copy(scratch, store, 0, true);
+    Map<String, byte[]> noted = client.stores().annotations(scratch);
+    boolean lacksLater = !noted.containsKey(HAS_LATER);
+    long leftOut = copy(scratch, store, 0, true);
     steps.finish();
     copyMissingRecords();
+    Optional<ConversationExpiry> expiry = expiry(store);
+    Limits limits = Limits.of(client.stores().definition(store).info().options(), expiry);
+    byte[] ofBackup = noted.get(BACKUP);
+    Backup backup = ofBackup == null ? backup(limits) : Backup.decode(ofBackup);
     removeScratch();
-    return new Result(
-        copied.entries() - copied.leftOut(), isResumed, copied.leftOut(), lacksLater, isClosed());
+    Readback readback = new Readback(client, new TimelineKey(store, conversation), backup, limits);
+    boolean isClosed = expiry.filter(ConversationExpiry::isClosed).isPresent();
+    return new Result(readback, isResumed, leftOut, lacksLater, isClosed);
   }
 
-  private boolean isClosed() {
-    return Iterables.any(
-        client.history().conversations(store).expiries(conversation.values()),
-        one -> one.conversation().equals(conversation) && one.isClosed());
+  /** An interrupted run that has only frozen the conversation needs no backup to be given up. */
+  private StoreOptions restoreScratch(Restorer restorer, Consumer<String> notes) {
+    try {
+      removeScratch();
+      return restorer.restoreAs(scratch);
+    } catch (TidelineException | ToolException failure) {
+      if (steps.isFrozen() && !steps.isCleared()) {
+        steps.finish();
+        notes.accept("an interrupted restore had changed nothing, and its freeze has now ended");
+      }
+      throw failure;
+    }
+  }
+
+  private void noteBackup(StoreOptions ofBackup) {
+    byte[] backup = backup(Limits.of(ofBackup, expiry(scratch))).encode();
+    var _ =
+        client
+            .stores()
+            .alter(scratch, StoreAlteration.builder().annotations(Map.of(BACKUP, backup)).build());
+  }
+
+  /** What the scratch store has now. */
+  private Backup backup(Limits limits) {
+    TimelineKey timeline = new TimelineKey(scratch, conversation);
+    long messages =
+        Streams.stream(client.scan(ScanSpec.of(timeline))).filter(Readback::hasContent).count();
+    return new Backup(client.head(timeline).lastSequenceId(), messages, limits);
+  }
+
+  private Optional<ConversationExpiry> expiry(String name) {
+    return Streams.stream(client.history().conversations(name).expiries(conversation.values()))
+        .filter(one -> one.conversation().equals(conversation))
+        .findFirst();
   }
 
   private void clear() {
@@ -136,6 +185,8 @@ public final class ConversationRestore {
   /** The scratch store has the backup's limits, which may be lower than today's. */
   private void keepLater(long after) throws IOException {
     StoreOptions live = client.stores().definition(store).info().options();
+    Map<String, byte[]> annotations = new HashMap<>(client.stores().annotations(scratch));
+    annotations.put(HAS_LATER, new byte[] {1});
     var _ =
         client
             .stores()
@@ -144,9 +195,9 @@ public final class ConversationRestore {
                 StoreAlteration.builder()
                     .retentionMaxEntries(live.retentionMaxEntries().orElse(0))
                     .retentionMaxBytes(live.retentionMaxBytes().orElse(0))
-                    .annotations(Map.of(HAS_LATER, new byte[] {1}))
+                    .annotations(annotations)
                     .build());
-    long leftOut = copy(store, scratch, after, false).leftOut();
+    long leftOut = copy(store, scratch, after, false);
     if (leftOut > 0) {
       throw new ToolException(
           ExitCode.FAILED,
@@ -169,12 +220,11 @@ public final class ConversationRestore {
     }
   }
 
-  /** Copies all reactions, and the entries after an id. */
-  private Copied copy(String from, String to, long after, boolean withTrim) throws IOException {
+  /** Copies all reactions, and the entries after an id. Returns how many were not taken. */
+  private long copy(String from, String to, long after, boolean withTrim) throws IOException {
     PieceBatches batches = new PieceBatches(client, to);
     TimelinePiece piece = TimelinePiece.of(conversation);
     TimelineHead head = null;
-    long count = 0;
     try (StoreSource source = read(from)) {
       for (StoreItem item = source.next(); item != null; item = source.next()) {
         if (item instanceof StoreItem.Head given) {
@@ -183,7 +233,6 @@ public final class ConversationRestore {
           List<Entry> later =
               page.entries().stream().filter(entry -> entry.sequenceId() > after).toList();
           batches.add(piece.withEntries(later), page.extras());
-          count += later.size();
         } else if (item instanceof StoreItem.Reactions page) {
           page.reactions().forEach(one -> batches.changeReaction(conversation, one, true));
         }
@@ -192,7 +241,7 @@ public final class ConversationRestore {
     if (withTrim && head != null && head.trimmedThroughSequenceId().isPresent()) {
       batches.add(piece.withHead(withoutRestore(head)));
     }
-    return new Copied(count, batches.flush().leftOutEntryCount());
+    return batches.flush().leftOutEntryCount();
   }
 
   /** The epoch and the skipped ids of a scratch store are its own. */

@@ -403,11 +403,12 @@ final class RestoreJob {
     // One that exists was made meanwhile, or by an earlier attempt of this change.
     if (outcome.hasTooManyAccounts() || outcome.hasTooManyIssuers() || outcome.hasTokenIdTaken()) {
       plan.addWarnings(
-          "%s is not restored: %s"
+          "%s %s %s"
               .formatted(
                   change.hasRestoreAccount()
                       ? "account " + change.getRestoreAccount().getAccount().getName()
                       : "issuer " + change.getRestoreIssuer().getIssuer().getIssuer().getName(),
+                  Shortfall.NO_ACCESS.phrase(),
                   outcome.hasTokenIdTaken()
                       ? "another account has a token of the id " + outcome.getTokenIdTaken()
                       : "the cluster has as many as it may"));

@@ -172,17 +172,27 @@ final class StorePlanner {
     // The store's age is no bound: entries that came with their own times can be older.
     long keptSince = replay.timeMillis() - source.options().getTtlMs();
     if (options.getTtlMs() != 0 && expiredBefore > keptSince) {
+      boolean losesAll = expiredBefore > replay.timeMillis();
       warnings.accept(
-          "store %s: %s at once, because of the store's TTL. A restore with a longer TTL keeps them"
+          "store %s%s: %s at once, because of the store's TTL. A restore with a longer TTL keeps them"
               .formatted(
                   name,
-                  expiredBefore > replay.timeMillis()
+                  losesAll && isWantedForItsEntries(source) ? " " + Shortfall.EXPIRED.phrase() : "",
+                  losesAll
                       ? "ALL restored entries expire"
                       : "any entries from before "
                           + Instant.ofEpochMilli(expiredBefore)
                           + " expire"));
     }
     return options;
+  }
+
+  /** Devices do without old inboxes, and a whole cluster may well have short-lived stores. */
+  private boolean isWantedForItsEntries(StoreDescriptor source) {
+    boolean isAsked = chosen.size() == 1 || source.options().hasDelivery();
+    return isAsked
+        && replay.catalog().storesByName().stream()
+            .noneMatch(other -> other.deliveryTargets().contains(source.name()));
   }
 
   private StoreOptions fitted(String name, StoreOptions options) throws RestoreException {

@@ -3,6 +3,7 @@ package io.tideline.server.service.admin;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.RestorePlan;
+import io.tideline.server.backup.restore.Shortfall;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.clock.Backoff;
 import io.tideline.server.clock.Scheduler;
@@ -50,15 +51,15 @@ public final class RestoredDelivery {
       List<String> missing = names.stream().filter(name -> catalog.find(name).isEmpty()).toList();
       if (!missing.isEmpty()) {
         result.addWarnings(
-            "store %s cannot deliver until you restore or create %s"
+            "store %s cannot deliver until you restore or create %s, and its users cannot sync or list"
                 .formatted(store.name(), String.join(" and ", missing)));
         continue;
       }
       job.report(Progress.of("comparing inboxes and memberships with " + store.name()));
       if (!awaitRepair(store.name(), out)) {
         result.addWarnings(
-            "the inboxes and memberships of store %s are still being repaired, and may show recalled messages. `tideline messenger backlog` tells when that has ended"
-                .formatted(store.name()));
+            "the inboxes and memberships of store %s %s, and may show recalled messages. `tideline messenger backlog` tells when that has ended"
+                .formatted(store.name(), Shortfall.UNREPAIRED.phrase()));
       }
     }
     return result.build();

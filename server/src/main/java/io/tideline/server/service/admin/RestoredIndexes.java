@@ -7,6 +7,7 @@ import io.tideline.proto.v1.RestorePlan;
 import io.tideline.proto.v1.RestoreResponse;
 import io.tideline.proto.v1.RestoreStage;
 import io.tideline.proto.v1.RestoredStore;
+import io.tideline.server.backup.restore.Shortfall;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.clock.Backoff;
 import io.tideline.server.clock.Scheduler;
@@ -60,8 +61,12 @@ public final class RestoredIndexes {
         IndexReplica first = lacking.getFirst();
         return plan.toBuilder()
             .addWarnings(
-                "node %s has not built its index of partition %d: %s. `tideline store index show` tells more"
-                    .formatted(first.getNodeId(), first.getPartitionId(), first.getDetail()))
+                "node %s %s of partition %d: %s. `tideline store index show` tells more"
+                    .formatted(
+                        first.getNodeId(),
+                        Shortfall.NO_INDEX.phrase(),
+                        first.getPartitionId(),
+                        first.getDetail()))
             .build();
       }
       progress.accept(

@@ -5,11 +5,13 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DELIVERY_BACKLOG;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 
+import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.ErasureSettings;
+import io.tideline.proto.internal.v1.ReadRosterRequest;
 import io.tideline.proto.v1.RestoreConversationRequest;
 import io.tideline.proto.v1.RestoreConversationRequest.Step;
 import io.tideline.proto.v1.RestoreConversationResponse;
@@ -33,6 +35,7 @@ public final class ConversationRestores {
 
   private final Catalog catalog;
   private final Stores stores;
+  private final Rosters rosters;
   private final VersionGate versions;
   private final LongFunction<CompletableFuture<WriteOutcome<Changed>>> noteRestored;
 
@@ -42,10 +45,12 @@ public final class ConversationRestores {
   public ConversationRestores(
       Catalog catalog,
       Stores stores,
+      Rosters rosters,
       VersionGate versions,
       LongFunction<CompletableFuture<WriteOutcome<Changed>>> noteRestored) {
     this.catalog = catalog;
     this.stores = stores;
+    this.rosters = rosters;
     this.versions = versions;
     this.noteRestored = noteRestored;
   }
@@ -69,7 +74,21 @@ public final class ConversationRestores {
       var _ = context.awaitApplied(noteRestored.apply(store.storeId()));
     }
     return Reply.of(
-        RestoreConversationResponse.newBuilder().setCleared(outcome.getCleared()).build());
+        RestoreConversationResponse.newBuilder()
+            .setCleared(outcome.getCleared())
+            .setFrozen(
+                request.getStep() == Step.STEP_UNSPECIFIED && isFrozen(conversation, context))
+            .build());
+  }
+
+  private boolean isFrozen(Conversation conversation, CallContext context) throws Exception {
+    ReadRosterRequest request =
+        ReadRosterRequest.newBuilder()
+            .setStore(conversation.store().name())
+            .setConversation(ByteString.copyFrom(conversation.key()))
+            .setLimit(1)
+            .build();
+    return rosters.read(request, context).getState().hasRestoring();
   }
 
   private void requireNoErasureSince(long timeMillis, Conversation conversation) {

@@ -86,6 +86,11 @@ slow_log:
   # The same for a write.
   write_ms: 500ms # live
 
+health:
+  # Background work that keeps failing for so long is a problem. So is a restore in place that takes no step for so long;
+  # below 10s, one that runs may be reported.
+  patience_ms: 30s # live
+
 tls:
   # This node's folder as `tideline certs create` makes it, for example certs/nodes/node-1: its certificate
   # (tls.crt), its key (tls.key), the CAs that it trusts (ca.crt) and master.key. Relative to the working directory.

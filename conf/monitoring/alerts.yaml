@@ -295,6 +295,26 @@ groups:
             Consumer {{ $labels.consumer }} of {{ $labels.store }} has a handler that fails or hangs, or is far behind.
             'tideline cluster health' says which; see docs/coding/changes.md#a-handler-that-fails.
 
+      - alert: TidelineJobFailing
+        expr: tideline_jobs_failing > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Background work keeps failing on {{ $labels.instance }}.
+            'tideline cluster health' names it and its last error; see docs/operating/jobs.md#work-that-keeps-failing.
+
+      - alert: TidelineRestoreInterrupted
+        expr: tideline_restores_interrupted > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            An interrupted restore in place has left a conversation frozen on {{ $labels.instance }}.
+            'tideline cluster health' names it; see docs/operating/jobs.md#what-an-interrupted-command-leaves.
+
       - alert: TidelineErasureBlocked
         expr: tideline_erasure_age_seconds > 3600
         for: 5m

@@ -57,6 +57,32 @@ class ClusterHealthTest {
   @TempDir Path directory;
 
   @Test
+  void withOneZoneDeadTheLossOfAnotherCostsARecovery() throws Exception {
+    try (TestCluster cluster =
+        TestCluster.startWith(
+            directory,
+            5,
+            _ ->
+                new TestCluster.Machine(
+                    InstantSource.system(), MonotonicClock.SYSTEM, new RealFileSystem()),
+            i -> List.of("node.zone=z" + (i % 3 + 1)))) {
+      cluster.awaitNewestVersion();
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() -> assertThat(health(cluster, ExitCode.OK)).contains("of z3 would"));
+      cluster.node(0).createStore(STORE, THREE_COPIES, "m");
+      awaitHealthy(cluster);
+      assertThat(health(cluster, ExitCode.OK)).contains("The loss of z1 would cost nothing.");
+
+      cluster.stop(2);
+
+      assertThat(health(cluster, ExitCode.FAILED))
+          .containsPattern("loss of z1 would cost a recovery of 3 partitions.* Down or behind: n3")
+          .containsPattern("loss of z2 would cost a recovery of 3 partitions.* Down or behind: n3");
+    }
+  }
+
+  @Test
   void aCopyThatWaitsForASnapshotDegradesThoughFewEntriesBehind() throws Exception {
     FaultFileSystem disk = new FaultFileSystem(new RealFileSystem(), 1);
     try (TestCluster cluster =

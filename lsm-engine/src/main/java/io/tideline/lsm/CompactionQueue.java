@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
@@ -46,6 +47,9 @@ final class CompactionQueue {
   private final ReclaimQueue reclaims;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
+
+  /** Of the last compaction, while one is due. Written under the lock. */
+  private volatile @Nullable IOException failure;
 
   // All guarded by lock.
   private final CompactionPlanner planner;
@@ -93,6 +97,11 @@ final class CompactionQueue {
     }
   }
 
+  /** As {@link Engine#compactionFailure}. */
+  Optional<IOException> failure() {
+    return faults.isOver() ? Optional.empty() : Optional.ofNullable(failure);
+  }
+
   /** Queues a job if one is due. */
   void scheduleIfDue() {
     lock.lock();
@@ -119,6 +128,9 @@ final class CompactionQueue {
                 next(runs, durable).map(CompactionPlan::urgency).stream(),
                 reclaims.isWanted() ? Stream.of(Urgency.MERGE) : Stream.empty())
             .min(Comparator.naturalOrder());
+    if (due.isEmpty()) {
+      failure = null;
+    }
     CompactionThreads.Ticket waits = ticket;
     if (due.isEmpty() || (waits != null && waits.urgency().compareTo(due.get()) <= 0)) {
       return;
@@ -211,7 +223,17 @@ final class CompactionQueue {
     EngineState durable = versions.durableState();
     long readBefore = compactor.bytesRead();
     AtomicBoolean more = new AtomicBoolean();
-    FaultHandler.Outcome outcome = faults.compact(() -> more.set(compactor.run(plan, damaged)));
+    AtomicReference<@Nullable IOException> thrown = new AtomicReference<>();
+    FaultHandler.Outcome outcome =
+        faults.compact(
+            () -> {
+              try {
+                more.set(compactor.run(plan, damaged));
+              } catch (IOException e) {
+                thrown.set(e);
+                throw e;
+              }
+            });
     boolean finished = outcome == FaultHandler.Outcome.DONE && !more.get();
     List<CompletableFuture<Void>> merged = List.of();
     boolean isRestless;
@@ -223,6 +245,7 @@ final class CompactionQueue {
         planner.forgetCooling();
       } else {
         retries.note(outcome);
+        failure = thrown.get();
       }
       long bytes = runs.stream().mapToLong(run -> run.meta().size()).sum();
       rest.count(durable, runs.size(), bytes, compactor.bytesRead() - readBefore);

@@ -627,6 +627,11 @@ public final class Engine implements Closeable {
     return maintenance.faults().failure();
   }
 
+  /** Why the last compaction has failed, as long as it is tried again. Takes no lock. */
+  public Optional<IOException> compactionFailure() {
+    return maintenance.compactions().failure();
+  }
+
   public EngineStats stats() {
     return jobs.stats(versions.published().version());
   }

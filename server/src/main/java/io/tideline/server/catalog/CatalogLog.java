@@ -47,6 +47,11 @@ public final class CatalogLog {
     this.everywhere = everywhere;
   }
 
+  /** Whether this node leads the catalog. */
+  public boolean leads() {
+    return catalog.leads();
+  }
+
   /** The image as the log has made it, without the splits that this node knows of besides. */
   public CatalogImage stored() {
     return catalog.image();

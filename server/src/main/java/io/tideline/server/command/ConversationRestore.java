@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import io.tideline.lsm.RecordCursor;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationOutcome.Status;
 import io.tideline.proto.internal.v1.ConversationState;
@@ -67,10 +68,15 @@ final class ConversationRestore {
           case Command.WriteConversation c when waits(c.write()) -> WRITE_REFUSED;
           default -> null;
         };
-    return refusal != null
-            && context.conversations().isRestoring(((Command.OfTimeline<?>) command).timeline())
-        ? refusal
-        : null;
+    if (refusal == null) {
+      return null;
+    }
+    byte[] conversation = ((Command.OfTimeline<?>) command).timeline();
+    if (!context.conversations().isRestoring(conversation)) {
+      return null;
+    }
+    context.conversations().noteRefusalByRestore(conversation);
+    return refusal;
   }
 
   private static final CommandResult FIELDS_REFUSED =
@@ -116,6 +122,7 @@ final class ConversationRestore {
               case STEP_FINISH -> finish();
               case STEP_UNSPECIFIED, UNRECOGNIZED -> Status.DONE;
             };
+    context.conversations().noteRestoreStep(conversation);
     return ConversationOutcome.newBuilder()
         .setStatus(status)
         .setOnlyThawed(isOnlyFrozen && !records.state().hasRestoring())
@@ -214,6 +221,9 @@ final class ConversationRestore {
               .setWithdrawThrough(before.getLastSequenceId())
               .clearWithdrawFromTimeMs()
               .setRecheckVersion(context.commandNumber()));
+    }
+    if (records.state().hasRestoring() && context.isActive(ClusterVersion.V0_7)) {
+      records.deleteRestoreStep();
     }
     records.putState(state);
     new Expiries(context, conversation).resume();

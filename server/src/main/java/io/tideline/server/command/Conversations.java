@@ -3,8 +3,10 @@ package io.tideline.server.command;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.v1.DeliveryOptions;
+import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.DeliveryDefaults;
 import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.delivery.ReactionSweep;
@@ -78,6 +80,7 @@ final class Conversations {
     byte[] conversation = append.timeline();
     PendingRecords known = records(conversation);
     if (known.state().hasRestoring()) {
+      noteRefusalByRestore(conversation);
       return new Restoring();
     }
     if (known.state().hasEnded()) {
@@ -155,7 +158,12 @@ final class Conversations {
     }
     int end = context.out.size();
     for (int i = 0; i < end; i++) {
-      if (context.out.type(i) == WriteBatch.Type.APPEND && !isRestoring(context.out.key(i))) {
+      if (context.out.type(i) != WriteBatch.Type.APPEND) {
+        continue;
+      }
+      if (isRestoring(context.out.key(i))) {
+        noteRestoreStep(context.out.key(i));
+      } else {
         noteDue(context.out.key(i));
       }
     }
@@ -200,6 +208,20 @@ final class Conversations {
 
   boolean isTracked(byte[] timeline) throws IOException {
     return areTracked() && records(timeline).hasState();
+  }
+
+  /** Records that the restore of a conversation is alive, if it has one. */
+  void noteRestoreStep(byte[] conversation) throws IOException {
+    if (context.isActive(ClusterVersion.V0_7) && isRestoring(conversation)) {
+      records(conversation).putRestoreStep(context.stamp);
+    }
+  }
+
+  /** A freeze from before cluster version 0.7 gets its record from the first write it refuses. */
+  void noteRefusalByRestore(byte[] conversation) throws IOException {
+    if (ConversationRecords.restoreStepMillis(context.view, conversation).isEmpty()) {
+      noteRestoreStep(conversation);
+    }
   }
 
   /** Whether a conversation is being restored in place. */

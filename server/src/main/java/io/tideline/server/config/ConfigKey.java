@@ -46,6 +46,8 @@ public enum ConfigKey {
   SLOW_READ("slow_log.read_ms", ConfigType.MILLIS, 200, 0, 3_600_000),
   SLOW_WRITE("slow_log.write_ms", ConfigType.MILLIS, 500, 0, 3_600_000),
 
+  HEALTH_PATIENCE("health.patience_ms", ConfigType.MILLIS, 30_000, 100, 3_600_000),
+
   TLS_DIRECTORY("tls.directory", "", TextForm.PATH.orEmpty()),
   TLS_SHARED_CERTIFICATE("tls.shared_certificate", "false", TextForm.BOOLEAN),
   TLS_PUBLIC_DIRECTORY("tls.public_directory", "", TextForm.PATH.orEmpty()),
@@ -159,6 +161,7 @@ public enum ConfigKey {
           LOGGING_LEVEL,
           SLOW_READ,
           SLOW_WRITE,
+          HEALTH_PATIENCE,
           GRPC_WAIT,
           HTTP_ORIGINS,
           SEARCH_MILLIS_MAX,

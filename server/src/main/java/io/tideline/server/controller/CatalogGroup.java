@@ -8,6 +8,8 @@ import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.command.Command;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.replica.PartitionReplica;
 import java.io.IOException;
@@ -35,7 +37,10 @@ final class CatalogGroup {
 
   private static final Logger LOG = LoggerFactory.getLogger(CatalogGroup.class);
 
+  private static final Work.Task TASK = Work.CATALOG_GROUP.of("the catalog");
+
   private final CatalogLog log;
+  private final FailingWork failing;
   private final AtomicBoolean looking = new AtomicBoolean();
 
   /**
@@ -48,8 +53,9 @@ final class CatalogGroup {
   /** Those by which all nodes were in their places; null after another node led. */
   private volatile @Nullable Facts aligned;
 
-  CatalogGroup(CatalogLog log) {
+  CatalogGroup(CatalogLog log, FailingWork failing) {
     this.log = log;
+    this.failing = failing;
   }
 
   /** Another node leads the catalog. */
@@ -82,7 +88,9 @@ final class CatalogGroup {
               voting,
               lost,
               NodePlace.of(nodes));
-      if (!replica.alignMembers(staying, voters, NOTHING)) {
+      boolean isAligned = replica.alignMembers(staying, voters, NOTHING);
+      failing.ended(TASK);
+      if (!isAligned) {
         return;
       }
       // Only now: until its vote is not needed any more, a node that stops must find its way back.
@@ -102,6 +110,8 @@ final class CatalogGroup {
     } catch (IOException e) {
       LOG.warn("the catalog's group is changed in a moment: {}", e.getMessage());
       LOG.debug("the last step was not taken", e);
+      failing.failed(TASK, String.valueOf(e.getMessage()), log::leads);
+      aligned = null;
     } finally {
       looking.set(false);
     }

@@ -6,6 +6,7 @@ import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.Joins;
 import io.tideline.server.cluster.LoadReceiver;
 import io.tideline.server.cluster.Peers;
+import io.tideline.server.health.FailingWork;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.Admission;
@@ -26,7 +27,7 @@ public final class ControlPlane {
 
   private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
 
-  private final ControllerThreads threads = new ControllerThreads();
+  private final ControllerThreads threads;
   private final CatalogLog log;
   private final CatalogFollower follower;
   private final Workflows workflows;
@@ -43,13 +44,24 @@ public final class ControlPlane {
       CatalogFollower follower,
       Peers peers,
       Admission admission,
+      FailingWork failing,
       InstantSource clock,
       Scheduler monotonic) {
+    this.threads = new ControllerThreads(failing);
     this.log = parts.log();
     this.follower = follower;
     this.workflows =
         Workflows.wire(
-            settings, parts, partitions, follower, peers, admission, threads, clock, monotonic);
+            settings,
+            parts,
+            partitions,
+            follower,
+            peers,
+            admission,
+            threads,
+            failing,
+            clock,
+            monotonic);
     this.controller =
         new Controller(parts.catalog(), log, peers.members(), admission, threads, workflows);
     this.loop =

@@ -1,6 +1,8 @@
 package io.tideline.server.controller;
 
 import io.tideline.server.catalog.Changed;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.trace.Trace;
@@ -24,6 +26,9 @@ final class ControllerThreads {
 
   private static final long STOP_SECONDS = 10;
 
+  /** Steps that are due are started every second, and most give up within half of this. */
+  private static final long DEFECT_MILLIS = 60_000;
+
   private static final Logger LOG = LoggerFactory.getLogger(ControllerThreads.class);
 
   private final ExecutorService work =
@@ -32,6 +37,12 @@ final class ControllerThreads {
   private final ExecutorService storeChanges =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().name("catalog").daemon().factory());
 
+  private final FailingWork failing;
+
+  ControllerThreads(FailingWork failing) {
+    this.failing = failing;
+  }
+
   /** Runs each task on a thread of its own. */
   Executor work() {
     return work;
@@ -39,7 +50,19 @@ final class ControllerThreads {
 
   /** Starts a step on a thread of its own. */
   void start(Step step) {
-    work.execute(() -> runLogged(step));
+    Work.Task task = Work.UPKEEP.of("splits, merges or moves", step.getClass());
+    work.execute(
+        () ->
+            runLogged(
+                () -> {
+                  try {
+                    step.run();
+                    failing.ended(task);
+                  } catch (RuntimeException defect) {
+                    failing.failedFor(task, defect.toString(), DEFECT_MILLIS);
+                    throw defect;
+                  }
+                }));
   }
 
   /** Runs a step that has no caller to throw to: a defect goes to the log. */

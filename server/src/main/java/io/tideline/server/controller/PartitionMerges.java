@@ -14,6 +14,7 @@ import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.InvalidField;
 import io.tideline.proto.internal.v1.PlannedMerge;
+import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
@@ -28,6 +29,8 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.SealRecord;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionReplica;
@@ -105,6 +108,7 @@ final class PartitionMerges {
   private final Peers peers;
   private final Supplier<Thresholds> thresholds;
 
+  private final FailingWork failing;
   private final Scheduler scheduler;
 
   /** Merges that this node works on. */
@@ -129,7 +133,9 @@ final class PartitionMerges {
       PartitionHost partitions,
       Peers peers,
       Supplier<Thresholds> thresholds,
+      FailingWork failing,
       Scheduler scheduler) {
+    this.failing = failing;
     this.catalog = catalog;
     this.log = log;
     this.router = router;
@@ -668,6 +674,10 @@ final class PartitionMerges {
       makeHere(merge.id());
       late.remove(merge.id());
     } catch (IOException e) {
+      failing.failed(
+          Work.MERGE.ofPartition(merge.id()),
+          String.valueOf(e.getMessage()),
+          () -> isMissingHere(merge.id()));
       if (late.add(merge.id())) {
         LOG.warn(
             "partition {} is not yet built from {} on this node; retrying: {}",
@@ -677,6 +687,16 @@ final class PartitionMerges {
       }
       LOG.debug("not made yet", e);
     }
+  }
+
+  private boolean isMissingHere(long partitionId) {
+    return partitions.find(partitionId).isEmpty()
+        && catalog
+            .storeOf(partitionId)
+            .filter(store -> store.state() == StoreState.LIVE)
+            .flatMap(store -> store.partition(partitionId))
+            .filter(partition -> partition.isOn(peers.members().self().nodeId()))
+            .isPresent();
   }
 
   /** Whether a partition is sealed for a merge of which the catalog knows nothing. */

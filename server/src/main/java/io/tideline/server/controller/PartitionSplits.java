@@ -21,6 +21,8 @@ import io.tideline.server.cluster.Peers;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.identifier.PartitionKeys;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionReplica;
@@ -83,6 +85,7 @@ final class PartitionSplits {
   private final PartitionHost partitions;
   private final Peers peers;
   private final Supplier<Thresholds> thresholds;
+  private final FailingWork failing;
   private final Scheduler scheduler;
 
   private final HotPartitions hot;
@@ -107,7 +110,9 @@ final class PartitionSplits {
       PartitionHost partitions,
       Peers peers,
       Supplier<Thresholds> thresholds,
+      FailingWork failing,
       Scheduler scheduler) {
+    this.failing = failing;
     this.scheduler = scheduler;
     this.pace = new SplitPace(scheduler);
     this.thresholds = thresholds;
@@ -155,11 +160,23 @@ final class PartitionSplits {
       return ended;
     } catch (IOException e) {
       LOG.warn("partition {} is not split yet; this goes on later", partitionId, e);
+      failing.failed(
+          Work.SPLIT.ofPartition(partitionId),
+          String.valueOf(e.getMessage()),
+          () -> log.leads() && isUnsplit(partitionId));
       return new WriteOutcome.Unknown<>(
           "the split is planned and will be carried out, but took too long: " + e.getMessage());
     } finally {
       busy.remove(partitionId);
     }
+  }
+
+  private boolean isUnsplit(long partitionId) {
+    return catalog
+        .storeOf(partitionId)
+        .filter(store -> store.state() == StoreState.LIVE)
+        .flatMap(store -> store.partition(partitionId))
+        .isPresent();
   }
 
   /** Has the replicas flush, and waits for the one here, if there is one: it is like the others. */

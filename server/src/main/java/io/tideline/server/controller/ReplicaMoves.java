@@ -15,6 +15,8 @@ import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Peers;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.replica.PartitionReplica;
@@ -68,6 +70,9 @@ final class ReplicaMoves {
   /** How often the others are asked whether a copy that should go is needed still. */
   private static final long NEEDED_MILLIS = 1_000;
 
+  /** If a move that was stuck is planned again, that happens within this time. */
+  private static final long REPLANNED_MILLIS = 120_000;
+
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaMoves.class);
 
   private final CatalogLog log;
@@ -75,6 +80,7 @@ final class ReplicaMoves {
   private final Peers peers;
   private final String nodeId;
   private final CopyRenewals renewals;
+  private final FailingWork failing;
   private final Scheduler scheduler;
 
   /** By partition; each is used by the thread that is at work on it. */
@@ -83,7 +89,13 @@ final class ReplicaMoves {
   /** Partitions that a thread is at work on here. */
   private final Set<Long> busy = ConcurrentHashMap.newKeySet();
 
-  ReplicaMoves(CatalogLog log, PartitionHost partitions, Peers peers, Scheduler scheduler) {
+  ReplicaMoves(
+      CatalogLog log,
+      PartitionHost partitions,
+      Peers peers,
+      FailingWork failing,
+      Scheduler scheduler) {
+    this.failing = failing;
     this.scheduler = scheduler;
     this.log = log;
     this.partitions = partitions;
@@ -153,9 +165,30 @@ final class ReplicaMoves {
     } catch (IOException e) {
       LOG.warn("the move of a copy of partition {} goes on in a moment: {}", id, e.getMessage());
       LOG.debug("its last step was not taken", e);
+      failing.failed(
+          Work.MOVE.ofPartition(id), String.valueOf(e.getMessage()), () -> hasWorkHere(id));
     } finally {
       busy.remove(id);
     }
+  }
+
+  private boolean hasWorkHere(long id) {
+    return log.membersOf(id)
+        .filter(members -> members.left().contains(nodeId) || (isChanging(members) && leads(id)))
+        .isPresent();
+  }
+
+  /** Its attempts are whole moves, so the steps that succeed between them do not count. */
+  private static Work.Task copying(long id) {
+    return Work.MOVE.of("partition " + id, MoveStage.COPYING);
+  }
+
+  private void noteStuck(long id, ReplicaMove move) {
+    Timeout replanned = scheduler.after(REPLANNED_MILLIS, TimeUnit.MILLISECONDS);
+    failing.failed(
+        copying(id),
+        "the copy to " + move.to() + " made no progress, and was cancelled",
+        () -> hasWorkHere(id) || (leads(id) && !replanned.isExpired()));
   }
 
   private void delete(PartitionDescriptor partition) throws IOException, InterruptedException {
@@ -186,6 +219,7 @@ final class ReplicaMoves {
       }
       ReplicaMove move = present.get().move();
       if (move == null) {
+        failing.ended(Work.MOVE.ofPartition(id));
         scheduler.sleep(RENEWAL_LOOK_MILLIS);
         continue;
       }
@@ -199,6 +233,7 @@ final class ReplicaMoves {
                 "the move of partition {} {} makes no progress and is cancelled; see the target's log",
                 id,
                 move);
+            noteStuck(id, move);
             tell(id, move, incarnation, MoveStage.CANCELLED);
           } else if (here.get().isDamagedAndAlone()) {
             // Beside another member, a write that meets the damage would stop the partition.
@@ -206,6 +241,7 @@ final class ReplicaMoves {
                 "the only copy of partition {} is damaged: its move {} is cancelled", id, move);
             tell(id, move, incarnation, MoveStage.CANCELLED);
           } else if (here.get().replaceMember(from, to, false) == Replacement.COPIED) {
+            failing.ended(copying(id));
             Failpoint.MOVE_COPIED.pass();
             tell(id, move, incarnation, MoveStage.SERVING);
           }
@@ -245,6 +281,7 @@ final class ReplicaMoves {
         case GIVEN_UP, REPLACED, UNRECOGNIZED ->
             throw new IllegalStateException("a move at stage " + move.stage());
       }
+      failing.ended(Work.MOVE.ofPartition(id));
       scheduler.sleep(LOOK_MILLIS);
     }
   }

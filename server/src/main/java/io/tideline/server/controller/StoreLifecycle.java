@@ -10,6 +10,8 @@ import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.Admission;
@@ -47,6 +49,7 @@ final class StoreLifecycle {
   private final OptionsDelivery options;
   private final Admission admission;
   private final Supplier<Duration> dropGrace;
+  private final FailingWork failing;
   private final InstantSource clock;
 
   StoreLifecycle(
@@ -56,7 +59,9 @@ final class StoreLifecycle {
       OptionsDelivery options,
       Admission admission,
       Supplier<Duration> dropGrace,
+      FailingWork failing,
       InstantSource clock) {
+    this.failing = failing;
     this.log = log;
     this.partitions = partitions;
     this.follower = follower;
@@ -202,6 +207,10 @@ final class StoreLifecycle {
       LOG.info("store {} (id {}) is deleted", store.name(), store.storeId());
     } catch (IOException e) {
       LOG.warn("store {} is not deleted yet and will be tried again", store.name(), e);
+      failing.failed(
+          Work.STORE_DELETION.of("store " + store.name(), store.storeId()),
+          e.toString(),
+          () -> log.leads() && log.stored().find(store.storeId()).isPresent());
     }
   }
 

@@ -7,6 +7,7 @@ import io.tideline.server.catalog.PartitionRouter;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.Peers;
+import io.tideline.server.health.FailingWork;
 import io.tideline.server.heat.HeatRecorder;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.DiskMoves;
@@ -45,6 +46,7 @@ record Workflows(
       Peers peers,
       Admission admission,
       ControllerThreads threads,
+      FailingWork failing,
       InstantSource clock,
       Scheduler monotonic) {
     Catalog catalog = parts.catalog();
@@ -56,7 +58,7 @@ record Workflows(
     LoadReports reports = new LoadReports(parts.replica(), partitions, peers, monotonic);
     PartitionSplits splits =
         new PartitionSplits(
-            catalog, log, router, options, partitions, peers, thresholds, monotonic);
+            catalog, log, router, options, partitions, peers, thresholds, failing, monotonic);
     PartitionMerges merges =
         new PartitionMerges(
             catalog,
@@ -68,6 +70,7 @@ record Workflows(
             partitions,
             peers,
             thresholds,
+            failing,
             monotonic);
     MoveScheduler scheduler =
         new MoveScheduler(
@@ -86,20 +89,21 @@ record Workflows(
             options,
             admission,
             () -> thresholds.get().dropGrace(),
+            failing,
             clock),
         new StoreRestores(log, options, members.self().nodeId(), clock, monotonic),
         splits,
         merges,
         new ColdMerges(log, merges, reports.load(), thresholds, monotonic),
         new SplitUpkeep(splits, merges, scheduler, threads, clock, monotonic),
-        new ReplicaMoves(log, partitions, peers, monotonic),
-        new DiskMoves(partitions, members.self().nodeId(), clock),
+        new ReplicaMoves(log, partitions, peers, failing, monotonic),
+        new DiskMoves(partitions, members.self().nodeId(), failing, clock),
         scheduler,
         reports,
         new HeatRecorder(() -> thresholds.get().splitLoad(), clock, monotonic),
         joins,
         new NodeLabels(joins, members, partitions.disks(), threads),
-        new CatalogGroup(log),
+        new CatalogGroup(log, failing),
         new VersionActivation(log, members, peers.versions(), partitions, follower, options),
         new OwnDisk(log, partitions, members, settings.dataId()));
   }

@@ -4,12 +4,14 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.proto.internal.v1.DueWork;
+import io.tideline.proto.v1.InterruptedRestore;
 import io.tideline.proto.v1.PartitionBacklog;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.Router;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.command.delivery.ConversationRecords;
+import io.tideline.server.health.FailingWork;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.replica.ChangeListener;
 import java.io.IOException;
@@ -35,6 +37,7 @@ public class Courier implements AutoCloseable {
   private static final int COUNTED_MAX = 100_000;
 
   private final Cluster cluster;
+  private final FailingWork failing;
   private final Scheduler scheduler;
   private final Dispatcher dispatcher;
   private final Thread thread = Thread.ofPlatform().name("courier").daemon().unstarted(this::run);
@@ -48,14 +51,20 @@ public class Courier implements AutoCloseable {
       Router router,
       LocalReplicas replicas,
       InstantSource passed,
+      FailingWork failing,
       Scheduler scheduler) {
-    this(new NodeCluster(catalog, router, replicas, passed), scheduler, Residents.WEIGHT_MAX);
+    this(
+        new NodeCluster(catalog, router, replicas, passed),
+        failing,
+        scheduler,
+        Residents.WEIGHT_MAX);
   }
 
-  Courier(Cluster cluster, Scheduler scheduler, int weightMax) {
+  Courier(Cluster cluster, FailingWork failing, Scheduler scheduler, int weightMax) {
+    this.failing = failing;
     this.cluster = cluster;
     this.scheduler = scheduler;
-    this.dispatcher = new Dispatcher(cluster, scheduler, weightMax);
+    this.dispatcher = new Dispatcher(cluster, failing, scheduler, weightMax);
   }
 
   /** Must hear of what this node's replicas apply, from before {@link #start}. */
@@ -172,7 +181,20 @@ public class Courier implements AutoCloseable {
     return List.copyOf(byStore.values());
   }
 
+  /** The conversations of the partitions led here whose restore in place has stopped. */
+  public List<InterruptedRestore> interruptedRestores() {
+    long untilMillis = cluster.timeMillis() - failing.patienceMillis();
+    return dispatcher.sources().values().stream()
+        .flatMap(source -> source.freezes.idleSince(untilMillis).stream())
+        .toList();
+  }
+
   public void bindTo(NodeMetrics metrics) {
+    metrics.gauge(
+        "tideline.restores.interrupted",
+        "Conversations that an interrupted restore in place has left frozen",
+        "",
+        () -> interruptedRestores().size());
     metrics.beforeScrape(new CourierMetrics(dispatcher, metrics.registry())::followStores);
   }
 

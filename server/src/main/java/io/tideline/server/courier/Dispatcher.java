@@ -5,6 +5,8 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandTraits;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.replica.ChangeListener;
 import java.io.IOException;
 import java.util.Collections;
@@ -33,9 +35,13 @@ final class Dispatcher implements ChangeListener {
   /** The same, while no store has delivery. */
   private static final long UNUSED_TICK_MILLIS = 1_000;
 
+  /** After a start from what is settled, the same defect would be met within this time. */
+  private static final long DEFECT_MILLIS = 15_000;
+
   final Mailbox mailbox = new Mailbox();
 
   private final Cluster cluster;
+  private final FailingWork failing;
   private final Scheduler scheduler;
   private final Residents residents;
   private final Intake intake = new Intake();
@@ -51,7 +57,8 @@ final class Dispatcher implements ChangeListener {
 
   private long tickMillis = Long.MIN_VALUE;
 
-  Dispatcher(Cluster cluster, Scheduler scheduler, int weightMax) {
+  Dispatcher(Cluster cluster, FailingWork failing, Scheduler scheduler, int weightMax) {
+    this.failing = failing;
     this.cluster = cluster;
     this.scheduler = scheduler;
     this.residents = new Residents(weightMax);
@@ -128,6 +135,8 @@ final class Dispatcher implements ChangeListener {
         return Math.max(step.nowMillis, work(tasks, step)) - step.nowMillis;
       } catch (RuntimeException defect) {
         LOG.error("delivery has failed, and starts again from what is settled", defect);
+        failing.failedFor(
+            Work.DELIVERY.of("its partitions"), defect.getClass().getSimpleName(), DEFECT_MILLIS);
         List.copyOf(sources.keySet()).forEach(id -> close(id, step));
         relays.clear();
         lanes = new Lanes(scheduler);
@@ -207,7 +216,7 @@ final class Dispatcher implements ChangeListener {
         Source known = sources.get(id);
         if (known == null || known.term != term || !known.route.equals(route)) {
           close(id, step);
-          sources.put(id, new Source(id, term, route, rows));
+          sources.put(id, new Source(id, term, route, rows, failing));
         }
       }
     }
@@ -229,7 +238,7 @@ final class Dispatcher implements ChangeListener {
                   (id, known) ->
                       known != null && known.term == term && known.route.equals(route)
                           ? known
-                          : new FieldRelay(id, term, route))
+                          : new FieldRelay(id, term, route, failing))
               .tick(step);
         }
       }

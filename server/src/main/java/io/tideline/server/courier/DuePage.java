@@ -17,10 +17,14 @@ import org.jspecify.annotations.Nullable;
  * Some conversations of the table DUE, in key order.
  *
  * @param expiries the next ones of conversations with or without work
+ * @param frozen those that are restored in place
  * @param next where the next page begins; null after the last
  */
 record DuePage(
-    List<ByteString> conversations, Map<ByteString, Long> expiries, @Nullable ByteString next) {
+    List<ByteString> conversations,
+    Map<ByteString, Long> expiries,
+    List<ByteString> frozen,
+    @Nullable ByteString next) {
   /** Takes some milliseconds to work through. */
   private static final int RECORDS_MAX = 500;
 
@@ -28,6 +32,7 @@ record DuePage(
   static DuePage read(ReadView view, ByteString from) throws IOException {
     List<ByteString> found = new ArrayList<>();
     Map<ByteString, Long> expiries = new LinkedHashMap<>();
+    List<ByteString> frozen = new ArrayList<>();
     try (RecordCursor records =
         view.records(RecordTables.DUE, from.isEmpty() ? null : from.toByteArray(), null)) {
       for (int count = 1; records.next(); count++) {
@@ -37,13 +42,15 @@ record DuePage(
           found.add(ByteString.copyFrom(conversation));
         } else if (TaggedKeys.isNextExpiry(conversation, key)) {
           expiries.put(ByteString.copyFrom(conversation), Longs.fromByteArray(records.value()));
+        } else if (TaggedKeys.isRestoreStep(conversation, key)) {
+          frozen.add(ByteString.copyFrom(conversation));
         }
         if (count == RECORDS_MAX) {
           return new DuePage(
-              found, expiries, ByteString.copyFrom(TaggedKeys.membersEnd(conversation)));
+              found, expiries, frozen, ByteString.copyFrom(TaggedKeys.membersEnd(conversation)));
         }
       }
     }
-    return new DuePage(found, expiries, null);
+    return new DuePage(found, expiries, frozen, null);
   }
 }

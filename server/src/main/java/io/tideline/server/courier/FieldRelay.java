@@ -8,6 +8,8 @@ import io.tideline.proto.internal.v1.FieldsChange;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
@@ -40,6 +42,8 @@ final class FieldRelay {
   final long term;
   final Route route;
   private final long partitionId;
+  private final FailingWork failing;
+  private final Work.Task task;
 
   /** The inbox partitions with a write in flight. One that is down holds up no other. */
   private final Set<Long> busy = new HashSet<>();
@@ -52,7 +56,9 @@ final class FieldRelay {
 
   private long pauseEndMillis = Long.MIN_VALUE;
 
-  FieldRelay(long partitionId, long term, Route route) {
+  FieldRelay(long partitionId, long term, Route route, FailingWork failing) {
+    this.failing = failing;
+    this.task = Work.DELIVERY.of("partition " + partitionId + " of the memberships");
     this.partitionId = partitionId;
     this.term = term;
     this.route = route;
@@ -71,7 +77,11 @@ final class FieldRelay {
     }
     try (ReadView view = step.cluster.view(partitionId)) {
       nextPage(view).forEach((target, changes) -> send(target, changes, step));
+      if (from == null) {
+        failing.ended(task);
+      }
     } catch (IOException | RuntimeException e) {
+      failing.failedFor(task, e.getClass().getSimpleName(), 2 * FAILURE_PAUSE_MILLIS);
       hasNews.set(true);
       pauseEndMillis = step.nowMillis + FAILURE_PAUSE_MILLIS;
       if (step.cluster.ledTerm(partitionId) == term) {

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.prefetch.Prefetch;
 import io.tideline.server.command.delivery.ExpiryRecords;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.replica.Refusal;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -36,6 +38,7 @@ final class Source {
   final Settlements settlements;
   final ExpiryQueue expiries = new ExpiryQueue();
   final Walk walk;
+  final Freezes freezes = new Freezes(this);
 
   /** Stands for this source in caches that outlive it. */
   final Object identity = new Object();
@@ -45,13 +48,20 @@ final class Source {
   /** Those whose reactions wait. */
   private final Set<Conversation> holding = new LinkedHashSet<>();
 
+  private final FailingWork failing;
+  private final Work.Task task;
+
+  private boolean hasFailedInRound;
   private long admissions;
   private boolean refusesAppends;
   private String failure = "";
   private long failureEndMillis = Long.MIN_VALUE;
   private volatile String problem = "";
+  private volatile boolean isClosed;
 
-  Source(long partitionId, long term, Route route, LongAdder sentRows) {
+  Source(long partitionId, long term, Route route, LongAdder sentRows, FailingWork failing) {
+    this.failing = failing;
+    this.task = Work.DELIVERY.ofPartition(partitionId);
     this.partitionId = partitionId;
     this.term = term;
     this.route = route;
@@ -95,6 +105,7 @@ final class Source {
   private void schedule(ByteString name, Step step) {
     try {
       expiries.put(name, ExpiryRecords.next(step.view(this), name.toByteArray()), step);
+      freezes.look(name, step);
     } catch (IOException | RuntimeException e) {
       failed(name, e, step);
     }
@@ -175,6 +186,7 @@ final class Source {
   /** Proposes expiry, and releases reactions. */
   void tick(Step step) {
     expiries.tick(this, step);
+    freezes.tick(step);
     for (Conversation conversation : List.copyOf(holding)) {
       if (!conversation.holdsReactions(step)) {
         holding.remove(conversation);
@@ -195,6 +207,8 @@ final class Source {
   void failed(Exception cause, Step step) {
     walk.resume(step);
     walk.keepPace();
+    hasFailedInRound = true;
+    failing.failed(task, cause.getClass().getSimpleName(), () -> !isClosed);
     // A replica that has just stopped or split cannot be read, and is no longer a source.
     if (step.nowMillis >= failureEndMillis && step.cluster.ledTerm(partitionId) == term) {
       LOG.error("partition {}: delivery has failed and will be tried again", partitionId, cause);
@@ -203,6 +217,14 @@ final class Source {
               .formatted(partitionId, cause.getClass().getSimpleName());
       failureEndMillis = step.nowMillis + FAILURE_MILLIS;
     }
+  }
+
+  /** The walk has tried all that had failed again. */
+  void endRound() {
+    if (!hasFailedInRound) {
+      failing.ended(task);
+    }
+    hasFailedInRound = false;
   }
 
   /**
@@ -243,5 +265,6 @@ final class Source {
   void close(Step step) {
     List.copyOf(conversations.values()).forEach(step.residents::evict);
     acceptAppends(step);
+    isClosed = true;
   }
 }

@@ -102,6 +102,9 @@ final class Walk {
     latestMillis = Long.MIN_VALUE;
     DuePage page = DuePage.read(step.view(source), from);
     page.expiries().forEach((name, millis) -> source.expiries.put(name, millis, step));
+    for (ByteString name : page.frozen()) {
+      source.freezes.look(name, step);
+    }
     long before = source.admissions();
     for (ByteString name : page.conversations()) {
       goesOn = true;
@@ -133,6 +136,7 @@ final class Walk {
 
   private void endRound(Step step) {
     backlog = counted.toProto().build();
+    source.endRound();
     if (!isHurried) {
       dueMillis = goesOn ? step.nowMillis + ROUND_PAUSE_MILLIS : Long.MAX_VALUE;
     }

@@ -1,8 +1,11 @@
 package io.tideline.server.erasure;
 
+import static io.tideline.server.health.Work.ERASURE;
+
 import com.google.protobuf.ByteString;
 import io.tideline.manager.ErasureHash;
 import io.tideline.manager.ErasureImage;
+import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BeginErasure;
 import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.OpenErasure;
@@ -13,6 +16,8 @@ import io.tideline.server.clock.Periodic;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.controller.Controller;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work.Task;
 import io.tideline.server.replica.WriteOutcome;
 import java.security.SecureRandom;
 import java.util.HashMap;
@@ -69,6 +74,7 @@ public final class Eraser implements AutoCloseable {
   private final ErasureRounds.Cluster cluster;
   private final OwnFiles files;
   private final BooleanSupplier leadsCatalog;
+  private final FailingWork failing;
   private final Scheduler scheduler;
   private final SecureRandom random = new SecureRandom();
   private final ExecutorService threads =
@@ -94,7 +100,9 @@ public final class Eraser implements AutoCloseable {
       ErasureRounds.Cluster cluster,
       OwnFiles files,
       BooleanSupplier leadsCatalog,
+      FailingWork failing,
       Scheduler scheduler) {
+    this.failing = failing;
     this.catalog = cluster.catalog();
     this.controller = cluster.controller();
     this.cluster = cluster;
@@ -223,12 +231,23 @@ public final class Eraser implements AutoCloseable {
 
   private void run(long storeId, Work work) {
     ErasureRounds rounds = new ErasureRounds(storeId, cluster, files);
+    String name = catalog.find(storeId).map(StoreDescriptor::name).orElse("that was purged");
+    Task task = ERASURE.of("store " + name, work);
     try {
       while (beginRound(storeId, work)) {
-        endRound(work, round(rounds));
+        Progress progress = round(rounds);
+        // One that is blocked has a warning of its own, at once.
+        if (rounds.failure().isEmpty() || progress.isBlocked()) {
+          failing.ended(task);
+        } else {
+          failing.failed(task, rounds.failure(), leadsCatalog);
+        }
+        endRound(work, progress);
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt(); // The node stops.
+    } finally {
+      failing.ended(task);
     }
   }
 

@@ -83,6 +83,9 @@ public final class ErasureRounds {
 
   private int blockedRounds;
 
+  /** Which write has failed in the last round, and why; empty if none has. */
+  private String failure = "";
+
   /** Whether a node has let the last round wait in vain, for longer than any start takes. */
   private boolean metSilence;
 
@@ -92,7 +95,17 @@ public final class ErasureRounds {
     this.files = files;
   }
 
+  String failure() {
+    return failure;
+  }
+
+  private String failed(String why) {
+    failure = why;
+    return why;
+  }
+
   Progress run() throws InterruptedException {
+    failure = "";
     List<String> obstacles = new ArrayList<>();
     List<String> waits = new ArrayList<>();
     deliver(waits, obstacles);
@@ -146,10 +159,11 @@ public final class ErasureRounds {
         (id, outcome) ->
             (isLasting(outcome) ? obstacles : waits)
                 .add(
-                    "partition "
-                        + id
-                        + " has not taken it, and may still be read: "
-                        + why(outcome)));
+                    failed(
+                        "partition "
+                            + id
+                            + " has not taken it, and may still be read: "
+                            + why(outcome))));
   }
 
   private static boolean isLasting(WriteOutcome<CommandResult> outcome) {
@@ -266,10 +280,10 @@ public final class ErasureRounds {
                     .build()));
     if (outcome instanceof WriteOutcome.Applied<Changed> applied) {
       return applied.result().outcome().hasInvalid()
-          ? what + ", but one " + applied.result().outcome().getInvalid().getProblem()
+          ? failed(what + ", but one " + applied.result().outcome().getInvalid().getProblem())
           : what;
     }
-    return what + ": " + why(outcome);
+    return failed(what + ": " + why(outcome));
   }
 
   private Map<String, ClearFilesResponse> askNodes(List<String> waits, List<String> obstacles)
@@ -344,7 +358,7 @@ public final class ErasureRounds {
     if (outcome instanceof WriteOutcome.Applied) {
       return true;
     }
-    waits.add("the catalog takes no change: " + why(outcome));
+    waits.add(failed("the catalog takes no change: " + why(outcome)));
     return false;
   }
 

@@ -2,6 +2,7 @@ package io.tideline.server.health;
 
 import static io.tideline.proto.v1.HealthProblem.Topic.TOPIC_BACKUP;
 import static io.tideline.proto.v1.HealthProblem.Topic.TOPIC_CERTIFICATE;
+import static io.tideline.proto.v1.HealthProblem.Topic.TOPIC_JOB;
 import static io.tideline.proto.v1.HealthProblem.Topic.TOPIC_NODE;
 
 import io.tideline.proto.v1.HealthProblem;
@@ -10,6 +11,7 @@ import io.tideline.proto.v1.HealthState;
 import io.tideline.proto.v1.NodeHealth;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** What to do about a node that is down, or warns. */
 final class NodeProblems {
@@ -64,6 +66,11 @@ final class NodeProblems {
               "free space on this node's disks, or fix a slow one; writes then resume by"
                   + " themselves"));
 
+  private static final List<Remedy> OF_WORK =
+      Stream.of(Work.values())
+          .map(kind -> new Remedy(Pattern.quote(kind.beginning()), TOPIC_JOB, kind.advice()))
+          .toList();
+
   private static final Remedy OTHERWISE =
       new Remedy("", TOPIC_NODE, "if it lasts, look at that node's log");
 
@@ -80,7 +87,7 @@ final class NodeProblems {
 
   static HealthProblem warned(NodeHealth node, String warning) {
     Remedy remedy =
-        REMEDIES.stream()
+        Stream.concat(OF_WORK.stream(), REMEDIES.stream())
             .filter(known -> known.beginning().matcher(warning).lookingAt())
             .findFirst()
             .orElse(OTHERWISE);

@@ -2,6 +2,7 @@ package io.tideline.server.host;
 
 import io.grpc.BindableService;
 import io.tideline.lsm.CorruptionException;
+import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.ClusterVersion;
@@ -32,6 +33,8 @@ import io.tideline.server.controller.ControlPlane;
 import io.tideline.server.controller.Controller;
 import io.tideline.server.controller.ControllerSettings;
 import io.tideline.server.event.EventLog;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.GroupLogListener;
 import io.tideline.server.log.GroupLogStats;
@@ -120,6 +123,7 @@ public final class ReplicaHost implements AutoCloseable {
   private final HostSettings settings;
   private final Consumer<Throwable> fatal;
   private final Scheduler monotonic = Scheduler.REAL;
+  private final FailingWork failing = new FailingWork(monotonic::millis);
 
   /** After what the node must not go on; null while it may. */
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
@@ -189,6 +193,7 @@ public final class ReplicaHost implements AutoCloseable {
             NodeIndexes.Budget.of(Runtime.getRuntime().maxMemory(), settings.diskReserveBytes()),
             monotonic,
             settings.indexDisks(resources));
+    indexes.reportTo(failing);
     opened.push("threads", this::stopThreads);
     this.peers = new Peers(settings.members());
     opened.push("connections to other nodes", peers::close);
@@ -265,7 +270,7 @@ public final class ReplicaHost implements AutoCloseable {
     this.repair =
         new ReplicaRepair(this::damagedCopies, peers, handOver, transfers, answers, monotonic);
     CatalogFollower follower =
-        new CatalogFollower(settings.members().self().nodeId(), partitions, log::groups);
+        new CatalogFollower(settings.members().self().nodeId(), partitions, log::groups, failing);
     this.metadata = CatalogParts.of(catalogReplica, partitions, peers, monotonic);
     this.control =
         new ControlPlane(
@@ -275,6 +280,7 @@ public final class ReplicaHost implements AutoCloseable {
             follower,
             peers,
             admission,
+            failing,
             clock::passed,
             monotonic);
     Catalog catalog = metadata.catalog();
@@ -296,7 +302,7 @@ public final class ReplicaHost implements AutoCloseable {
             new DamageLog(settings.dataDirectory()),
             new DiskEvents(events));
     NodeFiles files =
-        new NodeFiles(fileSystem, catalog, catalogReplica, partitions, log, transfers);
+        new NodeFiles(fileSystem, catalog, catalogReplica, partitions, log, transfers, failing);
     this.reclaimer = new Reclaimer(files, monotonic);
     this.reclaimSchedule =
         new ReclaimSchedule(reclaimer, files, settings.dataDirectory(), clock::passed, monotonic);
@@ -542,6 +548,11 @@ public final class ReplicaHost implements AutoCloseable {
     reclaimSchedule.limitBy(millis, coldMillis);
   }
 
+  /** What all background work of this node tells of its failures. */
+  public FailingWork failingWork() {
+    return failing;
+  }
+
   /** What restores use of this node. */
   public RestoreParts restoreParts() {
     return restoreParts;
@@ -653,6 +664,7 @@ public final class ReplicaHost implements AutoCloseable {
   public List<String> warnings() {
     List<String> all = new ArrayList<>(warnings.all());
     reclaimSchedule.warning().ifPresent(all::add);
+    all.addAll(failing.warnings());
     return all;
   }
 
@@ -675,6 +687,11 @@ public final class ReplicaHost implements AutoCloseable {
     IndexMetrics.bind(indexes, metrics);
     reclaimSchedule.bindTo(metrics);
     groups.bindTo(metrics);
+    metrics.gauge(
+        "tideline.jobs.failing",
+        "Background tasks that keep failing for longer than health.patience_ms",
+        "",
+        failing::count);
     metrics.counter(
         "tideline.entries.written",
         "Entries written by the partitions that this node leads",
@@ -740,7 +757,9 @@ public final class ReplicaHost implements AutoCloseable {
   }
 
   private void maintain() {
+    Work.Task task = Work.UPKEEP.of("its replicas");
     try {
+      failing.forgetUndue();
       upkeep.sampleDisk(logSpaceLow.get());
       clocks.look();
       inquiry.meetStranger();
@@ -750,12 +769,27 @@ public final class ReplicaHost implements AutoCloseable {
           .map(NotAMemberException::new)
           .ifPresentOrElse(fatal, generations::look);
       List<PartitionReplica> due = upkeep.look(closed::get);
+      due.forEach(this::noteCompaction);
       repair.look();
       control.loop().tick(due);
       reclaimSchedule.look();
+      failing.ended(task);
     } catch (IOException | RuntimeException e) {
       LOG.error("maintenance failed and will be tried again", e);
+      failing.failed(task, e.toString(), () -> true);
     }
+  }
+
+  private void noteCompaction(PartitionReplica replica) {
+    Engine engine = replica.engine();
+    engine
+        .compactionFailure()
+        .ifPresent(
+            cause ->
+                failing.failed(
+                    Work.COMPACTION.ofPartition(replica.partitionId()),
+                    cause.toString(),
+                    () -> engine.compactionFailure().isPresent()));
   }
 
   /** The catalog has changed: what it asks for need not wait for the next maintenance. */

@@ -54,6 +54,7 @@ final class ErasureSetup {
                 .partition(PartitionHost.CATALOG_PARTITION)
                 .filter(catalog -> catalog.status().role() == PartitionStatus.Role.LEADER)
                 .isPresent(),
+        host.failingWork(),
         monotonic);
   }
 

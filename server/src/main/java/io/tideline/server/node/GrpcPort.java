@@ -176,6 +176,7 @@ final class GrpcPort {
             host.localReplicas(),
             host.controller(),
             jobs,
+            host.failingWork(),
             host.events(),
             restores,
             host.reclaimer(),

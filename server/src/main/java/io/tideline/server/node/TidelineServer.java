@@ -283,6 +283,7 @@ public final class TidelineServer implements AutoCloseable {
     }
     EventKeeper events = EventSetup.start(host.events(), directory.path(), live, monotonic);
     opened("events", () -> EventSetup.stop(events, fatal));
+    host.failingWork().bePatientFor(live.number(ConfigKey.HEALTH_PATIENCE));
     host.reclaimWithin(
         live.number(ConfigKey.RECLAIM_WITHIN), live.number(ConfigKey.RECLAIM_COLD_WITHIN));
     opened("flush before the stop", () -> flush(host, directory));
@@ -322,6 +323,7 @@ public final class TidelineServer implements AutoCloseable {
                     host.router(),
                     host.localReplicas(),
                     host.clock()::passed,
+                    host.failingWork(),
                     monotonic)));
     host.addListener(courier.listener());
     InboundBudget inbound = new InboundBudget(memory.networkBytes(), monotonic);

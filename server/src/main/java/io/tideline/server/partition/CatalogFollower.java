@@ -6,6 +6,8 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.PartitionOptions;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.RaftGroup.FirstElection;
 import java.io.IOException;
@@ -57,6 +59,7 @@ public final class CatalogFollower {
 
   private final String nodeId;
   private final PartitionHost partitions;
+  private final FailingWork failing;
   private final Supplier<List<Long>> logged;
 
   /** Stores from this id on were created since this node has started. */
@@ -81,7 +84,9 @@ public final class CatalogFollower {
   /**
    * @param logged asked for the partitions of which the node's log holds something
    */
-  public CatalogFollower(String nodeId, PartitionHost partitions, Supplier<List<Long>> logged) {
+  public CatalogFollower(
+      String nodeId, PartitionHost partitions, Supplier<List<Long>> logged, FailingWork failing) {
+    this.failing = failing;
     this.nodeId = nodeId;
     this.partitions = partitions;
     this.logged = logged;
@@ -132,6 +137,7 @@ public final class CatalogFollower {
     if (image == null || image == done) {
       return;
     }
+    Work.Task task = Work.OPENING.of("the replicas that the catalog asks for");
     try {
       // What is left out for a disk that hangs is done once it answers.
       boolean mayRemove = partitions.disks().hanging().isEmpty();
@@ -140,10 +146,12 @@ public final class CatalogFollower {
         done = image;
       }
       followed.run();
+      failing.ended(task);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (IOException | RuntimeException e) {
       LOG.error("some partitions do not match the catalog yet; retrying: {}", e.getMessage(), e);
+      failing.failed(task, e.toString(), () -> true);
     }
   }
 

@@ -8,6 +8,8 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.PlannedMove;
 import io.tideline.proto.v1.PlannedMove.State;
 import io.tideline.proto.v1.StorageType;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.ReplicaFitness;
 import java.io.IOException;
@@ -38,6 +40,7 @@ public final class DiskMoves {
 
   private final PartitionHost partitions;
   private final String nodeId;
+  private final FailingWork failing;
   private final InstantSource clock;
   private final AtomicBoolean busy = new AtomicBoolean();
 
@@ -49,7 +52,9 @@ public final class DiskMoves {
   /** Null while nothing moves. */
   private volatile @Nullable PlannedMove moving;
 
-  public DiskMoves(PartitionHost partitions, String nodeId, InstantSource clock) {
+  public DiskMoves(
+      PartitionHost partitions, String nodeId, FailingWork failing, InstantSource clock) {
+    this.failing = failing;
     this.partitions = partitions;
     this.nodeId = nodeId;
     this.clock = clock;
@@ -187,7 +192,10 @@ public final class DiskMoves {
         partitions.changeDisk(id, to.get());
         LOG.info("partition {} is on {} now", id, to.get());
       }
+      failing.ended(Work.DISK_MOVE.ofPartition(id));
     } catch (IOException e) {
+      failing.failed(
+          Work.DISK_MOVE.ofPartition(id), e.toString(), () -> partitions.find(id).isPresent());
       resting.put(id, new Rest(clock.millis() + RETRY_MILLIS, String.valueOf(e.getMessage())));
       LOG.warn("partition {} stays on its disk for now: {}", id, e.getMessage());
       LOG.debug("it was not moved", e);

@@ -5,6 +5,7 @@ import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogReplica;
+import io.tideline.server.health.FailingWork;
 import io.tideline.server.log.GroupLog;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionHost;
@@ -29,7 +30,8 @@ public record NodeFiles(
     CatalogReplica catalogReplica,
     PartitionHost partitions,
     GroupLog log,
-    SnapshotTransfers transfers) {
+    SnapshotTransfers transfers,
+    FailingWork failing) {
 
   /** Beside a partition's directory, while the partition is made or goes to another disk. */
   private static final Pattern INTERIM = Pattern.compile("([0-9]{1,18})\\..+");

@@ -6,6 +6,7 @@ import io.tideline.lsm.ReclaimScope;
 import io.tideline.lsm.Reclaimed;
 import io.tideline.server.clock.Backoff;
 import io.tideline.server.clock.Scheduler;
+import io.tideline.server.health.Work;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.ReadOutcome;
@@ -126,7 +127,13 @@ final class ReplicaReclaim {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    } finally {
+      node.failing().ended(task());
     }
+  }
+
+  private Work.Task task() {
+    return Work.RECLAIM.of("partition " + replica.partitionId(), this);
   }
 
   private boolean isWanted() {
@@ -136,6 +143,7 @@ final class ReplicaReclaim {
   private void failed(Throwable cause) {
     String before = waitsFor;
     waitsFor = "cannot be rewritten now: " + cause.getMessage();
+    node.failing().failed(task(), cause.toString(), this::isWanted);
     if (isWanted() && !waitsFor.equals(before)) {
       LOG.warn("partition {}: removed data stays for now", replica.partitionId(), cause);
     }

@@ -181,7 +181,8 @@ final class AdminServices {
             node.members(),
             node.peers(),
             node.info(),
-            nodes::thisNode);
+            nodes::thisNode,
+            node.courier()::interruptedRestores);
     HealthCalls health = new HealthCalls(node.catalog(), shared.protos, reports, node.monotonic());
     TrafficHistory history =
         new TrafficHistory(

@@ -46,6 +46,7 @@ public final class GrpcServices {
             node.events(),
             shared.inspections,
             shared.repairs,
+            node.failing(),
             node.runner().memory(),
             node.monotonic());
     Supplier<List<String>> warnings =

@@ -19,6 +19,7 @@ import io.tideline.server.service.conversation.Feeds;
 import io.tideline.server.service.conversation.UserIndexes;
 import io.tideline.server.service.device.InboxCalls;
 import io.tideline.server.service.device.MemberReads;
+import io.tideline.server.service.erase.CleanupFailures;
 import io.tideline.server.service.erase.CleanupJobs;
 import io.tideline.server.service.erase.EraseCalls;
 import io.tideline.server.service.erase.Handlers;
@@ -58,7 +59,12 @@ final class MessengerServices {
     this.shared = shared;
     this.cleanups =
         new CleanupJobs(
-            node.members().self().nodeId(), node.jobs(), node.runner().memory(), node.monotonic());
+            node.members().self().nodeId(),
+            node.jobs(),
+            new CleanupFailures(
+                node.members().self().nodeId(), node.catalog(), node.eraser(), node.failing()),
+            node.runner().memory(),
+            node.monotonic());
     this.rosters = new Rosters(shared.stores, shared.forwarding);
     this.rosterListing = new RosterListing(shared.stores, shared.forwarding);
     this.reactions =

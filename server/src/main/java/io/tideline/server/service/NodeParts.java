@@ -16,6 +16,7 @@ import io.tideline.server.controller.Controller;
 import io.tideline.server.courier.Courier;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.event.EventLog;
+import io.tideline.server.health.FailingWork;
 import io.tideline.server.job.Jobs;
 import io.tideline.server.reclaim.Reclaimer;
 import io.tideline.server.replica.TimelineWatchers;
@@ -52,6 +53,7 @@ public record NodeParts(
     LocalReplicas localReplicas,
     Controller controller,
     Jobs jobs,
+    FailingWork failing,
     EventLog events,
     Restores restores,
     Reclaimer reclaimer,

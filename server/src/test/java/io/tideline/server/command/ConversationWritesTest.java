@@ -11,6 +11,7 @@ import static io.tideline.server.command.ConversationFixture.send;
 import static io.tideline.server.command.ConversationFixture.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.tideline.lsm.ReadView;
@@ -25,6 +26,7 @@ import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.RestoreConversationRequest;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.TaggedKeys;
 import io.tideline.server.command.delivery.UnexpiredView;
@@ -37,7 +39,9 @@ import io.tideline.server.command.result.EditResult;
 import io.tideline.server.command.result.ResultFormat;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -333,6 +337,33 @@ final class ConversationWritesTest {
     assertThat(team.entries()).map(Entry::getEditSequenceId).containsExactly(0L);
     assertThat(team.outcome(join("bob")).getStatus())
         .isEqualTo(ConversationOutcome.Status.NO_DELIVERY);
+  }
+
+  @Test
+  void aFreezeOfVersion06GetsItsRecordFromARefusalAfterFinalize() throws IOException {
+    beginAt(ClusterVersion.V0_6);
+    team.apply(write(w -> w.setRestore(RestoreConversationRequest.Step.STEP_FREEZE)));
+    team.apply(send("ana", ""));
+    team.apply(
+        new Command.SetOptions(new PartitionOptions(options().build(), 0, ClusterVersion.V0_7)));
+    assertThat(restoreStepRecord()).isEmpty();
+
+    team.nowMillis = 0x1234;
+    team.apply(leave("ana"));
+    team.nowMillis++;
+    team.apply(send("ana", ""));
+    assertThat(restoreStepRecord()).contains("0000000000001234");
+
+    team.apply(write(w -> w.setRestore(RestoreConversationRequest.Step.STEP_FINISH)));
+    assertThat(restoreStepRecord()).isEmpty();
+  }
+
+  /** Spells out the key, which is part of the format. */
+  private Optional<String> restoreStepRecord() throws IOException {
+    try (ReadView view = team.machine.engine.view()) {
+      return view.record(RecordTables.DUE, Bytes.concat(TEAM, new byte[] {(byte) 0xFA}))
+          .map(HexFormat.of()::formatHex);
+    }
   }
 
   @ParameterizedTest

@@ -29,6 +29,7 @@ import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.health.FailingWork;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.read.StoredEntry;
 import java.io.IOException;
@@ -49,6 +50,7 @@ final class Chat implements AutoCloseable {
 
   final FakeCluster cluster = new FakeCluster();
   final SteeredNetwork network = new SteeredNetwork(cluster);
+  final FailingWork failing = new FailingWork(cluster.scheduler::millis);
   final Courier courier;
 
   /** Partitions whose writes fail. */
@@ -78,7 +80,7 @@ final class Chat implements AutoCloseable {
     cluster.create(MEMBERSHIPS, "memberships", options, "user", "conversation");
     cluster.divide(MEMBERSHIPS, List.of(name("m")));
     createInboxes();
-    courier = new Courier(network, cluster.scheduler, weightMax);
+    courier = new Courier(network, failing, cluster.scheduler, weightMax);
     cluster.listener = courier.listener();
   }
 

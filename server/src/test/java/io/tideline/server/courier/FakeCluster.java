@@ -59,6 +59,7 @@ final class FakeCluster implements Cluster, AutoCloseable {
   final ManualScheduler scheduler = new ManualScheduler();
   ChangeListener listener = ChangeListener.NONE;
   boolean isBusy;
+  boolean isUnreadable;
   long reads;
   @Nullable Refusal refusal;
 
@@ -153,7 +154,10 @@ final class FakeCluster implements Cluster, AutoCloseable {
   }
 
   @Override
-  public ReadView view(long partitionId) {
+  public ReadView view(long partitionId) throws IOException {
+    if (isUnreadable) {
+      throw new IOException("planted");
+    }
     ReadView view = read(partitionId == SOURCE ? CONVERSATIONS : MEMBERSHIPS);
     return counted(ReadView.class, view);
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.server.clock.ManualScheduler;
+import io.tideline.server.health.FailingWork;
 import io.tideline.server.simulation.Rare;
 import io.tideline.server.simulation.Transcript;
 import java.util.ArrayList;
@@ -56,7 +57,11 @@ public final class SimulatedCourier extends Courier {
       ManualScheduler scheduler,
       RandomGenerator random,
       Transcript transcript) {
-    super(network, scheduler, random.nextInt(3) == 0 ? 6 : Residents.WEIGHT_MAX);
+    super(
+        network,
+        new FailingWork(scheduler::millis),
+        scheduler,
+        random.nextInt(3) == 0 ? 6 : Residents.WEIGHT_MAX);
     this.network = network;
     this.scheduler = scheduler;
     this.random = random;

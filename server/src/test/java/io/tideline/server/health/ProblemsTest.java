@@ -3,6 +3,7 @@ package io.tideline.server.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.proto.v1.HealthProblem;
+import io.tideline.proto.v1.InterruptedRestore;
 import io.tideline.proto.v1.NodeHealth;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.ReplicaDescriptor;
@@ -55,6 +56,18 @@ class ProblemsTest {
     assertThat(problem.getTopic()).isEqualTo(topic);
     assertThat(problem.getAdvice()).contains(advice);
     assertThat(problem.getNodeId()).isEqualTo("a");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"team-7, team-7", "a; reboot, CONVERSATION", "--yes, CONVERSATION"})
+  void theAdviceOnARestoreHasOnlyANameThatAShellTakesAsItIs(String name, String advised) {
+    InterruptedRestore.Builder restore = InterruptedRestore.newBuilder().setStore("chat");
+    restore.getTimelineBuilder().addFieldsBuilder().setStringValue(name);
+
+    HealthProblem problem = RestoreProblems.of(restore.build());
+
+    assertThat(problem.getWhat()).startsWith("conversation " + name + " of chat is frozen");
+    assertThat(problem.getAdvice()).contains("--store chat --timeline " + advised + " --in-place");
   }
 
   private static List<HealthProblem> withoutLeaders(int count) {

@@ -11,6 +11,7 @@ import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.server.health.FailingWork;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,7 +43,8 @@ class CatalogFollowerTest {
   @BeforeEach
   void start() throws Exception {
     fixture = new PartitionFixture(directory);
-    follower = new CatalogFollower("n1", fixture.partitions, this::logged);
+    follower =
+        new CatalogFollower("n1", fixture.partitions, this::logged, new FailingWork(() -> 0));
   }
 
   @AfterEach

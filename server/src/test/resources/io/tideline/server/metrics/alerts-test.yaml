@@ -431,6 +431,34 @@ tests:
         eval_time: 10m
         exp_samples: [{labels: '{alertname="TidelineConsumerStuck", instance="ill"}', value: 1}]
 
+  - name: JobFailing, one that succeeds after three minutes is none
+    interval: 1m
+    input_series:
+      - series: tideline_jobs_failing{job="tideline", instance="ill"}
+        values: 1x10
+      - series: tideline_jobs_failing{job="tideline", instance="well"}
+        values: 1x3 0x7
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m30s
+      - expr: *fired
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="TidelineJobFailing", instance="ill"}', value: 1}]
+
+  - name: RestoreInterrupted, one that is repeated soon is none
+    interval: 1m
+    input_series:
+      - series: tideline_restores_interrupted{job="tideline", instance="ill"}
+        values: 1x10
+      - series: tideline_restores_interrupted{job="tideline", instance="well"}
+        values: 1x3 0x7
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m30s
+      - expr: *fired
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="TidelineRestoreInterrupted", instance="ill"}', value: 1}]
+
   - name: ErasureBlocked, one that takes half an hour is none
     interval: 1m
     input_series:

@@ -87,6 +87,12 @@ public final class ConversationRestore {
    * @param notes told when a run that fails has ended the freeze of an earlier one
    */
   public Result run(Restorer restorer, Consumer<String> notes) throws IOException {
+    try (RestoreHeartbeat _ = new RestoreHeartbeat(steps)) {
+      return restore(restorer, notes);
+    }
+  }
+
+  private Result restore(Restorer restorer, Consumer<String> notes) throws IOException {
     boolean wasCleared = steps.isCleared();
     if (wasCleared && !exists(scratch) && isKept(scratch)) {
       var _ = client.stores().recover(scratch);

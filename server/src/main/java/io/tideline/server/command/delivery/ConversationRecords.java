@@ -1,5 +1,6 @@
 package io.tideline.server.command.delivery;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Parser;
 import io.tideline.lsm.ReadView;
@@ -31,6 +32,16 @@ public final class ConversationRecords {
 
   public static Optional<DueWork> due(ReadView view, byte[] conversation) throws IOException {
     return parse(DueWork.parser(), view.record(RecordTables.DUE, conversation));
+  }
+
+  /**
+   * When the restore in place last took a step. Empty unless the conversation is frozen, and before
+   * cluster version 0.7.
+   */
+  public static Optional<Long> restoreStepMillis(ReadView view, byte[] conversation)
+      throws IOException {
+    return view.record(RecordTables.DUE, TaggedKeys.restoreStep(conversation))
+        .map(Longs::fromByteArray);
   }
 
   public static Optional<MemberState> member(ReadView view, byte[] conversation, byte[] user)

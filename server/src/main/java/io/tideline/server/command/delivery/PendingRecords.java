@@ -49,6 +49,9 @@ public final class PendingRecords {
   /** Null until it is asked for. */
   private @Nullable Long nextExpiry;
 
+  /** Whether this log entry has written the time of a restore's step. */
+  private boolean hasPutRestoreStep;
+
   public PendingRecords(ReadView view, WriteBatch out, byte[] conversation) throws IOException {
     this.view = view;
     this.out = out;
@@ -101,6 +104,19 @@ public final class PendingRecords {
       nextExpiry = millis;
       ExpiryRecords.putNext(view, out, conversation, millis);
     }
+  }
+
+  /** Writes {@link ConversationRecords#restoreStepMillis}, once in a log entry. */
+  public void putRestoreStep(long millis) {
+    if (!hasPutRestoreStep) {
+      hasPutRestoreStep = true;
+      byte[] key = TaggedKeys.restoreStep(conversation);
+      out.putRecord(RecordTables.DUE, key, Longs.toByteArray(millis), WriteBatch.NEVER);
+    }
+  }
+
+  public void deleteRestoreStep() {
+    out.deleteRecord(RecordTables.DUE, TaggedKeys.restoreStep(conversation));
   }
 
   /** Whether the last change of a member has yet to be settled. */

@@ -25,6 +25,7 @@ import java.util.Arrays;
  *   conversation  0xF7  user             MemberState of an active member
  *   inbox         0xF8  …                the records of {@link UserIndex}
  *   conversation  0xF9  …                the records of {@link ReactionRecords}
+ *   conversation  0xFA                   time i64 of the last step of its restore; in DUE
  *   0x00          name                   ConsumerState
  * </pre>
  *
@@ -44,6 +45,7 @@ public final class TaggedKeys {
   private static final int ACTIVE_MEMBER = 0xF7;
   private static final int USER_INDEX = 0xF8;
   private static final int REACTION = 0xF9;
+  private static final int RESTORE_STEP = 0xFA;
   private static final int HASH_BYTES = 16;
   private static final byte[] NONE = {};
 
@@ -89,6 +91,14 @@ public final class TaggedKeys {
 
   public static boolean isNextExpiry(byte[] conversation, byte[] key) {
     return key[conversation.length] == (byte) NEXT_EXPIRY;
+  }
+
+  static byte[] restoreStep(byte[] conversation) {
+    return key(conversation, RESTORE_STEP, NONE);
+  }
+
+  public static boolean isRestoreStep(byte[] conversation, byte[] key) {
+    return key[conversation.length] == (byte) RESTORE_STEP;
   }
 
   public static byte[] expiry(byte[] conversation, long timeMillis, long sequenceId) {

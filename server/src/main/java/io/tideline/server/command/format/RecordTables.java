@@ -59,8 +59,8 @@ public final class RecordTables {
   /**
    * What delivery has yet to do: a conversation to its {@code DueWork}, and {@link
    * TaggedKeys#member} to the {@code MemberState} that the membership store lacks. It also has
-   * {@code TaggedKeys#nextExpiry}. In a membership store it names the records whose fields have
-   * changed.
+   * {@code TaggedKeys#nextExpiry} and {@code TaggedKeys#restoreStep}. In a membership store it
+   * names the records whose fields have changed.
    */
   public static final int DUE = 15;
 

@@ -2,6 +2,7 @@ package io.tideline.server.search.index;
 
 import com.google.common.cache.Cache;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.health.FailingWork;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -109,6 +110,9 @@ public final class NodeIndexes implements AutoCloseable {
   /** The part of {@link #feedBytes} that waits for stalled disks, at the last tick. */
   private volatile long strandedBytes;
 
+  /** Set as the node starts. */
+  private volatile FailingWork failing = new FailingWork(this::nowMillis);
+
   /** That all feeds were offered. */
   final AtomicLong batchesSinceTick = new AtomicLong();
 
@@ -135,6 +139,15 @@ public final class NodeIndexes implements AutoCloseable {
     this.disks = disks;
     this.hddPages = HddFile.newCache(budget.bufferBytes() / 4);
     this.builds = new BuildQueue(ssdThreads.indexers().getCorePoolSize() / 2);
+  }
+
+  /** Has the failures of builds told to the node's health. Called before an index is opened. */
+  public void reportTo(FailingWork ofNode) {
+    failing = ofNode;
+  }
+
+  FailingWork failing() {
+    return failing;
   }
 
   Budget budget() {

@@ -302,6 +302,7 @@ final class PartitionIndex {
       // Not before: the turn would commit the position of what is dropped here.
       feed.close();
       rebuilds.close();
+      rebuilds.forgetFailures();
       closeServing();
       cooling.close();
       takeRequests().forEach(gate -> gate.complete(null));
@@ -443,6 +444,7 @@ final class PartitionIndex {
 
   private void drop() throws IOException {
     discard();
+    rebuilds.forgetFailures();
     refuse(IndexUnavailableException.closed());
     dropped.accept(this);
   }

@@ -3,6 +3,7 @@ package io.tideline.server.search.index;
 import io.tideline.lsm.ReadView;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
+import io.tideline.server.health.Work;
 import java.io.IOException;
 import java.util.Optional;
 import org.apache.lucene.util.IORunnable;
@@ -85,12 +86,14 @@ final class Rebuilds {
     if (!wanted.equals(tried)) {
       close();
       tried = wanted;
+      forgetFailures();
       failuresInARow = 0;
       retryAtMillis = Long.MIN_VALUE;
     }
     StoredIndex stored = home.stored();
     if (stored != null && stored.commit().schema().equals(wanted)) {
       failure = "";
+      forgetFailures();
       forgottenAtMillis = Math.min(forgottenAtMillis, node.nowMillis() + FORGET_MILLIS);
     } else if (build == null && node.nowMillis() >= retryAtMillis) {
       begin(wanted);
@@ -100,7 +103,9 @@ final class Rebuilds {
   private void begin(IndexSchema schema) {
     long room = roomBytes();
     failure = room > 0 ? "" : "its disk is too full; free more than " + -room + " bytes";
-    if (room > 0) {
+    if (room <= 0) {
+      noteFailure();
+    } else {
       guarded(
           () -> {
             Commit empty = Commit.empty(partitionId, 0, schema);
@@ -149,6 +154,7 @@ final class Rebuilds {
       return Optional.empty();
     }
     end();
+    forgetFailures();
     if (building.timelinesBuilt() > 0) {
       node.count(NodeIndexes.Event.REBUILD);
       LOG.info("the {} is built, of {} timelines", name, building.timelinesBuilt());
@@ -184,8 +190,18 @@ final class Rebuilds {
     retryAtMillis = now + pause;
     forgottenAtMillis = Long.MAX_VALUE;
     failure = cause.toString();
+    noteFailure();
     node.count(NodeIndexes.Event.FAILURE);
     LOG.error("the {} has failed and is built again in {} ms", name, pause, cause);
+  }
+
+  private void noteFailure() {
+    node.failing().failed(Work.INDEX_BUILD.of(name, this), failure, () -> true);
+  }
+
+  /** Tells health that the index is there, or is no longer wanted. */
+  void forgetFailures() {
+    node.failing().ended(Work.INDEX_BUILD.of(name, this));
   }
 
   /** Gives up the build, if there is one, and deletes its files. */

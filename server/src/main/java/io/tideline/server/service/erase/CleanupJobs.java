@@ -40,6 +40,7 @@ public final class CleanupJobs implements AutoCloseable {
 
   private final String nodeId;
   private final Jobs jobs;
+  private final CleanupFailures failures;
   private final CallMemory memory;
   private final Scheduler scheduler;
 
@@ -51,7 +52,9 @@ public final class CleanupJobs implements AutoCloseable {
   /** Guarded by this. */
   private boolean isStopped;
 
-  public CleanupJobs(String nodeId, Jobs jobs, CallMemory memory, Scheduler scheduler) {
+  public CleanupJobs(
+      String nodeId, Jobs jobs, CleanupFailures failures, CallMemory memory, Scheduler scheduler) {
+    this.failures = failures;
     this.nodeId = nodeId;
     this.jobs = jobs;
     this.memory = memory;
@@ -133,7 +136,7 @@ public final class CleanupJobs implements AutoCloseable {
       }
       return known;
     }
-    Steps steps = new Steps(cleanup, memory, scheduler);
+    Steps steps = new Steps(cleanup, failures, memory, scheduler);
     Running begun =
         new Running(
             steps,
@@ -147,7 +150,7 @@ public final class CleanupJobs implements AutoCloseable {
   }
 
   /** Returns false if a job on another node was faster. */
-  private static boolean run(Job<Boolean> job, Steps steps) throws Exception {
+  private boolean run(Job<Boolean> job, Steps steps) throws Exception {
     job.beginCommit("an erasure cannot be undone");
     job.reportFrom(() -> Job.Progress.of(steps.progress()));
     // A failure's own text may name what is erased.
@@ -163,7 +166,15 @@ public final class CleanupJobs implements AutoCloseable {
     } catch (Steps.DoneElsewhereException _) {
       steps.report("another node has removed the copies");
       return false;
+    } catch (Exception e) {
+      Failure failure = CallErrors.toFailure(e);
+      failures.failed(steps.cleanup().toRecord(nodeId), failure);
+      throw failure.toException();
     }
+  }
+
+  CleanupFailures failures() {
+    return failures;
   }
 
   /** From now on, takes up the cleanups that a stopped or silent node has left. */

@@ -5,11 +5,13 @@ import io.tideline.proto.internal.v1.EndedErasure;
 import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.OpenCleanup;
 import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.service.admin.ClusterNodes;
+import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.routing.DeliveryStores;
 import java.util.HashMap;
@@ -61,7 +63,10 @@ public final class OrphanedCleanups {
     pauses
         .entrySet()
         .removeIf(pause -> pause.getValue().isExpired() || !all.contains(pause.getKey()));
-    List<OpenCleanup> due = all.stream().filter(open -> !pauses.containsKey(open)).toList();
+    List<OpenCleanup> due =
+        all.stream()
+            .filter(open -> open.getNodeId().equals(nodeId) || !pauses.containsKey(open))
+            .toList();
     boolean looksAtOthers =
         eraser.isInCharge() && due.stream().anyMatch(open -> !open.getNodeId().equals(nodeId));
     List<String> answering = looksAtOthers ? cluster.answering() : List.of();
@@ -69,15 +74,16 @@ public final class OrphanedCleanups {
       if (open.getNodeId().equals(nodeId)
           || (looksAtOthers && !answering.contains(open.getNodeId()))) {
         resume(open, jobs);
+      } else {
+        jobs.failures().handedBack(open);
       }
     }
   }
 
   private void resume(OpenCleanup open, CleanupJobs jobs) {
-    Optional<StoreDescriptor> conversations =
-        catalog.find(open.getConversationStoreId()).filter(StoreDescriptor::isKept);
-    if (conversations.isEmpty()
-        || catalog.find(open.getStoreId()).filter(StoreDescriptor::isKept).isEmpty()) {
+    Optional<StoreDescriptor> conversations = unpurged(open.getConversationStoreId());
+    Optional<StoreDescriptor> last = unpurged(open.getStoreId());
+    if (conversations.isEmpty() || last.isEmpty()) {
       var _ =
           eraser.change(
               ErasureChange.newBuilder()
@@ -91,20 +97,36 @@ public final class OrphanedCleanups {
         conversations.get().deliveryTargets().stream()
             .flatMap(name -> catalog.find(name).stream())
             .toList();
-    if (conversations.get().state() != StoreState.LIVE || targets.size() < 2) {
+    if (conversations.get().state() != StoreState.LIVE
+        || last.get().state() != StoreState.LIVE
+        || targets.size() < 2) {
+      pauses.remove(open);
+      jobs.failures()
+          .failed(
+              open,
+              Failure.of(
+                  ErrorReason.ERROR_REASON_ERASURE_BLOCKED,
+                  "one of the messenger's stores was dropped, or its delivery was switched off"));
       return; // It goes on when the dropped store is recovered.
     }
-    pauses.put(open, clock.after(RETRY_SECONDS, TimeUnit.SECONDS));
+    if (pauses.putIfAbsent(open, clock.after(RETRY_SECONDS, TimeUnit.SECONDS)) != null) {
+      return;
+    }
     try {
       DeliveryStores stores =
           new DeliveryStores(conversations.get(), targets.getFirst(), targets.getLast());
       jobs.resume(
           new Cleanup(handlers, stores, open.getLast(), open.hasUser() ? open.getUser() : null));
     } catch (FailureException refused) {
+      jobs.failures().failed(open, refused.failure());
       LOG.warn(
           "an erasure in store {} is put off: {}",
           conversations.get().name(),
           refused.failure().reason());
     }
+  }
+
+  private Optional<StoreDescriptor> unpurged(long storeId) {
+    return catalog.find(storeId).filter(store -> store.state() != StoreState.PURGING);
   }
 }

@@ -55,6 +55,7 @@ final class Steps {
   private record Obstacle(long attempt, String text) {}
 
   private final Cleanup cleanup;
+  private final CleanupFailures failures;
   private final CallMemory memory;
   private final Scheduler scheduler;
   private final AtomicLong attempts = new AtomicLong();
@@ -62,7 +63,8 @@ final class Steps {
   private volatile @Nullable Obstacle obstacle;
   private volatile boolean isStopped;
 
-  Steps(Cleanup cleanup, CallMemory memory, Scheduler scheduler) {
+  Steps(Cleanup cleanup, CleanupFailures failures, CallMemory memory, Scheduler scheduler) {
+    this.failures = failures;
     this.cleanup = cleanup;
     this.memory = memory;
     this.scheduler = scheduler;
@@ -91,6 +93,14 @@ final class Steps {
   }
 
   <R> R ask(Question<R> question) throws Exception {
+    try {
+      return persist(question);
+    } finally {
+      failures.stepEnded(this);
+    }
+  }
+
+  private <R> R persist(Question<R> question) throws Exception {
     Backoff backoff = Backoff.exponential(scheduler, BACKOFF_MILLIS_MIN, BACKOFF_MILLIS_MAX);
     Timeout patience = scheduler.after(PATIENCE_SECONDS, TimeUnit.SECONDS);
     while (!isStopped) {
@@ -117,8 +127,10 @@ final class Steps {
   /** Null if the caller need not hear of the failure. Throws one that no retry can mend. */
   private @Nullable Obstacle obstacleOf(Failure failure, long attempt, Timeout patience) {
     if (failure.reason() == ERROR_REASON_ERASURE_RUNNING) {
+      failures.stepEnded(this);
       return null;
     }
+    failures.stepFailed(this, failure);
     if (failure.reason() == ERROR_REASON_ERASURE_BLOCKED) {
       return new Obstacle(attempt, failure.message());
     }

@@ -10,14 +10,18 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.GetHealthRequest;
 import io.tideline.proto.v1.GetHealthResponse;
 import io.tideline.proto.v1.HealthProblem;
+import io.tideline.proto.v1.InterruptedRestore;
+import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.NodeHealth;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.ReplicaState;
+import io.tideline.server.access.Permit;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LastBackup;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.health.Diagnosis;
 import io.tideline.server.health.PartitionState;
+import io.tideline.server.health.RestoreProblems;
 import io.tideline.server.health.ZoneLosses;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -26,8 +30,10 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.StoreProtos;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +46,7 @@ public final class HealthCalls {
 
   private static final int AGE_MILLIS_MAX = 10_000;
   private static final long CURRENT_MILLIS_MAX = 2_000;
+  private static final int RESTORES_MAX = 100;
 
   private record Verdict(GetHealthResponse reply, long lagMax, long doneMillis) {}
 
@@ -69,11 +76,26 @@ public final class HealthCalls {
         FieldPath.of("max_age_ms"), ageMillis, 0, AGE_MILLIS_MAX, "0 has all nodes asked now");
     if (request.getSelfOnly()) {
       return Reply.of(
-          reports.own().toReply().toBuilder()
+          shownTo(context.permit(), reports.own().toReply())
               .addAllStoresNotInBackup(LastBackup.missingStores(catalog.image()))
               .build());
     }
-    return Reply.of(ageMillis == 0 ? judge(lagMax) : shared(lagMax, ageMillis, context));
+    GetHealthResponse.Builder reply =
+        shownTo(
+            context.permit(), ageMillis == 0 ? judge(lagMax) : shared(lagMax, ageMillis, context));
+    // Only now, because callers with different rights share a verdict.
+    reply.getInterruptedRestoresList().forEach(one -> reply.addProblems(RestoreProblems.of(one)));
+    return Reply.of(reply.setState(Diagnosis.state(reply.getProblemsList())).build());
+  }
+
+  /** Leaves out the names that the caller may not read. A node gathers them for its own caller. */
+  private static GetHealthResponse.Builder shownTo(Permit permit, GetHealthResponse whole) {
+    GetHealthResponse.Builder reply = whole.toBuilder().clearInterruptedRestores();
+    for (InterruptedRestore restore : whole.getInterruptedRestoresList()) {
+      boolean isShown = permit.isOfANode() || permit.allows(Need.NEED_READ, restore.getStore());
+      reply.addInterruptedRestores(isShown ? restore : restore.toBuilder().clearTimeline().build());
+    }
+    return reply;
   }
 
   private GetHealthResponse shared(long lagMax, int ageMillis, CallContext context)
@@ -113,7 +135,6 @@ public final class HealthCalls {
     }
     String active = image.activeVersion().toString();
     return GetHealthResponse.newBuilder()
-        .setState(Diagnosis.state(problems))
         .addAllProblems(problems)
         .addAllNodes(nodes)
         .setPartitionCount(partitions.size())
@@ -123,8 +144,20 @@ public final class HealthCalls {
         .setFinalizeDue(isFinalizeDue(nodes, active))
         .setLastBackupMs(image.nodes().getLastBackupMs())
         .addAllStoresNotInBackup(LastBackup.missingStores(image))
+        .addAllInterruptedRestores(restores(told))
         .addAllStoresLoading(loadingStores())
         .build();
+  }
+
+  /** The oldest first. Two nodes may tell of one while its leader changes. */
+  private static List<InterruptedRestore> restores(List<NodeReport> told) {
+    Set<List<Object>> seen = new HashSet<>();
+    return told.stream()
+        .flatMap(report -> report.restores().stream())
+        .sorted(Comparator.comparingLong(InterruptedRestore::getLastStepMs))
+        .filter(one -> seen.add(List.of(one.getStore(), one.getTimeline())))
+        .limit(RESTORES_MAX)
+        .toList();
   }
 
   private List<String> loadingStores() {

@@ -1,6 +1,7 @@
 package io.tideline.server.service.monitor;
 
 import io.tideline.proto.v1.GetHealthResponse;
+import io.tideline.proto.v1.InterruptedRestore;
 import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.NodeHealth;
 import io.tideline.proto.v1.PartitionStatus;
@@ -9,13 +10,14 @@ import io.tideline.server.cluster.Member;
 import java.util.List;
 
 /** What one node says of itself and of its replicas. */
-record NodeReport(NodeHealth node, List<ReplicaState> replicas) {
+record NodeReport(NodeHealth node, List<ReplicaState> replicas, List<InterruptedRestore> restores) {
 
   /** Nodes of this cluster version name none. */
   private static final String FIRST_VERSION = "0.2";
 
   static NodeReport of(GetHealthResponse reply) {
-    return new NodeReport(reply.getNodes(0), reply.getReplicasList());
+    return new NodeReport(
+        reply.getNodes(0), reply.getReplicasList(), reply.getInterruptedRestoresList());
   }
 
   static NodeReport silent(Member member) {
@@ -24,11 +26,16 @@ record NodeReport(NodeHealth node, List<ReplicaState> replicas) {
             .setNodeId(member.nodeId())
             .setGrpcAddress(member.grpcAddress())
             .build(),
+        List.of(),
         List.of());
   }
 
   GetHealthResponse toReply() {
-    return GetHealthResponse.newBuilder().addNodes(node).addAllReplicas(replicas).build();
+    return GetHealthResponse.newBuilder()
+        .addNodes(node)
+        .addAllReplicas(replicas)
+        .addAllInterruptedRestores(restores)
+        .build();
   }
 
   static NodeHealth.Builder health(NodeDescriptor node) {

@@ -1,6 +1,7 @@
 package io.tideline.server.service.monitor;
 
 import io.grpc.Context;
+import io.tideline.proto.v1.InterruptedRestore;
 import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.NodeHealth;
 import io.tideline.proto.v1.ReplicaState;
@@ -29,6 +30,7 @@ public final class NodeReports {
   private final PeerAdmin peers;
   private final Supplier<NodeInfo> info;
   private final Supplier<NodeDescriptor> descriptor;
+  private final Supplier<List<InterruptedRestore>> restores;
 
   public NodeReports(
       Catalog catalog,
@@ -36,13 +38,15 @@ public final class NodeReports {
       Members members,
       PeerAdmin peers,
       Supplier<NodeInfo> info,
-      Supplier<NodeDescriptor> descriptor) {
+      Supplier<NodeDescriptor> descriptor,
+      Supplier<List<InterruptedRestore>> restores) {
     this.catalog = catalog;
     this.localReplicas = localReplicas;
     this.members = members;
     this.peers = peers;
     this.info = info;
     this.descriptor = descriptor;
+    this.restores = restores;
   }
 
   String selfId() {
@@ -95,7 +99,7 @@ public final class NodeReports {
         .thenCombine(
             peers.replicas(member, ""),
             (node, replicas) ->
-                new NodeReport(node, replicas.stream().map(NodeReport::state).toList()));
+                new NodeReport(node, replicas.stream().map(NodeReport::state).toList(), List.of()));
   }
 
   NodeReport own() {
@@ -112,7 +116,7 @@ public final class NodeReports {
         .flatMap(store -> store.partitions().stream())
         .filter(partition -> partition.members().isPlacedOn(node.getNodeId()))
         .forEach(partition -> replicas.add(state(partition.partitionId())));
-    return new NodeReport(node.build(), replicas);
+    return new NodeReport(node.build(), replicas, restores.get());
   }
 
   private ReplicaState state(long partitionId) {

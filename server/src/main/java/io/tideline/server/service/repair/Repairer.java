@@ -9,17 +9,20 @@ import io.tideline.server.catalog.Router;
 import io.tideline.server.clock.Periodic;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.event.EventLog;
+import io.tideline.server.health.FailingWork;
+import io.tideline.server.health.Work;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.CallMemory;
+import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.routing.Stores;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,8 +62,9 @@ public final class Repairer implements AutoCloseable {
   private final EventLog events;
   private final Inspections inspections;
   private final RepairStatus status;
+  private final FailingWork failing;
   private final CallMemory memory;
-  private final Map<Key, Task> tasks = new HashMap<>();
+  private final Map<Key, Task> tasks = new ConcurrentHashMap<>();
   private final Periodic polls;
   private volatile boolean isStopped;
 
@@ -72,6 +76,7 @@ public final class Repairer implements AutoCloseable {
       EventLog events,
       Inspections inspections,
       RepairStatus status,
+      FailingWork failing,
       CallMemory memory,
       Scheduler scheduler) {
     this.catalog = catalog;
@@ -80,6 +85,7 @@ public final class Repairer implements AutoCloseable {
     this.events = events;
     this.inspections = inspections;
     this.status = status;
+    this.failing = failing;
     this.memory = memory;
     this.polls =
         scheduler.repeat(
@@ -125,13 +131,22 @@ public final class Repairer implements AutoCloseable {
         Key key = new Key(descriptor.partitionId(), order.stamp());
         due.add(key);
         Task task = tasks.computeIfAbsent(key, _ -> new Task(walkOf(store, order)));
+        Work.Task work = Work.DELIVERY_REPAIR.of("partition " + key.partitionId, key);
         try {
           while (!isStopped && led.leads() && step(task.walk, order, store, descriptor, led)) {
             task.failures = 0;
+            failing.ended(work);
           }
+          failing.ended(work);
         } catch (InterruptedException e) {
           throw e;
         } catch (Exception e) {
+          // A failure's own text may name a conversation.
+          String cause =
+              e instanceof FailureException refused
+                  ? refused.failure().reason().name()
+                  : e.getClass().getSimpleName();
+          failing.failed(work, cause, () -> tasks.containsKey(key));
           if (++task.failures == FAILURES_TO_WARN) {
             LOG.warn("the repair of partition {} is held up, and is retried", key.partitionId, e);
           }

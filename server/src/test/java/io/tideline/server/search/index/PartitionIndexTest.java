@@ -536,6 +536,14 @@ final class PartitionIndexTest {
             IndexUnavailableException.class, why -> assertThat(why.isRebuilding()).isTrue())
         .hasMessageContaining("too full");
     assertThat(partition.status().state()).isEqualTo(IndexState.INDEX_STATE_FAILED);
+
+    assertThat(node.failing().warnings()).isEmpty();
+    now.addAndGet(node.failing().patienceMillis());
+    await().until(() -> !node.failing().warnings().isEmpty());
+    assertThat(node.failing().warnings().getFirst())
+        .contains("keeps failing to build the", "index of partition 1", "too full");
+    partition.alter(schema(0));
+    await().until(() -> node.failing().warnings().isEmpty());
   }
 
   @Test

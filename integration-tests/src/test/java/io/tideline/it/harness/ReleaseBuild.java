@@ -46,10 +46,11 @@ final class ReleaseBuild {
 
   private ReleaseBuild() {}
 
-  /** Builds the newest release and the oldest, at the top of a checkout. */
+  /** Builds the releases that the gate runs, at the top of a checkout. */
   public static void main(String[] unused) throws IOException {
     Path checkout = Path.of("").toAbsolutePath();
-    for (PreviousRelease release : List.of(PreviousRelease.newest(), PreviousRelease.V0_1)) {
+    for (PreviousRelease release :
+        List.of(PreviousRelease.newest(), PreviousRelease.V0_5, PreviousRelease.V0_1)) {
       System.out.println(distribution(checkout, release.commit()));
     }
   }

@@ -89,6 +89,8 @@ final class AdminServices {
   private void bindNodes(ServiceTable table) {
     AdminCalls admin =
         new AdminCalls(
+            node.catalog(),
+            shared.forwarding,
             node.localReplicas(),
             node.info(),
             node.messageBytesMax(),

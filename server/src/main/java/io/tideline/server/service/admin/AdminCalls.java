@@ -2,10 +2,13 @@ package io.tideline.server.service.admin;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND;
 
+import io.tideline.manager.PartitionDescriptor;
+import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.FlushPartitionsResponse;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.proto.v1.GetNodeStatusResponse;
+import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.service.call.CallContext;
@@ -13,17 +16,21 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.NodeInfo;
 import io.tideline.server.service.routing.Stores;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** The methods of AdminService that one node answers by itself. */
+/** The methods of AdminService that are about one node or replica. */
 public final class AdminCalls {
 
+  private final Catalog catalog;
+  private final Forwarding forwarding;
   private final LocalReplicas localReplicas;
   private final Supplier<NodeInfo> node;
   private final int messageBytesMax;
@@ -31,11 +38,15 @@ public final class AdminCalls {
   private final LongSupplier replayedEntries;
 
   public AdminCalls(
+      Catalog catalog,
+      Forwarding forwarding,
       LocalReplicas localReplicas,
       Supplier<NodeInfo> node,
       int messageBytesMax,
       LongSupplier logBytes,
       LongSupplier replayedEntries) {
+    this.catalog = catalog;
+    this.forwarding = forwarding;
     this.localReplicas = localReplicas;
     this.node = node;
     this.messageBytesMax = messageBytesMax;
@@ -89,6 +100,15 @@ public final class AdminCalls {
     long id = request.getPartitionId();
     Check.range(
         FieldPath.of("partition_id"), id, 0, Long.MAX_VALUE, "0 stands for all of this node");
+    Optional<PartitionDescriptor> placed = catalog.image().partition(id);
+    if (placed.isPresent()) {
+      Optional<Reply> elsewhere =
+          forwarding.write(
+              placed.get(), AdminServiceGrpc.getFlushPartitionsMethod(), request, context);
+      if (elsewhere.isPresent()) {
+        return elsewhere.get();
+      }
+    }
     List<Replica> partitions =
         id == 0
             ? localReplicas.partitions()

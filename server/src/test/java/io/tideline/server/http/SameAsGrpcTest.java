@@ -23,6 +23,7 @@ import io.tideline.proto.v1.IndexReplica;
 import io.tideline.proto.v1.RemoveNodeRequest;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.http.Caller.Refusal;
+import io.tideline.server.node.SampleDialogue;
 import io.tideline.server.node.SampleRequests;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.CertifiedKey;
@@ -37,13 +38,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -59,13 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class SameAsGrpcTest {
 
-  /**
-   * Beside the names of {@link SampleRequests}: $N also names the account and the issuer, $O is
-   * another store, $K a public key, $P a prefix of names. {@code <Method.a.0.b>} is that field of
-   * the method's last reply.
-   *
-   * <p>Hot timelines and operators come and go, so they are listed while there are none.
-   */
+  /** Hot timelines and operators come and go, so they are listed while there are none. */
   private static final String DIALOGUE =
       """
       ListHotTimelines {"limit":5,"allNodes":true}
@@ -74,16 +67,9 @@ final class SameAsGrpcTest {
       GetHeatMap {"hotRangesOnly":true}
       ListEvents {"kinds":["CLUSTER_EVENT_KIND_START"],"limit":5}
       ListSlowCalls {"method":"none","limit":5}
-      CreateStore {"name":$N,"identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"messageIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]},"metaIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]}}}
-      DescribeStore {"name":$N}
-      DescribeIndexes {$S}
-      ListStores {}
       """
-          + SampleRequests.OF_TIMELINES
+          + SampleRequests.OF_A_STORE
           + """
-      AlterStore {"name":$N,"options":{"ttlMs":86400000},"updateFields":["ttl_ms"]}
-      LoadTimelines {$S,"pieces":[{"timeline":$I,"head":{"exists":true,"lastSequenceId":99}}]}
-      Erase {$S,"timelines":[$I]}
       GetNodeStatus {}
       ListNodes {}
       GetHealth {"lagMax":"5"}
@@ -98,44 +84,10 @@ final class SameAsGrpcTest {
       ReloadConfig {}
       DescribeBackups {}
       PlanCluster {}
-      FlushPartitions {"partitionId":<CreateStore.partitions.0.partition_id>}
-      SplitPartition {"partitionId":<CreateStore.partitions.0.partition_id>,"splitPoint":$I}
-      DropStore {"name":$N}
-      CreateStore {"name":$O,"identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"sequenceMode":"SEQUENCE_MODE_MANUAL"},"initialPartitions":{"splitPoints":[$I]}}
-      Put {"store":$O,$T,"sequenceId":-7,"message":$M}
-      MergePartitions {"leftPartitionId":<CreateStore.partitions.0.partition_id>,"rightPartitionId":<CreateStore.partitions.1.partition_id>}
-      EstimateRemoval {"name":$O,"options":{"retentionMaxEntries":1}}
-      DropStore {"name":$O}
-      RecoverStore {"name":$O}
-      PurgeStore {"name":$N}
-      CreateStore {"name":"$P_in","identifierSchema":[{"name":"u","type":"IDENTIFIER_TYPE_STRING"}]}
-      CreateStore {"name":"$P_of","identifierSchema":[{"name":"u","type":"IDENTIFIER_TYPE_STRING"},{"name":"c","type":"IDENTIFIER_TYPE_STRING"}]}
-      CreateStore {"name":"$P_chat","identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"changes":{"retentionMs":3600000},"delivery":{"inboxStore":"$P_in","membershipStore":"$P_of"}}}
-      DescribeBacklog {$D}
-      AdoptMembers {$D}
       """
-          + SampleRequests.OF_CONVERSATIONS
-          + """
-      ListConsumers {$D}
-      DeleteConsumer {$D,"consumer":"push"}
-      EraseUser {$D,"user":$U,"requestId":$N}
-      DescribeCaller {}
-      CreateAccount {"name":$N,"kind":"ACCOUNT_KIND_PERSON","grants":[{"stores":"im_*","rights":["RIGHT_READ","RIGHT_EDIT"]}],"limits":{"tails":0}}
-      AlterAccount {"name":$N,"grant":[{"rights":["RIGHT_MONITOR"]}],"limits":{"bytesPerSecond":1099511627776}}
-      CreateToken {"account":$N,"note":"天气"}
-      CreateAccessKey {"account":$N,"note":"天气"}
-      ListAccounts {}
-      RevokeAccessKey {"accessKeyId":"<CreateAccessKey.info.access_key_id>"}
-      RevokeToken {"tokenId":"<CreateToken.info.token_id>"}
-      DropAccount {"name":$N}
-      EnforceAccess {"enforce":true}
-      CheckAccess {}
-      CreateIssuer {"name":$N,"keys":[{"keyId":"1","publicKeyPem":$K}],"policy":{"rules":[{$S,"timelines":"USER_TIMELINES_OWN","commitCursors":true}]}}
-      AlterIssuer {"name":$N,"removeKeyIds":["1"],"addKeys":[{"keyId":"2","publicKeyPem":$K}],"ttlMaxMs":2592000000}
-      RevokeUser {"issuer":$N,"user":"ana"}
-      ListIssuers {}
-      DropIssuer {"name":$N}
-      """;
+          + SampleRequests.OF_PARTITIONS
+          + SampleRequests.OF_A_MESSENGER
+          + SampleRequests.OF_ACCESS;
 
   /** Methods whose replies cannot be compared here, and why. Only their refusals are compared. */
   private static final Map<String, String> ONLY_REFUSED =
@@ -149,32 +101,6 @@ final class SameAsGrpcTest {
           "MoveReplica", "needs a second node",
           "CancelJob", "needs a running job",
           "CancelMove", "needs a move");
-
-  private static final String MESSAGE =
-      """
-      {"fields":{"text":{"stringValue":"天气 \\"😀\\"\\n"},"n":{"int64Value":"-9007199254740993"},
-      "b":{"bytesValue":"AP8="},"at":{"geoPointValue":{"latitude":0.1}}}}
-      """;
-
-  /** As in a string of JSON. */
-  private static final String PUBLIC_KEY =
-      """
-      -----BEGIN PUBLIC KEY-----
-      MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE6IutlOvn3hQsJio6X5xY5jFOR/kv
-      YWQQetSX8KBuKeIqrpY5mZyXboFU41MgWcXAyaXuj5wFd5/NsDJoSPKEoQ==
-      -----END PUBLIC KEY-----
-      """
-          .replace("\n", "\\n");
-
-  /** Fields that differ from way to way, or from moment to moment. */
-  private static final Pattern FLEETING =
-      Pattern.compile(
-          "(?!ttl_).*(_ms|_micros|token|token_id|secret|access_key_id|store_id|partition_id)"
-              + "|(disk_|free_|log_|memtable_|table_)?bytes|(table_)?files"
-              + "|applied_index|flushed_index|backlog|load|scrub|warnings"
-              + "|member_version|position|(delivery|stream|lease)_id");
-
-  private static final Pattern EARLIER_FIELD = Pattern.compile("<(\\w+)\\.([\\w.]+)>");
 
   @TempDir private static Path directory;
   private static TestNode node;
@@ -277,47 +203,21 @@ final class SameAsGrpcTest {
   /** One of the three callers. */
   private static final class Way {
     private final String name;
-    private final Map<String, Message> lastReplies = new HashMap<>();
+    private final SampleDialogue dialogue;
 
     Way(String name) {
       this.name = name;
+      this.dialogue = new SampleDialogue(name, List.of());
     }
 
     Message request(String line) throws Exception {
-      String json =
-          EARLIER_FIELD
-              .matcher(line.substring(line.indexOf(' ')))
-              .replaceAll(found -> earlier(found.group(1), found.group(2)))
-              .replace("$D", "\"store\":\"$P_chat\"")
-              .replace("$P", name)
-              .replace("$U", "{\"stringValue\":\"ana\"}")
-              .replace("$S", "\"store\":$N")
-              .replace("$N", "\"" + name + "\"")
-              .replace("$O", "\"" + name + "_other\"")
-              .replace("$T", "\"timeline\":$I")
-              .replace("$I", Caller.timeline("c"))
-              .replace("$V", "{\"stringValue\":\"x\"}")
-              .replace("$K", "\"" + PUBLIC_KEY + "\"")
-              .replace("$M", MESSAGE);
-      return Caller.parse(json, DynamicMessage.newBuilder(method(line).getInputType())).build();
-    }
-
-    private String earlier(String method, String path) {
-      Object value = requireNonNull(lastReplies.get(method), method);
-      for (String step : path.split("\\.", -1)) {
-        value =
-            value instanceof Message message
-                ? message.getField(message.getDescriptorForType().findFieldByName(step))
-                : ((List<?>) value).get(Integer.parseInt(step));
-      }
-      return value.toString();
+      return dialogue.request(line, method(line).getInputType());
     }
 
     /** Requires a success, and returns what must be the same in all ways. */
     String heard(String line, Object answer) {
       assertThat(answer).as("%s by %s", line, name).isInstanceOf(Message.class);
-      lastReplies.put(method(line).getName(), (Message) answer);
-      return lasting((Message) answer).toString().replaceAll("way_(grpc|json|proto)", "way");
+      return dialogue.heard(line, (Message) answer).replaceAll("way_(grpc|json|proto)", "NAME");
     }
 
     void awaitIndexes() {
@@ -331,28 +231,6 @@ final class SameAsGrpcTest {
                       .extracting(IndexReplica::getState)
                       .containsExactly(INDEX_STATE_READY, INDEX_STATE_READY));
     }
-  }
-
-  private static Message lasting(Message message) {
-    if (message.getDescriptorForType().getOptions().getMapEntry()
-        && FLEETING
-            .matcher(message.getAllFields().values().iterator().next().toString())
-            .matches()) {
-      return message.getDefaultInstanceForType();
-    }
-    Message.Builder kept = message.toBuilder().clear();
-    for (Map.Entry<FieldDescriptor, Object> set : message.getAllFields().entrySet()) {
-      FieldDescriptor field = set.getKey();
-      if (FLEETING.matcher(field.getName()).matches()) {
-        continue;
-      }
-      if (set.getValue() instanceof List<?> values) {
-        values.forEach(v -> kept.addRepeatedField(field, v instanceof Message m ? lasting(m) : v));
-      } else {
-        kept.setField(field, set.getValue() instanceof Message m ? lasting(m) : set.getValue());
-      }
-    }
-    return kept.build();
   }
 
   /** The first reply, or the {@link Refusal}. */

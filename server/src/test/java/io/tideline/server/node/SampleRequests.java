@@ -1,12 +1,16 @@
 package io.tideline.server.node;
 
 /**
- * A request as JSON for each method about content, in an order in which all succeed. Tests that
- * call every method take them from here, so a new method needs one line.
+ * A request as JSON for each method, in an order in which all succeed. Tests that call every method
+ * take them from here, so a new method needs one line.
  *
  * <p>$N is the name of a store with an index of the number "n", and $S the field that names it. $D
  * names a store with delivery and a change stream. $T is a timeline, $I its identifier, $U a user,
  * $M a message, and $V a value.
+ *
+ * <p>A {@link SampleDialogue} also knows these: $P is a prefix of names, $X the partitions of a new
+ * store, $W the same for identifiers of two fields, and {@code <Method.a.0.b>} that field of the
+ * method's last reply.
  */
 public final class SampleRequests {
   public static final String OF_TIMELINES =
@@ -80,6 +84,73 @@ public final class SampleRequests {
       LeaseShares {$D,"consumer":"push","worker":"w","start":"CHANGE_START_NOW"}
       AlterConsumer {$D,"consumer":"push","owner":""}
       RestoreConversation {$D,$T}
+      """;
+
+  /** Creates the store $N, and uses it. */
+  public static final String OF_A_STORE =
+      """
+      CreateStore {"name":$N,"identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"messageIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]},"metaIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]}},$X}
+      DescribeStore {"name":$N}
+      DescribeIndexes {$S}
+      ListStores {}
+      """
+          + OF_TIMELINES
+          + """
+      AlterStore {"name":$N,"options":{"ttlMs":86400000},"updateFields":["ttl_ms"]}
+      LoadTimelines {$S,"pieces":[{"timeline":$I,"head":{"exists":true,"lastSequenceId":99}}]}
+      Erase {$S,"timelines":[$I]}
+      """;
+
+  /** After {@link #OF_A_STORE}. It purges $N, and leaves the store $O. */
+  public static final String OF_PARTITIONS =
+      """
+      FlushPartitions {"partitionId":<CreateStore.partitions.0.partition_id>}
+      SplitPartition {"partitionId":<CreateStore.partitions.0.partition_id>,"splitPoint":$I}
+      DropStore {"name":$N}
+      CreateStore {"name":$O,"identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"sequenceMode":"SEQUENCE_MODE_MANUAL"},"initialPartitions":{"splitPoints":[$I]}}
+      Put {"store":$O,$T,"sequenceId":-7,"message":$M}
+      MergePartitions {"leftPartitionId":<CreateStore.partitions.0.partition_id>,"rightPartitionId":<CreateStore.partitions.1.partition_id>}
+      EstimateRemoval {"name":$O,"options":{"retentionMaxEntries":1}}
+      DropStore {"name":$O}
+      RecoverStore {"name":$O}
+      PurgeStore {"name":$N}
+      """;
+
+  /** Creates the stores of $D, uses them, and erases $U. */
+  public static final String OF_A_MESSENGER =
+      """
+      CreateStore {"name":"$P_in","identifierSchema":[{"name":"u","type":"IDENTIFIER_TYPE_STRING"}],$X}
+      CreateStore {"name":"$P_of","identifierSchema":[{"name":"u","type":"IDENTIFIER_TYPE_STRING"},{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],$W}
+      CreateStore {"name":"$P_chat","identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"changes":{"retentionMs":3600000},"delivery":{"inboxStore":"$P_in","membershipStore":"$P_of"}},$X}
+      DescribeBacklog {$D}
+      AdoptMembers {$D}
+      """
+          + OF_CONVERSATIONS
+          + """
+      ListConsumers {$D}
+      DeleteConsumer {$D,"consumer":"push"}
+      EraseUser {$D,"user":$U,"requestId":$N}
+      """;
+
+  /** $N also names an account and an issuer here, and $K is a public key. */
+  public static final String OF_ACCESS =
+      """
+      DescribeCaller {}
+      CreateAccount {"name":$N,"kind":"ACCOUNT_KIND_PERSON","grants":[{"stores":"im_*","rights":["RIGHT_READ","RIGHT_EDIT"]}],"limits":{"tails":0}}
+      AlterAccount {"name":$N,"grant":[{"rights":["RIGHT_MONITOR"]}],"limits":{"bytesPerSecond":1099511627776}}
+      CreateToken {"account":$N,"note":"天气"}
+      CreateAccessKey {"account":$N,"note":"天气"}
+      ListAccounts {}
+      RevokeAccessKey {"accessKeyId":"<CreateAccessKey.info.access_key_id>"}
+      RevokeToken {"tokenId":"<CreateToken.info.token_id>"}
+      DropAccount {"name":$N}
+      EnforceAccess {"enforce":true}
+      CheckAccess {}
+      CreateIssuer {"name":$N,"keys":[{"keyId":"1","publicKeyPem":$K}],"policy":{"rules":[{$S,"timelines":"USER_TIMELINES_OWN","commitCursors":true}]}}
+      AlterIssuer {"name":$N,"removeKeyIds":["1"],"addKeys":[{"keyId":"2","publicKeyPem":$K}],"ttlMaxMs":2592000000}
+      RevokeUser {"issuer":$N,"user":"ana"}
+      ListIssuers {}
+      DropIssuer {"name":$N}
       """;
 
   private SampleRequests() {}

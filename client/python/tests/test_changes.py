@@ -2,12 +2,15 @@ import asyncio
 import hashlib
 import queue
 import secrets
+import threading
+import time
 from dataclasses import replace
 from datetime import timedelta
 
 import pytest
 
 import tideline
+from tideline.v1 import changes_pb2 as wire
 
 
 @pytest.fixture(scope="module")
@@ -130,3 +133,73 @@ def test_with_retry_only_the_event_that_fails_waits(client):
     with changes.consume("push", fail_twice_at_the_second, retry=True):
         assert [told.get(timeout=120) for _ in range(3)] == [[1], [2], [3]]
     assert failures == [[1, 2, 3], [2]]
+
+
+def test_an_event_whose_handler_hangs_once_is_tried_again(client, rooms):
+    changes = client.changes(rooms.name)
+    calls, released = queue.Queue(), threading.Event()
+    hangs = iter([True])
+
+    def hang_once(page):
+        calls.put([event.id for event in page.events])
+        if next(hangs, False):
+            released.wait()
+
+    with changes.consume("hangs", hang_once, retry=True, patience=0.2):
+        rooms.append("hangs", {"n": 1})
+        assert [calls.get(timeout=60), calls.get(timeout=60)] == [[1], [1]]
+        rooms.append("hangs", {"n": 2})
+        assert [2] in iter(lambda: calls.get(timeout=60), None)
+    released.set()
+
+
+@pytest.mark.parametrize("trouble", ["hangs", "cancelled"])
+def test_under_asyncio_a_handler_that_hangs_or_is_cancelled_is_tried_again(address, rooms, trouble):
+    async def work():
+        calls, futures = asyncio.Queue(), [asyncio.Future()]
+        if trouble == "cancelled":
+            futures[0].cancel()
+
+        async def fail_once(page):
+            calls.put_nowait([event.id for event in page.events])
+            if futures:
+                await futures.pop()
+
+        async with tideline.aio.Client(address, timeout=120) as other:
+            changes = other.changes(rooms.name)
+            async with await changes.consume(f"aio-{trouble}", fail_once, retry=True, patience=0.2):
+                await other.store(rooms.name).append(f"aio-{trouble}", {"n": 1})
+                return [await asyncio.wait_for(calls.get(), 60) for _ in range(2)]
+
+    assert asyncio.run(work()) == [[1], [1]]
+
+
+def test_retries_of_an_event_that_hangs_for_ever_hold_up_neither_other_shares_nor_a_stop(
+    client, monkeypatch
+):
+    granted = [wire.Share(lease_id=n, position=bytes([n])) for n in (1, 2)]
+    leases, began = [], []
+    released, beside_a_retry = threading.Event(), threading.Event()
+
+    def answer(request, *_arguments, **_options):
+        if isinstance(request, wire.LeaseSharesRequest):
+            leases.append(request)
+            return wire.LeaseSharesResponse(shares=granted)
+        event = wire.ChangeEvent(sequence_id=request.position[0])
+        return wire.ReadChangesResponse(events=[event], position=request.position[:1] + b"x")
+
+    def hang_in_the_first_share(page):
+        if page.events[0].id == 1:
+            began.append(time.monotonic())
+            released.wait()
+        elif len(began) > 1 and time.monotonic() - began[-1] < 0.1:
+            beside_a_retry.set()
+
+    monkeypatch.setattr(client._caller, "call", answer)
+    with client.changes("s").consume("push", hang_in_the_first_share, retry=True, patience=0.2):
+        assert beside_a_retry.wait(60)
+    released.set()
+
+    assert leases[-1].leave
+    assert [share.position for share in leases[-1].shares] == [b"\1", b"\2x"]
+    assert "has not returned within 0.2 seconds" in leases[-1].shares[0].failure.error

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { ConnectError, createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import type { ChangeEvent, ChangeOptions, Timeline } from "@tideline/client";
@@ -143,4 +144,64 @@ test("with retry, only the event that fails waits, and it is named", async () =>
   worker.stop();
   await worker.done;
   assert.deepEqual(handled, [1n, 2n, 3n]);
+});
+
+/** A node that grants so many shares. Each page has one event, and a position that is one byte longer. */
+async function endlessShares(t: TestContext, count: number, left: (positionSizes: number[]) => void) {
+  const granted = Array.from({ length: count }, (_, i) => ({ leaseId: BigInt(i + 1), position: Uint8Array.of(i + 1) }));
+  const node = await fakeServices(t, (router) => {
+    router.service(ChangeService, {
+      readChanges: ({ position }) => ({
+        events: [{ sequenceId: BigInt(100 * (position[0] ?? 0) + position.length) }],
+        position: Uint8Array.of(...position, 0),
+      }),
+    });
+    router.service(ConsumerService, {
+      leaseShares({ leave, shares }) {
+        if (leave) left(shares.map(({ position }) => position.length));
+        return { shares: granted };
+      },
+    });
+  });
+  return connect(t, node).changes("s");
+}
+
+test("an event whose handler hangs once is tried again, and the late return takes nothing back", async (t) => {
+  let committed: number[] = [];
+  const stream = await endlessShares(t, 1, (sizes) => (committed = sizes));
+  const signals = new EventEmitter();
+  let calls = 0;
+  const worker = await stream.consume(
+    "push",
+    async ({ events }) => {
+      if (++calls === 1) await once(signals, "release");
+      if (events[0]?.id !== 103n) return;
+      signals.emit("release");
+      worker.stop();
+      throw new Error("far enough");
+    },
+    { retry: true, patienceMs: 200, onFailure: () => undefined },
+  );
+  await worker.done;
+  assert.deepEqual(committed, [3]);
+});
+
+test("retries of an event that hangs for ever hold up neither other shares nor a stop", async (t) => {
+  let committed: number[] = [];
+  const stream = await endlessShares(t, 2, (sizes) => (committed = sizes));
+  const errors: string[] = [];
+  let hanging = 0;
+  const worker = await stream.consume(
+    "push",
+    async ({ events }) => {
+      if (events[0]?.id === 101n) await new Promise(() => hanging++);
+      else if (hanging > errors.length) worker.stop();
+      else await setTimeout(10);
+    },
+    { retry: true, patienceMs: 200, onFailure: (error) => errors.push(String(error)) },
+  );
+  await worker.done;
+  assert.ok(hanging > 1);
+  assert.deepEqual(errors, Array(hanging).fill("Error: the handler has not returned within 200 ms"));
+  assert.equal(committed[0], 1);
 });

@@ -4,7 +4,7 @@ import type { Caller } from "../rpc/caller.js";
 import type { ChangePage } from "./events.js";
 import type { Lease } from "./lease.js";
 import type { ShareReads } from "./shares.js";
-import { within } from "../rpc/waits.js";
+import { HandlerCall } from "./call.js";
 import { describeFailure, FailedShares } from "./failures.js";
 
 /** Handles a page that has events. It may take long, unless it blocks the event loop. */
@@ -18,7 +18,10 @@ export interface WorkerOptions<M = Fields> {
    * one by one, and the one that fails is reported and tried again with growing pauses. Without this, the worker ends.
    */
   retry?: boolean;
-  /** With `retry`: a call that takes longer counts as failed, and goes on beside the next ones. By default 30 seconds. */
+  /**
+   * With `retry`: a call that takes longer counts as failed, and goes on beside its retries and other calls. By default
+   * 30 seconds. Other shares wait this long for a page, but not for the retries of an event on which the handler has hung.
+   */
   patienceMs?: number;
   /** Hears of each page that fails. By default the console gets a warning that names its first event. */
   onFailure?: (error: unknown, page: ChangePage<M>) => void;
@@ -41,11 +44,10 @@ export interface ChangeWorker {
 /** How soon an idle worker sees that it is stopped, or that a renewal is due. */
 const TICK_MS = 100;
 const PATIENCE_MS = 30_000;
-const NEVER = new AbortController().signal;
 
 export class RunningWorker<M> implements ChangeWorker {
   readonly done: Promise<void>;
-  readonly #failed = new FailedShares();
+  readonly #failed = new FailedShares<M>();
   #isStopping = false;
 
   constructor(
@@ -71,13 +73,15 @@ export class RunningWorker<M> implements ChangeWorker {
   }
 
   async #work(): Promise<void> {
-    while (!this.#isStopping) await this.#step();
+    while (!this.#isStopping || this.#failed.isRetrying()) await this.#step();
+    for (const call of this.#failed.decided()) this.#settle(call);
   }
 
   async #step(): Promise<void> {
     await this.lease.renewIfDue();
+    for (const call of this.#failed.decided()) this.#settle(call);
     const readable = this.#failed.readable(this.lease.positions);
-    this.reads.read(this.lease.isValid() ? readable : new Map(), this.#failed.pageSize);
+    this.reads.read(this.lease.isValid() && !this.#isStopping ? readable : new Map(), this.#failed.pageSize);
     const next = await this.reads.next(TICK_MS);
     if (!next || this.#isStopping || !this.lease.isValid()) return;
     const handled = new AbortController();
@@ -88,24 +92,37 @@ export class RunningWorker<M> implements ChangeWorker {
   }
 
   async #handle(leaseId: bigint, page: ChangePage<M>): Promise<void> {
-    const { retry, patienceMs = PATIENCE_MS, onFailure = warn } = this.options;
-    const waiting = new AbortController();
-    const call = (async () => {
-      if (page.events.length > 0) await this.handler(page);
-      // The events of a larger page that was given up are under way again, one by one.
-      if (!waiting.signal.aborted || page.events.length === 1) this.lease.advance(leaseId, page.position);
-    })();
-    try {
-      const late = () => new Error(`the handler has not returned within ${patienceMs} ms`);
-      await (retry ? within(call, patienceMs, NEVER, late) : call);
-      this.#failed.handled(leaseId);
-    } catch (error) {
-      waiting.abort();
-      this.lease.fail(leaseId, describeFailure(page, error));
-      onFailure(error, page);
-      if (!retry) throw error;
-      this.#failed.failed(leaseId, page.events.length, call);
+    if (page.events.length === 0) {
+      this.#advance(leaseId, page);
+      return;
     }
+    const { retry, patienceMs = PATIENCE_MS } = this.options;
+    const call = new HandlerCall(leaseId, page, this.handler, retry ? patienceMs : Infinity);
+    if (this.#failed.hasHung(leaseId)) {
+      this.#failed.retrying(call);
+      return;
+    }
+    await call.wait();
+    this.#settle(call);
+  }
+
+  #settle(call: HandlerCall<M>): void {
+    const { leaseId, page } = call;
+    if (call.state === "succeeded") {
+      this.#advance(leaseId, page);
+      return;
+    }
+    const { retry, onFailure = warn } = this.options;
+    const error = call.error();
+    this.lease.fail(leaseId, describeFailure(page, error));
+    onFailure(error, page);
+    if (!retry) throw error;
+    this.#failed.failed(call);
+  }
+
+  #advance(leaseId: bigint, handled: ChangePage<M>): void {
+    this.lease.advance(leaseId, handled.position);
+    this.#failed.handled(leaseId);
   }
 }
 

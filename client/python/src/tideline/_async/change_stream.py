@@ -36,7 +36,8 @@ class ChangeStream(ChangeReads):
 
         A handler that raises ends the worker. With `retry`, only the share of that page waits: its
         events are repeated one by one, and the one that fails is reported and tried again with
-        growing pauses. A call also fails after `patience` seconds, and goes on beside the next.
+        growing pauses. A call also fails after `patience` seconds, and goes on beside its retries.
+        Other shares wait that long for a page, but not for the retries of an event that has hung.
         """
         if not 0 < patience < math.inf:
             raise invalid("OUT_OF_RANGE", "patience", patience, "a positive number of seconds")

@@ -3,15 +3,18 @@
 import inspect
 import logging
 from collections.abc import Callable
-from typing import Self
+from typing import Self, TypeVar
 
 from tideline._async.caller import Caller
 from tideline._async.change_reads import describe_failure
 from tideline._async.failed_shares import FailedShares
+from tideline._async.handler_call import HandlerCall
 from tideline._async.shares import Lease, ShareReads
 from tideline._errors import TidelineError
-from tideline._io_async import promise, resolve, spawn, wait_any
+from tideline._io_async import Pending, Task, promise, resolve, spawn, wait_any
 from tideline.changes import ChangePage
+
+T = TypeVar("T")
 
 _LOG = logging.getLogger("tideline")
 
@@ -66,8 +69,11 @@ class ChangeWorker:
 
     async def _run(self) -> None:
         try:
-            while not self._is_stopping and not self._caller.is_closed:
+            while not self._caller.is_closed and (
+                not self._is_stopping or self._failed.is_retrying()
+            ):
                 await self._step()
+            self._settle_decided()
         except BaseException as error:
             _LOG.warning("A worker of a consumer ends: %r", error)
             try:
@@ -84,50 +90,73 @@ class ChangeWorker:
 
     async def _step(self) -> None:
         await self._lease.renew_if_due()
-        self._failed.collect_late(self._lease.advance)
+        self._settle_decided()
         readable = self._failed.readable(self._lease.positions)
-        self._reads.read(readable if self._lease.is_valid() else {}, self._failed)
+        self._reads.read(readable if self._may_handle() else {}, self._failed)
         found = await self._reads.next(_TICK_SECONDS)
-        if found is not None and not self._is_stopping and self._lease.is_valid():
+        if found is not None and self._may_handle():
             lease_id, page = found
-            if not page.events or await self._handle(lease_id, page):
-                self._lease.advance(lease_id, page.position)
-                self._failed.handled(lease_id)
+            if page.events:
+                await self._handle(lease_id, page)
+            else:
+                self._advance(lease_id, page)
 
-    async def _handle(self, lease_id: int, page: ChangePage) -> bool:
-        """Whether the handler has succeeded."""
-        handled = promise()
-        keeping = spawn(lambda: self._lease.keep_until(handled))
-        try:
-            error = await self._try(lease_id, page)
-        finally:
-            handled.set_result(None)
-            await wait_any([keeping], None)
-        if error is not None:
-            self._report(lease_id, page, error)
-            if self._patience is None:
-                raise error
-        keeping.result()
-        return error is None
+    def _may_handle(self) -> bool:
+        return not self._is_stopping and self._lease.is_valid()
 
-    async def _try(self, lease_id: int, page: ChangePage) -> BaseException | None:
+    async def _handle(self, lease_id: int, page: ChangePage) -> None:
         if self._patience is None:
-            try:
-                await self._call(page)
-            except Exception as raised:  # noqa: BLE001 (it is reported, and raised again)
-                return raised
-            return None
-        call = spawn(lambda: self._call(page))
-        late = TimeoutError(f"the handler has not returned within {self._patience} seconds")
-        error = call.exception() if await wait_any([call], self._patience) else late
-        if error is not None:
-            self._failed.failed(lease_id, len(page.events), call)
-        return error
+            error, keeping = await self._keep_lease(lambda: self._try(page))
+            if error is not None:
+                self._report(lease_id, page, error)
+                raise error
+            keeping.result()
+            self._advance(lease_id, page)
+            return
+        call = HandlerCall(lease_id, page, self._call, self._patience)
+        if self._failed.has_hung(lease_id):
+            self._failed.retrying(call)
+            return
+        _, keeping = await self._keep_lease(call.wait)
+        keeping.result()
+        self._settle(call)
 
-    async def _call(self, page: ChangePage) -> bytes:
+    async def _keep_lease(self, work: Callable[[], Pending[T]]) -> tuple[T, Task[None]]:
+        """The result of the work, and the ended task that has renewed the lease meanwhile."""
+        done = promise()
+        keeping = spawn(lambda: self._lease.keep_until(done))
+        try:
+            return await work(), keeping
+        finally:
+            done.set_result(None)
+            await wait_any([keeping], None)
+
+    async def _try(self, page: ChangePage) -> Exception | None:
+        try:
+            await self._call(page)
+        except Exception as raised:  # noqa: BLE001 (it is reported, and raised again)
+            return raised
+        return None
+
+    async def _call(self, page: ChangePage) -> None:
         if inspect.iscoroutine(await resolve(self._handler(page))):
             raise TypeError("the handler's coroutine was not run; it needs tideline.aio.Client")
-        return page.position
+
+    def _settle_decided(self) -> None:
+        for call in self._failed.decided():
+            self._settle(call)
+
+    def _settle(self, call: HandlerCall) -> None:
+        error = call.error()
+        if error is None:
+            self._advance(call.lease_id, call.page)
+        else:
+            self._report(call.lease_id, call.page, error)
+            self._failed.failed(call)
+
+    def _advance(self, lease_id: int, handled: ChangePage) -> None:
+        self._lease.advance(lease_id, handled.position)
+        self._failed.handled(lease_id)
 
     def _report(self, lease_id: int, page: ChangePage, error: BaseException) -> None:
         first, others = page.events[0], len(page.events) - 1

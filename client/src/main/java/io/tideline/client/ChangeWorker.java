@@ -1,15 +1,14 @@
 package io.tideline.client;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -98,7 +97,8 @@ public final class ChangeWorker implements AutoCloseable {
 
   /**
    * Lets the handler finish its page, commits, and hands the shares to other workers. Waits for
-   * that, unless the handler calls it. Safe to call again.
+   * that, unless the handler calls it. With {@link WorkerOptions}, it waits for the handler no
+   * longer than their patience. Safe to call again.
    */
   @Override
   public void close() {
@@ -114,9 +114,10 @@ public final class ChangeWorker implements AutoCloseable {
 
   private void run() {
     try {
-      while (!isStopping) {
+      while (!isStopping || failed.isRetrying()) {
         step();
       }
+      failed.decided().forEach(this::settle);
     } catch (Exception | Error e) {
       fail(e);
     }
@@ -139,59 +140,76 @@ public final class ChangeWorker implements AutoCloseable {
 
   private void step() throws Exception {
     lease.renewIfDue();
-    failed.collectLate(lease::endPage);
-    if (lease.isValid()) {
+    failed.decided().forEach(this::settle);
+    if (isStopping) {
+      reads.cancel();
+    } else if (lease.isValid()) {
       reads.read(failed.readable(lease.positions()), failed::limit);
     }
     ShareReads.SharePage next = reads.next(TICK).orElse(null);
-    if (next != null
-        && !isStopping
-        && lease.beginPage(next.leaseId())
-        && (next.page().events().isEmpty() || handle(next.leaseId(), next.page()))) {
-      lease.endPage(next.leaseId(), next.page().position());
+    if (next != null && !isStopping && lease.beginPage(next.leaseId()) && handle(next)) {
       reads.handled(next);
-      failed.handled(next.leaseId());
     }
     isCaughtUp = reads.isCaughtUp() && failed.isEmpty();
   }
 
-  /** Whether the handler has succeeded. */
-  private boolean handle(long leaseId, ChangePage page) throws Exception {
+  /** Whether the page is handled when this returns. */
+  private boolean handle(ShareReads.SharePage next) throws Exception {
+    long leaseId = next.leaseId();
+    ChangePage page = next.page();
+    if (page.events().isEmpty()) {
+      advance(leaseId, page);
+      return true;
+    }
     if (patience == null) {
       try {
         handler.handle(page);
-        return true;
       } catch (Exception | Error e) {
         lease.failPage(leaseId, page, e.toString());
         throw e;
       }
-    }
-    CompletableFuture<ChangePosition> call = new CompletableFuture<>();
-    calls.execute(() -> call(page, call));
-    try {
-      call.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+      advance(leaseId, page);
       return true;
-    } catch (ExecutionException e) {
-      lease.failPage(leaseId, page, String.valueOf(e.getCause()));
-    } catch (TimeoutException e) {
-      lease.failPage(
-          leaseId, page, "the handler has not returned within " + patience.toMillis() + " ms");
     }
-    failed.failed(leaseId, page.events().size(), call);
-    return false;
+    HandlerCall call = new HandlerCall(leaseId, page, patience, core.caller().clock());
+    calls.execute(() -> call(call));
+    if (failed.hasHung(leaseId)) {
+      failed.retrying(call);
+      lease.leavePage();
+      return false;
+    }
+    call.await();
+    return settle(call);
   }
 
-  private void call(ChangePage page, CompletableFuture<ChangePosition> outcome) {
+  private void call(HandlerCall call) {
     handling.add(Thread.currentThread());
     try {
-      handler.handle(page);
-      outcome.complete(page.position());
+      handler.handle(call.page);
+      call.end(null);
     } catch (Exception | Error e) {
       LOG.debug("a handler has thrown", e);
-      outcome.completeExceptionally(e);
+      call.end(e);
     } finally {
       handling.remove(Thread.currentThread());
     }
+  }
+
+  /** Whether a decided call has succeeded. */
+  private boolean settle(HandlerCall call) {
+    Optional<String> error = call.error();
+    if (error.isPresent()) {
+      lease.failPage(call.leaseId, call.page, error.get());
+      failed.failed(call);
+    } else {
+      advance(call.leaseId, call.page);
+    }
+    return error.isEmpty();
+  }
+
+  private void advance(long leaseId, ChangePage handled) {
+    lease.endPage(leaseId, handled.position());
+    failed.handled(leaseId);
   }
 
   private void keepAlive() {

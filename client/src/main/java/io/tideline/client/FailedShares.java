@@ -1,28 +1,61 @@
 package io.tideline.client;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The shares of a worker whose handler has failed, by lease id. For one thread. */
 final class FailedShares {
 
-  private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
-  private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+  private static final long PAUSE_SECONDS_MAX = 30;
 
+  /** A call that never returns keeps its thread, so the pause grows further with such calls. */
+  private static final long HANGING_PAUSE_SECONDS_MAX = 600;
+
+  /** What a share knows of the event at its position. */
   private static final class Trouble {
-    /** So many events are still read one by one. */
+    /** So many events are still read one by one, this one included. */
     int singles;
 
-    long pauseNanos = PAUSE_NANOS_MIN;
-    long retryNanoTime;
+    int failures;
+    long failedNanoTime;
 
-    /** The call for one event that the worker no longer waits for. It gives the next position. */
-    @Nullable CompletableFuture<ChangePosition> late;
+    /** Whether a call has outlasted the patience. The worker waits for no further one then. */
+    boolean hasHung;
+
+    /** The calls that count as failed, but may still succeed. */
+    final List<HandlerCall> late = new ArrayList<>();
+
+    /** The call that runs beside the worker, and is not decided yet. */
+    @Nullable HandlerCall retry;
+
+    Optional<HandlerCall> decided() {
+      late.removeIf(call -> !call.isRunning() && !call.hasSucceeded());
+      return late.stream()
+          .filter(HandlerCall::hasSucceeded)
+          .findAny()
+          .or(() -> Optional.ofNullable(retry).filter(HandlerCall::isDecided));
+    }
+
+    boolean isWaiting(long nanoTime) {
+      long pauseSeconds =
+          Math.max(
+              doubled(failures, PAUSE_SECONDS_MAX),
+              doubled(late.size(), HANGING_PAUSE_SECONDS_MAX));
+      return retry != null
+          || (failures > 0 && nanoTime - failedNanoTime < TimeUnit.SECONDS.toNanos(pauseSeconds));
+    }
+
+    /** 1, 2, 4 … for a count of 1, 2, 3 … */
+    private static long doubled(int count, long max) {
+      return (long) Math.min(Math.pow(2, count - 1), (double) max);
+    }
   }
 
   private final ClientClock clock;
@@ -33,39 +66,49 @@ final class FailedShares {
   }
 
   /**
-   * @param call failed, or still running
+   * @param call has thrown, or is still running
    */
-  void failed(long leaseId, int events, CompletableFuture<ChangePosition> call) {
-    Trouble trouble = troubles.computeIfAbsent(leaseId, id -> new Trouble());
+  void failed(HandlerCall call) {
+    Trouble trouble = troubles.computeIfAbsent(call.leaseId, id -> new Trouble());
+    int events = call.page.events().size();
     trouble.singles = Math.max(trouble.singles, events);
-    trouble.retryNanoTime = clock.nanoTime();
+    trouble.retry = null;
     if (events == 1) {
-      trouble.late = call;
-      trouble.retryNanoTime += trouble.pauseNanos;
-      trouble.pauseNanos = Math.min(2 * trouble.pauseNanos, PAUSE_NANOS_MAX);
+      trouble.failures++;
+      trouble.failedNanoTime = clock.nanoTime();
+      trouble.hasHung |= call.isRunning();
+      trouble.late.add(call);
     }
   }
 
+  /** Forgets the calls for the share's old position, so that none of them takes it back there. */
   void handled(long leaseId) {
-    Trouble trouble = troubles.get(leaseId);
-    if (trouble != null && --trouble.singles <= 0) {
-      troubles.remove(leaseId);
-    } else if (trouble != null) {
-      trouble.pauseNanos = PAUSE_NANOS_MIN;
+    Trouble trouble = troubles.remove(leaseId);
+    if (trouble != null && trouble.singles > 1) {
+      Trouble next = new Trouble();
+      next.singles = trouble.singles - 1;
+      troubles.put(leaseId, next);
     }
   }
 
-  /** Tells of the calls that have succeeded after all. */
-  void collectLate(BiConsumer<Long, ChangePosition> succeeded) {
-    troubles.forEach(
-        (id, trouble) -> {
-          if (trouble.late != null && trouble.late.isDone()) {
-            if (!trouble.late.isCompletedExceptionally()) {
-              succeeded.accept(id, trouble.late.join());
-            }
-            trouble.late = null;
-          }
-        });
+  /** Whether the handler has hung on the share's next event. */
+  boolean hasHung(long leaseId) {
+    Trouble trouble = troubles.get(leaseId);
+    return trouble != null && trouble.hasHung;
+  }
+
+  /** Notes a call for an event on which the handler {@link #hasHung}. */
+  void retrying(HandlerCall call) {
+    Objects.requireNonNull(troubles.get(call.leaseId)).retry = call;
+  }
+
+  boolean isRetrying() {
+    return troubles.values().stream().anyMatch(trouble -> trouble.retry != null);
+  }
+
+  /** For each share at most one call: a late one that has succeeded, or else its decided retry. */
+  List<HandlerCall> decided() {
+    return troubles.values().stream().flatMap(trouble -> trouble.decided().stream()).toList();
   }
 
   /** Those of a worker's shares that are to be read now. Forgets the ones that it has lost. */
@@ -74,7 +117,7 @@ final class FailedShares {
     Map<Long, ChangePosition> readable = new LinkedHashMap<>(shares);
     troubles.forEach(
         (id, trouble) -> {
-          if (trouble.late != null || clock.nanoTime() - trouble.retryNanoTime < 0) {
+          if (trouble.isWaiting(clock.nanoTime())) {
             readable.remove(id);
           }
         });

@@ -103,6 +103,11 @@ final class ShareLease {
     failures.remove(leaseId);
   }
 
+  /** The worker does not wait for the page that it has begun, so shares may be given away. */
+  synchronized void leavePage() {
+    isHandling = false;
+  }
+
   /** Logs which page has failed, and tells the cluster with the next renewals. */
   synchronized void failPage(long leaseId, ChangePage page, String error) {
     isHandling = false;

@@ -31,8 +31,9 @@ public final class WorkerOptions {
   }
 
   /**
-   * A call of the handler that takes longer counts as failed. It is not interrupted, so the handler
-   * then runs on two threads at once.
+   * A call of the handler that takes longer counts as failed. It is not interrupted, and its event
+   * is tried again, so the handler then runs on several threads at once. Other shares wait this
+   * long for a page, but not for the retries of an event on which the handler has hung.
    */
   public WorkerOptions withPatience(Duration time) {
     if (time.isNegative() || time.isZero()) {

@@ -11,6 +11,7 @@ import pytest
 
 import tideline
 from tideline.v1 import changes_pb2 as wire
+from tideline.v1 import store_pb2
 
 
 @pytest.fixture(scope="module")
@@ -95,6 +96,16 @@ def test_a_slow_handler_renews_its_lease(client, rooms, monkeypatch):
     with client.changes(rooms.name).consume("slow", lambda _: handled.put(busy.get())):
         rooms.append("slow", {"n": 1})
         assert len(handled.get().shares) == 1
+
+
+def test_a_store_is_created_with_owned_consumers(client):
+    name = f"python-{secrets.token_hex(4)}"
+    client.create_store(name, {"name": str}, owned_consumers=True)
+
+    request = store_pb2.DescribeStoreRequest(name=name)
+    assert client._caller.call(
+        request, store_pb2.DescribeStoreResponse
+    ).store.options.owned_consumers
 
 
 def test_an_erasure_matches_identifiers_by_their_leading_fields():

@@ -9,6 +9,7 @@ import { encodeTimelines } from "../dist/data/timelines.js";
 import { ChangeService, ConsumerService } from "../dist/gen/tideline/v1/changes_pb.js";
 import { ErasureService } from "../dist/gen/tideline/v1/erasure_pb.js";
 import { ErrorDetailSchema, ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
+import { StoreService } from "../dist/gen/tideline/v1/store_pb.js";
 import { connect, fakeServices } from "./fake-node.js";
 import { newStore, setting, tideline } from "./real-node.js";
 
@@ -102,6 +103,13 @@ test("a slow handler keeps its share, and its page is committed only afterwards"
     });
   await worker.done;
   assert.deepEqual(await left, [2]);
+});
+
+test("a store is created with owned consumers", async () => {
+  const { name } = await newStore({ ownedConsumers: true });
+  const transport = createGrpcTransport({ baseUrl: `http://${setting("TIDELINE_ADDRESS")}` });
+  const { store } = await createClient(StoreService, transport).describeStore({ name });
+  assert.equal(store?.options?.ownedConsumers, true);
 });
 
 test("an erasure matches its timelines, whatever their fields", async () => {

@@ -53,6 +53,8 @@ export interface StoreOptions extends CallOptions {
   metaIndex?: IndexSchema;
   /** Switches the change stream on. Its readers may fall so far behind. */
   changeRetentionMs?: number;
+  /** An account that may only read creates no consumer, and works only for those that it owns. */
+  ownedConsumers?: boolean;
   /** Makes the timelines conversations, which the cluster delivers. `Messenger.createStores` sets it. */
   delivery?: DeliveryOptions;
   /** Accepts a store of this name as it is, whatever its options. */
@@ -73,12 +75,13 @@ export function createStore({ caller, store: name }: Target, options: StoreOptio
         messageIndex: options.index && encodeIndex(options.index, "index"),
         metaIndex: options.metaIndex && encodeIndex(options.metaIndex, "metaIndex"),
         changes: retentionMs === undefined ? undefined : { retentionMs },
+        ownedConsumers: options.ownedConsumers,
         delivery: options.delivery,
       },
     };
     const creation = caller.call("repeatable", StoreService.method.createStore, request, options);
     const reply = await (options.ifAbsent ? unless("STORE_ALREADY_EXISTS", creation) : creation);
-    for (const option of ["changes", "delivery", "coldAfterMs"] as const) {
+    for (const option of ["changes", "delivery", "coldAfterMs", "ownedConsumers"] as const) {
       if (reply && request.options[option] && !reply.store?.options?.[option]) {
         throw ofOlderNode(`store ${name} was created without the option ${option}, which`);
       }

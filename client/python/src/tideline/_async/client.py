@@ -96,6 +96,7 @@ class Client:
         change_retention: timedelta | None = None,
         delivery: Delivery | None = None,
         cold_after: timedelta | None = None,
+        owned_consumers: bool = False,
     ) -> Store:
         """Creates a store whose timelines are named by fields, such as `{"user": str}`.
 
@@ -103,12 +104,14 @@ class Client:
         With a `language` such as "en", text fields find word forms: "fail" finds "failed".
         `change_retention` switches the change stream on, whose readers may fall so far behind.
         `cold_after` moves older entries to HDD; each replica needs a node with both SSD and HDD.
+        With `owned_consumers`, an account that may only read works only for consumers that it owns.
         """
         require_text_for(language, message_index, meta_index)
         options = wire.StoreOptions(
             sequence_mode=encode_sequence_mode(sequence_mode),
             ttl_ms=encode_retention(ttl, "ttl"),
             cold_after_ms=encode_retention(cold_after, "cold_after"),
+            owned_consumers=owned_consumers,
             retention_max_entries=max_entries,
             replicas=replicas,
             message_index=encode_index(message_index, language),

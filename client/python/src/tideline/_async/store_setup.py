@@ -42,6 +42,8 @@ async def create_store(
         raise
     if options.cold_after_ms and not reply.store.options.cold_after_ms:
         raise _errors.older_node(f"store {name} was created without the option cold_after, which")
+    if options.owned_consumers and not reply.store.options.owned_consumers:
+        raise _errors.older_node(f"store {name} was created without owned_consumers, which")
     for option in ("changes", "delivery"):
         if options.HasField(option) and not reply.store.options.HasField(option):
             raise _errors.older_node(f"store {name} was created without the option {option}, which")

@@ -27,10 +27,16 @@ public final class ConsumerAdmin {
     alter(request().setCreate(ChangeStart.CHANGE_START_NOW));
   }
 
+  /** Creates it unless it exists. It begins with a snapshot, and waits for its first worker. */
+  public void createWithSnapshot() {
+    alter(request().setCreate(ChangeStart.CHANGE_START_SNAPSHOT));
+  }
+
   /**
    * Admits only the workers of one account, and creates the consumer unless it exists.
    *
-   * @param account empty for any that may read the store
+   * @param account empty for any that may read the store; with {@link
+   *     StoreSettings#ownedConsumers}, for any that may also manage it
    */
   public void setOwner(String account) {
     alter(request().setCreate(ChangeStart.CHANGE_START_NOW).setOwner(account));

@@ -76,7 +76,7 @@ public final class StoreClient {
     return WireStores.description(response.getStore(), response.getPartitionsList());
   }
 
-  /** A node before 0.5 drops the options that it does not know. */
+  /** An older node drops the options that it does not know. */
   private static void requireKept(StoreSpec spec, io.tideline.proto.v1.StoreOptions created) {
     if (spec.options.getColdAfterMs() > 0 && created.getColdAfterMs() == 0) {
       throw OlderNodes.refusal(
@@ -86,6 +86,11 @@ public final class StoreClient {
     if (spec.options.getTimeIds() && !created.getTimeIds()) {
       throw OlderNodes.refusal(
               "store " + spec.name() + " was created without time_ids: that option")
+          .toException();
+    }
+    if (spec.options.getOwnedConsumers() && !created.getOwnedConsumers()) {
+      throw OlderNodes.refusal(
+              "store " + spec.name() + " was created without owned_consumers: setting it")
           .toException();
     }
     if ((spec.options.hasChanges() && !created.hasChanges())

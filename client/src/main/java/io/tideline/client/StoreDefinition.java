@@ -41,6 +41,11 @@ public final class StoreDefinition {
         : Optional.empty();
   }
 
+  /** Whether {@link StoreSettings#ownedConsumers} is set. */
+  public boolean hasOwnedConsumers() {
+    return wire.getOptions().getOwnedConsumers();
+  }
+
   /** The age at which the store's entries move to HDD; empty if they never do. */
   public Optional<Duration> coldAfter() {
     return WireEntries.ttlOf(wire.getOptions().getColdAfterMs());

@@ -165,6 +165,17 @@ class FinalizeTest {
       assertThatThrownBy(cooling)
           .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "cold_after_ms needs cluster version 0.5");
     }
+    for (ThrowingCallable owning :
+        List.<ThrowingCallable>of(
+            () -> client.stores().create(spec("owned", 1).ownedConsumers(true).build()),
+            () ->
+                client
+                    .stores()
+                    .alter("chat", StoreAlteration.builder().ownedConsumers(false).build()))) {
+      assertThatThrownBy(owning)
+          .hasMessageContainingAll(
+              "FEATURE_NOT_ACTIVE", "owned_consumers needs cluster version 0.7");
+    }
     TimelineKey chat = TimelineKey.of("chat", "a");
     for (ThrowingCallable update :
         List.<ThrowingCallable>of(

@@ -58,6 +58,7 @@ export function storeFacts({ store = {}, partitionCount }, usage) {
     ["Message index", indexed(options.messageIndex)],
     ["Meta index", indexed(options.metaIndex)],
     ["Keeps changes", options.changes ? duration(options.changes.retentionMs) : "no"],
+    ["Consumers", options.ownedConsumers ? "need an owner" : "open to all readers"],
     ["Delivers to", options.delivery ? userText(options.delivery.inboxStore) : "no store"],
     ["Audits", options.auditAll ? "all callers" : "people"],
     ["Partitions", count(used?.partitionCount ?? partitionCount)],

@@ -264,7 +264,11 @@ final class MessengerDrillsTest {
             .stores()
             .alter(
                 chat.store(),
-                StoreAlteration.builder().delivery(delivery).changes(Duration.ofDays(2)).build());
+                StoreAlteration.builder()
+                    .delivery(delivery)
+                    .changes(Duration.ofDays(2))
+                    .ownedConsumers(true)
+                    .build());
     client.changes(chat.store()).consumer("push").setOwner("pusher");
     chat.join("team", "eve");
     send("team", "one");
@@ -292,6 +296,7 @@ final class MessengerDrillsTest {
     assertThat(client.changes(chat.store()).consumers())
         .map(ConsumerStatus::owner)
         .containsExactly("pusher");
+    assertThat(client.stores().definition(chat.store()).hasOwnedConsumers()).isTrue();
     assertThat(run(1, copy)).contains("is no unfinished copy");
   }
 

@@ -414,6 +414,16 @@ final class RestoreTest {
 
   @Tag("long")
   @Test
+  void aStoreKeepsItsOwnedConsumers() {
+    var _ = client.stores().create(Chats.store("owned").ownedConsumers(true).build());
+
+    var _ = client.restores().restore(backUp().withStore("owned").withNewName("owned2"));
+
+    assertThat(client.stores().definition("owned2").hasOwnedConsumers()).isTrue();
+  }
+
+  @Tag("long")
+  @Test
   void aStoreKeepsCoolingWhereItCan() throws Exception {
     Duration age = Duration.ofDays(30);
     var _ =

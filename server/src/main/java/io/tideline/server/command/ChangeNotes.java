@@ -53,12 +53,10 @@ public final class ChangeNotes {
 
   /** The options by which a partition writes notes; empty if it writes none. */
   public static Optional<ChangeStreamOptions> options(ReadView view) throws IOException {
-    Optional<byte[]> stored = view.record(RecordTables.PARTITION, PartitionState.RECORD_KEY);
-    if (stored.isEmpty()) {
-      return Optional.empty();
-    }
-    StoreOptions store = PartitionState.decode(stored.get()).options().store();
-    return store.hasChanges() ? Optional.of(store.getChanges()) : Optional.empty();
+    return PartitionOptions.in(view)
+        .map(PartitionOptions::store)
+        .filter(StoreOptions::hasChanges)
+        .map(StoreOptions::getChanges);
   }
 
   /** Called when the batch has all else. Returns the timelines that got a note. */

@@ -45,9 +45,15 @@ public record PartitionOptions(StoreOptions store, long revision, ClusterVersion
 
   /** Whether a partition applies what follows a view by the rules of a version. */
   public static boolean isActiveIn(ReadView view, ClusterVersion version) throws IOException {
+    return in(view).filter(options -> options.version().isAtLeast(version)).isPresent();
+  }
+
+  /** Those by which a partition applies what follows a view; empty until it has been given any. */
+  public static Optional<PartitionOptions> in(ReadView view) throws IOException {
     Optional<byte[]> stored = view.record(RecordTables.PARTITION, PartitionState.RECORD_KEY);
     return stored.isPresent()
-        && PartitionState.decode(stored.get()).options().version().isAtLeast(version);
+        ? Optional.of(PartitionState.decode(stored.get()).options())
+        : Optional.empty();
   }
 
   /** Whether a partition that has these is to be given others. */

@@ -385,7 +385,12 @@ public final class TimelineStateMachine implements StateMachine {
       case Command.WriteConversation write -> ConversationWrites.apply(context, write);
       case Command.WriteConsumer c ->
           new CommandResult.ConsumerWritten(
-              ConsumerRecords.apply(context.view, context.out, c.write(), context.commandNumber()));
+              ConsumerRecords.apply(
+                  context.view,
+                  context.out,
+                  c.write(),
+                  context.commandNumber(),
+                  context.isActive(ClusterVersion.V0_7)));
       case Command.Load load -> Loader.apply(context, load);
       case Command.AdvanceTime advance -> CommandResult.Done.INSTANCE;
       case Command.Flush flush -> CommandResult.Done.INSTANCE;

@@ -25,10 +25,13 @@ import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.ResultFormat;
 import io.tideline.server.erasure.Erasures;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What apply stores for the change stream. */
 final class ChangeRecordsTest {
@@ -96,6 +99,37 @@ final class ChangeRecordsTest {
       assertThat(fixture.apply(2, create, create))
           .containsExactly(new CommandResult.ConsumerWritten(true), refused);
       assertThat(fixture.apply(3, create)).containsExactly(refused);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"V0_6, 40", "V0_7, 32"})
+  void concurrentCreationsStopAtTheLimitAfterTheActivation(ClusterVersion version, int created)
+      throws IOException {
+    StoreOptions store =
+        StoreOptions.newBuilder()
+            .setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE)
+            .setDedupWindowMs(1_000)
+            .build();
+    Command[] creations = new Command[40];
+    Arrays.setAll(
+        creations,
+        i ->
+            new Command.WriteConsumer(
+                ConsumerWrite.newBuilder()
+                    .setName("c" + i)
+                    .setState(ConsumerState.getDefaultInstance())
+                    .build()));
+    try (MachineFixture fixture = new MachineFixture()) {
+      fixture.apply(1, new Command.SetOptions(new PartitionOptions(store, 1, version)));
+      fixture.apply(2, Arrays.copyOfRange(creations, 0, 20));
+
+      assertThat(fixture.apply(3, Arrays.copyOfRange(creations, 20, 40)))
+          .filteredOn(new CommandResult.ConsumerWritten(true)::equals)
+          .hasSize(created - 20);
+      try (ReadView view = fixture.engine.view()) {
+        assertThat(ConsumerRecords.names(view)).hasSize(created);
+      }
     }
   }
 

@@ -67,6 +67,22 @@ final class ClusterVersionsTest {
   }
 
   @Test
+  void optionsOfAStoreWithOwnedConsumersKeepTheirBytes() throws Exception {
+    StoreOptions store =
+        StoreOptions.newBuilder()
+            .setSequenceMode(DENSE)
+            .setDedupWindowMs(20)
+            .setOwnedConsumers(true)
+            .build();
+    Command set = new Command.SetOptions(new PartitionOptions(store, 1, ClusterVersion.V0_7));
+
+    byte[] entry = CommandFormat.encode(new CommandBatch(1, List.of(set)));
+    assertThat(HEX.formatHex(entry, 0, entry.length - Integer.BYTES))
+        .endsWith("05" + "0100000000000000" + "07" + "08013014" + "c80101");
+    assertThat(CommandFormat.decode(entry).commands()).containsExactly(set);
+  }
+
+  @Test
   void trimsNoteTheirTimeOnlyAfterTheActivation() throws Exception {
     try (MachineFixture fixture = new MachineFixture()) {
       fixture.apply(1, options(DENSE, ClusterVersion.V0_2));

@@ -138,7 +138,7 @@ final class ArchiveMaker {
     create("dropped", "sequence_mode: SEQUENCE_MODE_DENSE");
     create("purged", "sequence_mode: SEQUENCE_MODE_DENSE");
     create("half", "sequence_mode: SEQUENCE_MODE_MONOTONIC loading: 'store copy'");
-    create("timed", "sequence_mode: SEQUENCE_MODE_MONOTONIC time_ids: true");
+    create("timed", "sequence_mode: SEQUENCE_MODE_MONOTONIC time_ids: true owned_consumers: true");
     String indexes = "message_index " + INDEX + "meta_index " + INDEX;
     create("cooled", "sequence_mode: SEQUENCE_MODE_DENSE cold_after_ms: 60000 " + indexes);
     return create("dense", "sequence_mode: SEQUENCE_MODE_DENSE " + indexes)

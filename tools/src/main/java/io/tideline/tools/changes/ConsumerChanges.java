@@ -165,9 +165,11 @@ public final class ConsumerChanges {
       footer = {
         "",
         "Without an owner, every account that may read the store can commit the consumer's events.",
+        "'tideline store alter --consumers owned' prevents that, and keeps readers from creating consumers.",
         "",
         "Examples:",
         "  tideline consumer own conversations push push-service",
+        "  tideline consumer own conversations mirror search-service --snapshot",
         "  tideline consumer own conversations push"
       })
   public static final class Own extends Change {
@@ -179,12 +181,18 @@ public final class ConsumerChanges {
         description = "The owner (default: none).")
     private String account = "";
 
+    @Option(names = "--snapshot", description = "If it is new, it begins with a snapshot.")
+    private boolean snapshot;
+
     public Own(ToolContext context) {
       super(context);
     }
 
     @Override
     String apply(TidelineClient client, ConsumerAdmin consumer, ObjectNode json) {
+      if (snapshot) {
+        consumer.createWithSnapshot();
+      }
       consumer.setOwner(account);
       json.put("owner", account);
       return "Consumer "

@@ -284,6 +284,9 @@ final class MessengerCopy {
               + " have changed since the first copy",
           "Give store " + name + " the same with 'tideline store alter', and repeat the command.");
     }
+    if (definition.hasOwnedConsumers()) { // A cluster before 0.7 refuses even false.
+      var _ = client.stores().alter(name, StoreAlteration.builder().ownedConsumers(true).build());
+    }
     definition
         .changeRetention()
         .ifPresent(

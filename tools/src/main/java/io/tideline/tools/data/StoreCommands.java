@@ -2,6 +2,7 @@ package io.tideline.tools.data;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.ConsumerStatus;
 import io.tideline.client.DeliverySettings;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.IdentifierField;
@@ -133,6 +134,20 @@ public final class StoreCommands {
         description = "Let programs follow the store's changes, and fall so far behind: 1s to 30d.")
     private @Nullable Duration changes;
 
+    /** Whether a consumer needs an owner. */
+    enum Consumers {
+      OPEN,
+      OWNED
+    }
+
+    @Option(
+        names = "--consumers",
+        paramLabel = "open|owned",
+        description =
+            "With owned, an account that may only read creates no consumer, and works only for its"
+                + " own (default: open).")
+    private @Nullable Consumers consumers;
+
     @Option(
         names = "--cold-after",
         paramLabel = "DURATION|off",
@@ -146,6 +161,9 @@ public final class StoreCommands {
       }
       if (changes != null) {
         store.changes(changes);
+      }
+      if (consumers != null) {
+        store.ownedConsumers(consumers == Consumers.OWNED);
       }
       if (ttl != null) {
         store.ttl(ttl);
@@ -289,7 +307,10 @@ public final class StoreCommands {
                 + " partition"
                 + (created.partitions().size() == 1 ? "" : "s")
                 + ".",
-            options.changes != null || options.coldAfter != null || delivery.areGiven()
+            options.changes != null
+                    || options.consumers != null
+                    || options.coldAfter != null
+                    || delivery.areGiven()
                 ? StoreJson.addOtherOptions(described(created), client)
                 : described(created));
       }
@@ -426,11 +447,13 @@ public final class StoreCommands {
         "",
         "A lower --ttl, --retain-entries or --retain-bytes deletes entries for good, and needs --yes.",
         "Without --yes the command says about how many would go.",
+        "--consumers owned needs --yes while a consumer has no owner, because its workers may end.",
         "",
         "Examples:",
         "  tideline store alter inbox --ttl 7d --yes",
         "  tideline store alter conversations --dedup-window 48h",
         "  tideline store alter conversations --changes 3d",
+        "  tideline store alter conversations --consumers owned",
         "  tideline store alter conversations --cold-after 30d",
         "  tideline store alter library --storage-type any",
       })
@@ -440,7 +463,9 @@ public final class StoreCommands {
     @Mixin private AlterableOptions options;
     @Mixin private DeliveryFlags delivery;
 
-    @Option(names = "--yes", description = "Required to confirm that the store keeps less.")
+    @Option(
+        names = "--yes",
+        description = "Required to confirm that the store keeps less, or that workers may end.")
     private boolean yes;
 
     @Option(
@@ -463,6 +488,9 @@ public final class StoreCommands {
         if (!yes && options.namesALimit()) {
           requireNoLoss(client, alteration);
         }
+        if (!yes && options.consumers == AlterableOptions.Consumers.OWNED) {
+          requireOwners(client);
+        }
         StoreInfo altered = client.stores().alter(target.store(), alteration);
         target
             .output(context)
@@ -471,6 +499,20 @@ public final class StoreCommands {
                 StoreJson.addOtherOptions(StoreJson.write(altered), client));
       }
       return ExitCode.OK;
+    }
+
+    private void requireOwners(TidelineClient client) {
+      List<String> unowned =
+          client.changes(target.store()).consumers().stream()
+              .filter(consumer -> consumer.owner().isEmpty())
+              .map(ConsumerStatus::name)
+              .toList();
+      if (!unowned.isEmpty() && !client.stores().definition(target.store()).hasOwnedConsumers()) {
+        throw target.wrong(
+            ("these consumers have no owner, so their workers would end unless they may manage the"
+                    + " store: %s. Run 'tideline consumer own %s NAME ACCOUNT' first, or add --yes")
+                .formatted(String.join(", ", unowned), target.store()));
+      }
     }
 
     private void requireNoLoss(TidelineClient client, StoreAlteration alteration) {

@@ -44,6 +44,7 @@ final class StoreJson {
                   Column.size("COLD INDEXES", "cold_index_bytes"),
                   Column.text("AUDIT", "audit"),
                   duration("CHANGES", "changes_retention_ms"),
+                  Column.text("CONSUMERS", "consumers"),
                   Column.text("INBOXES", "inbox_store"),
                   Column.text("MEMBERSHIPS", "membership_store"),
                   Column.text("SENDER FIELD", "sender_field"),
@@ -108,6 +109,9 @@ final class StoreJson {
     definition
         .changeRetention()
         .ifPresent(retention -> store.put("changes_retention_ms", retention.toMillis()));
+    if (definition.hasOwnedConsumers()) {
+      store.put("consumers", "owned");
+    }
     definition
         .delivery()
         .ifPresent(

@@ -37,6 +37,12 @@ public record CopiedStore(
     if (store.changeRetention().isPresent()) {
       warnings.add("The change stream of store " + name + " and its consumers are left out.");
     }
+    if (store.hasOwnedConsumers()) {
+      warnings.add(
+          "The option '--consumers owned' of store "
+              + name
+              + " is left out; set it with the stream.");
+    }
     store
         .delivery()
         .ifPresent(

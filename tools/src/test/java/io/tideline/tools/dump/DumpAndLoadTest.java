@@ -277,7 +277,8 @@ class DumpAndLoadTest {
 
   @Test
   void everyOptionIsCarriedOrNamedAsLeftOut() {
-    Set<String> leftOut = Set.of("loading", "changes", "delivery", "delivery_id");
+    Set<String> leftOut =
+        Set.of("loading", "changes", "delivery", "delivery_id", "owned_consumers");
     IndexSchema index = IndexSchema.builder().keyword("tag").build();
     List<StoreSpec.Builder> samples =
         List.of(
@@ -313,6 +314,15 @@ class DumpAndLoadTest {
         .extracting(field -> field.getName())
         .as("give a sample each new option, or name it as left out and warn of it")
         .containsExactlyInAnyOrderElementsOf(sampled);
+  }
+
+  @Test
+  void aDumpWarnsThatOwnedConsumersAreLeftOut() {
+    StoreSpec.Builder store = StoreSpec.builder("owning").ownedConsumers(true);
+    source.client.stores().create(store.identifierField("a", IdentifierType.STRING).build());
+
+    assertThat(run(source, ExitCode.OK, "dump", "owning", file("owning")))
+        .contains("'--consumers owned' of store owning is left out");
   }
 
   private static io.tideline.proto.v1.StoreOptions wireOptions(String store) {

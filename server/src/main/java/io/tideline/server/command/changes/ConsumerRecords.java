@@ -13,8 +13,10 @@ import io.tideline.server.command.format.RecordTables;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -22,6 +24,9 @@ import java.util.stream.IntStream;
  * name says that one was deleted, for an erasure must reach its old bytes too.
  */
 public final class ConsumerRecords {
+
+  /** Of one store: an erasure writes them all in one batch. */
+  public static final int CONSUMERS_MAX = 32;
 
   private static final byte[] PREFIX = TaggedKeys.consumer("");
 
@@ -40,8 +45,8 @@ public final class ConsumerRecords {
     try (RecordCursor records = all(view)) {
       while (records.next()) {
         byte[] key = records.key();
-        if (key.length > PREFIX.length) {
-          names.add(new String(key, PREFIX.length, key.length - PREFIX.length, UTF_8));
+        if (isOfAConsumer(key)) {
+          names.add(nameIn(key));
         }
       }
     }
@@ -59,8 +64,11 @@ public final class ConsumerRecords {
    * Applies a write, and returns whether its condition has held.
    *
    * @param version above that of every earlier write
+   * @param checksRoom whether a new consumer must fit. Calls check that too, but concurrent ones
+   *     all see the same free place.
    */
-  public static boolean apply(ReadView view, WriteBatch out, ConsumerWrite write, long version)
+  public static boolean apply(
+      ReadView view, WriteBatch out, ConsumerWrite write, long version, boolean checksRoom)
       throws IOException {
     if (write.getErasedCount() > 0) {
       erase(view, out, new ConsumerErasure(write.getErasedList()), version);
@@ -69,6 +77,9 @@ public final class ConsumerRecords {
     byte[] key = TaggedKeys.consumer(write.getName());
     long present = read(view, write.getName()).map(ConsumerState::getVersion).orElse(0L);
     if (present != write.getExpectedVersion() || isWritten(out, key)) {
+      return false;
+    }
+    if (checksRoom && present == 0 && write.hasState() && count(view, out) >= CONSUMERS_MAX) {
       return false;
     }
     if (write.hasState()) {
@@ -88,6 +99,26 @@ public final class ConsumerRecords {
     for (String name : names(view)) {
       put(out, TaggedKeys.consumer(name), erasure.applyTo(read(view, name).orElseThrow()), version);
     }
+  }
+
+  /** The consumers, with those that earlier commands of the same log entry have written. */
+  private static int count(ReadView view, WriteBatch out) throws IOException {
+    Set<String> names = new HashSet<>(names(view));
+    for (int i = 0; i < out.size(); i++) {
+      if (out.tag(i) == RecordTables.TAGGED && isOfAConsumer(out.key(i))) {
+        names.add(nameIn(out.key(i)));
+      }
+    }
+    return names.size();
+  }
+
+  private static boolean isOfAConsumer(byte[] key) {
+    return key.length > PREFIX.length
+        && Arrays.equals(key, 0, PREFIX.length, PREFIX, 0, PREFIX.length);
+  }
+
+  private static String nameIn(byte[] key) {
+    return new String(key, PREFIX.length, key.length - PREFIX.length, UTF_8);
   }
 
   /** By an earlier command of the same log entry, whose version nobody can expect yet. */

@@ -147,6 +147,9 @@ public final class StoreCalls {
     if (options.hasChanges()) {
       gate.require(ClusterVersion.V0_5, "a change stream");
     }
+    if (options.getOwnedConsumers()) {
+      gate.require(ClusterVersion.V0_7, "owned_consumers");
+    }
     if (options.hasDelivery()) {
       gate.require(ClusterVersion.V0_5, "delivery");
       stores.awaitCurrent();
@@ -268,6 +271,9 @@ public final class StoreCalls {
     }
     if (request.getUpdateFieldsList().contains("cold_after_ms")) {
       gate.require(ClusterVersion.V0_5, "cold_after_ms");
+    }
+    if (request.getUpdateFieldsList().contains("owned_consumers")) {
+      gate.require(ClusterVersion.V0_7, "owned_consumers");
     }
     requireDeliveryFits(request, context);
     StoreOptions indexes = presentIndexes(request);

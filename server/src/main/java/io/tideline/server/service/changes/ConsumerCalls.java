@@ -4,6 +4,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONSUMER_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
+import static io.tideline.server.command.changes.ConsumerRecords.CONSUMERS_MAX;
 
 import com.google.common.util.concurrent.Striped;
 import com.google.protobuf.MessageLite;
@@ -28,12 +29,14 @@ import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.access.Caller;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.PartitionOptions;
 import io.tideline.server.command.changes.ConsumerRecords;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Reads;
@@ -41,6 +44,7 @@ import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.ChangeValidator;
 import io.tideline.server.service.validate.StoreValidator;
+import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -48,8 +52,6 @@ import java.util.concurrent.locks.Lock;
 
 /** ConsumerService. A node with a replica of the store's first partition answers. */
 public final class ConsumerCalls {
-
-  private static final int CONSUMERS_MAX = 32;
 
   /** An erasure writes all consumers of a store in one batch. */
   private static final int STATE_BYTES_MAX = 512 << 10;
@@ -89,7 +91,10 @@ public final class ConsumerCalls {
     LeaseSharesRequest request =
         context.isForwarded() && context.permit().isOfANode()
             ? asked
-            : asked.toBuilder().setAccount(context.permit().callerName()).build();
+            : asked.toBuilder()
+                .setAccount(context.permit().callerName())
+                .setAccountManages(context.permit().allows(Need.NEED_MANAGE, asked.getStore()))
+                .build();
     StoreDescriptor store = stores.require(request.getStore(), context);
     ChangeValidator.validate(request);
     Optional<Reply> elsewhere =
@@ -108,12 +113,26 @@ public final class ConsumerCalls {
 
   private Optional<LeaseSharesResponse> tryLease(
       Partition first, LeaseSharesRequest request, CallContext context) throws Exception {
-    Optional<ConsumerState> stored = read(first, request.getConsumer(), context);
-    if (stored.isEmpty() && request.getLeave() && request.getSharesCount() == 0) {
-      return Optional.of(LeaseSharesResponse.getDefaultInstance());
+    Optional<ConsumerState> stored;
+    try (ReadView view = view(first, context)) {
+      stored = ConsumerRecords.read(view, request.getConsumer());
+      if (stored.isEmpty() && request.getLeave() && request.getSharesCount() == 0) {
+        return Optional.of(LeaseSharesResponse.getDefaultInstance());
+      }
+      if (stored.isEmpty() && (request.getRenewal() || request.getSharesCount() > 0)) {
+        throw Check.refuse(
+            ERROR_REASON_CONSUMER_NOT_FOUND,
+            FieldPath.of("consumer"),
+            request.getConsumer(),
+            "a consumer of the store",
+            request.getConsumer() + " was deleted; a new worker creates it anew");
+      }
+      requireAdmitted(request, stored.map(ConsumerState::getOwner).orElse(""), view);
     }
-    ConsumerState before = stored.isPresent() ? stored.get() : create(first, request, context);
-    requireOwner(before, request.getConsumer(), request.getAccount());
+    ConsumerState before =
+        stored.isPresent()
+            ? stored.get()
+            : create(first, request.getStore(), request.getConsumer(), request.getStart(), context);
     Leases.Outcome outcome =
         Leases.apply(
             before,
@@ -131,21 +150,6 @@ public final class ConsumerCalls {
     return outcome.state().equals(before) || write(first, write, context)
         ? Optional.of(outcome.reply())
         : Optional.empty();
-  }
-
-  private ConsumerState create(Partition first, LeaseSharesRequest request, CallContext context)
-      throws Exception {
-    FieldPath path = FieldPath.of("consumer");
-    String name = request.getConsumer();
-    if (request.getRenewal() || request.getSharesCount() > 0) {
-      throw Check.refuse(
-          ERROR_REASON_CONSUMER_NOT_FOUND,
-          path,
-          name,
-          "a consumer of the store",
-          name + " was deleted; a new worker creates it anew");
-    }
-    return create(first, request.getStore(), name, request.getStart(), context);
   }
 
   private ConsumerState create(
@@ -166,19 +170,44 @@ public final class ConsumerCalls {
     return Leases.initial(changes.start(store, start, context), clock.millis());
   }
 
-  /** A cluster without accounts knows no caller, so anybody may work there. */
-  private static void requireOwner(ConsumerState state, String name, String caller) {
-    if (!state.getOwner().isEmpty()
-        && !caller.equals(Caller.ANONYMOUS)
-        && !caller.equals(state.getOwner())) {
-      throw Check.refuse(
-          ERROR_REASON_PERMISSION_DENIED,
-          FieldPath.of("consumer"),
-          name,
-          "a consumer of " + caller,
-          "%s belongs to account %s; use another name, or have `tideline consumer own` change that"
-              .formatted(name, state.getOwner()));
+  /**
+   * Requires that the caller may work for a consumer. A cluster without accounts knows no caller,
+   * so anybody may work there. The partition's options count, since they are current once
+   * AlterStore has answered, which this node's catalog may not be.
+   *
+   * @param owner empty if the consumer has none, or does not exist
+   */
+  private static void requireAdmitted(LeaseSharesRequest request, String owner, ReadView view)
+      throws IOException {
+    String name = request.getConsumer();
+    String caller = request.getAccount();
+    if (caller.equals(Caller.ANONYMOUS)) {
+      return;
     }
+    if (!owner.isEmpty() && !caller.equals(owner)) {
+      throw notOwned(
+          request,
+          "%s belongs to account %s; use another name, or have `tideline consumer own` change that"
+              .formatted(name, owner));
+    }
+    if (owner.isEmpty()
+        && !request.getAccountManages()
+        && PartitionOptions.in(view).filter(set -> set.store().getOwnedConsumers()).isPresent()) {
+      throw notOwned(
+          request,
+          ("%s has no owner, and store %s has owned_consumers; have an account that may manage"
+                  + " the store run `tideline consumer own %2$s %1$s %3$s`")
+              .formatted(name, request.getStore(), caller));
+    }
+  }
+
+  private static FailureException notOwned(LeaseSharesRequest request, String problem) {
+    return Check.refuse(
+        ERROR_REASON_PERMISSION_DENIED,
+        FieldPath.of("consumer"),
+        request.getConsumer(),
+        "a consumer of " + request.getAccount(),
+        problem);
   }
 
   public Reply alter(AlterConsumerRequest request, CallContext context) throws Exception {

@@ -12,6 +12,7 @@ import io.tideline.client.Cursor;
 import io.tideline.client.DeliverySettings;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.Entry;
+import io.tideline.client.ErasureSpec;
 import io.tideline.client.Identifier;
 import io.tideline.client.InPlaceRestore;
 import io.tideline.client.Message;
@@ -232,6 +233,8 @@ final class MessengerDrillsTest {
     List<Phone> phones = Phone.of("bob", chat);
     long time = backUp();
     var _ = chat.eraseUser("zed", true);
+    chat.join("later", "ana");
+    var _ = client.stores().erase(ErasureSpec.of(chat.store()).withTimeline("later"));
 
     // Without their conversations, no repair can have cleaned the inboxes.
     run(0, "restore --as copies --store " + prefix + "_inboxes" + from(time));

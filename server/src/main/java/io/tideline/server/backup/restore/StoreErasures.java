@@ -2,6 +2,7 @@ package io.tideline.server.backup.restore;
 
 import io.tideline.lsm.Engine;
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.server.backup.replay.Replay;
@@ -38,7 +39,9 @@ final class StoreErasures {
 
   /** Whether messages may return that the erasure of their sender had recalled. */
   boolean mayMissMessages() {
-    return users.anyUnexplainedAfter(timeMillis);
+    // From 0.6 on, an erasure of memberships without a user's facts is that of a conversation.
+    return !backup.activeVersion().isAtLeast(ClusterVersion.V0_6)
+        && users.anyUnexplainedAfter(timeMillis);
   }
 
   /**

@@ -52,6 +52,22 @@ class PagesIT {
     }
   }
 
+  static Stream<Page> ofOperators() throws IOException {
+    return withCommands().filter(page -> page.name().startsWith("docs/operating/"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("ofOperators")
+  @Tag("long")
+  void commandsOfOperatorsWorkOnFiveSecuredNodesThroughOneWithoutReplicas(Page page)
+      throws Exception {
+    try (Terminal terminal = new Terminal(directory)) {
+      terminal.widen();
+      new Scenes(terminal, nodes.cli()).set(page);
+      terminal.follow(page, TALLY);
+    }
+  }
+
   @ParameterizedTest
   @MethodSource("withJava")
   void javaCompilesForJava17AndRuns(Page page) throws Exception {

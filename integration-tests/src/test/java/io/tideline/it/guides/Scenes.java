@@ -86,9 +86,22 @@ final class Scenes {
       }
       case "docs/coding/search.md" -> chat("conversations");
       case "docs/operating/security.md" -> security();
-      case "docs/operating/storage-types.md" ->
-          terminal.startNodes(1, "node.disks=hdd=" + Files.createDirectory(terminal.file("hdd")));
+      case "docs/operating/storage-types.md" -> disks();
       default -> {}
+    }
+  }
+
+  private void disks() throws Exception {
+    List<String> disks = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      disks.add("node.disks=hdd=" + Files.createDirectory(terminal.file("hdd" + i)));
+    }
+    if (terminal.isWide()) {
+      terminal.startFive(i -> List.of(disks.get(i)));
+      // The catalog learns of the disks soon after the nodes have started.
+      untilItSucceeds(() -> terminal.given("store create first --id n:int64 --storage-type hdd"));
+    } else {
+      terminal.startNodes(1, disks.getFirst());
     }
   }
 
@@ -205,9 +218,9 @@ final class Scenes {
     terminal.instead(server + "--accept-loss", command -> startWithoutLog(command, 1));
   }
 
-  /** The last node is stopped in order, which flushes. Its settings come from the environment. */
+  /** A node is stopped in order, which flushes. Its settings come from the environment. */
   private void startWithoutLog(Command command, int nodes) throws Exception {
-    if (!terminal.isChosen(command)) {
+    if (!terminal.isChosen(command) || (terminal.isWide() && nodes == 1)) {
       terminal.leave(command);
       return;
     }
@@ -217,13 +230,21 @@ final class Scenes {
     NodeConfig config = cluster.config(nodes - 1);
     Files.move(config.dataDirectory().resolve("log"), terminal.file("lost-log-" + nodes));
     for (ConfigKey key :
-        List.of(ConfigKey.NODE_ID, ConfigKey.DATA_DIRECTORY, ConfigKey.CLUSTER_MEMBERS)) {
+        List.of(
+            ConfigKey.NODE_ID,
+            ConfigKey.NODE_ZONE,
+            ConfigKey.DATA_DIRECTORY,
+            ConfigKey.TLS_DIRECTORY,
+            ConfigKey.CLUSTER_MEMBERS)) {
       terminal.environment().put(key.environmentName(), config.text(key));
     }
     for (ConfigKey key : List.of(ConfigKey.GRPC_PORT, ConfigKey.RAFT_PORT)) {
       terminal.environment().put(key.environmentName(), "" + config.count(key));
     }
-    terminal.use(terminal.serve(command));
+    Served started = terminal.serve(command);
+    if (!terminal.isWide()) {
+      terminal.use(started);
+    }
     untilItSucceeds(() -> terminal.given("cluster health"));
     assertThat(
             terminal
@@ -235,7 +256,7 @@ final class Scenes {
   /** The page's time is that of a backup, and its lost cluster gives way to an empty node. */
   private void restores() throws Exception {
     String target = terminal.file("backups").toString();
-    terminal.startNodes(1, "backup.target=" + target, "backup.interval_ms=0");
+    TestCluster lost = terminal.startNodes(1, "backup.target=" + target, "backup.interval_ms=0");
     terminal.given(
         "store create chat --id conversation:string",
         "timeline append chat family --field text=hello");
@@ -251,6 +272,7 @@ final class Scenes {
         "tideline restore",
         restore -> {
           if (restore.words().contains("--dry-run")) {
+            lost.close();
             terminal.startNodes(1);
           }
           Command here =
@@ -303,15 +325,27 @@ final class Scenes {
     terminal.instead(
         "tideline login",
         command -> {
-          NodeConfig config =
-              TestNode.config(terminal.file("data"))
-                  .with("node.id=n1", "tls.directory=" + terminal.file("certs/nodes/n1"));
-          TestNode node = terminal.closedAtEnd(TestNode.start(config, InstantSource.system()));
-          terminal.use(node.server().info().address().grpcAddress());
-          List<String> words = new ArrayList<>(command.words());
-          words.replaceAll(word -> word.equals("10.0.0.1") ? word + ":7420" : word);
-          assertThat(terminal.run(new Command(words, ""))).contains("as admin");
+          if (terminal.isWide()) {
+            startFiveWithThePagesCertificates();
+          } else {
+            NodeConfig config =
+                TestNode.config(terminal.file("data"))
+                    .with("node.id=n1", "tls.directory=" + terminal.file("certs/nodes/n1"));
+            TestNode node = terminal.closedAtEnd(TestNode.start(config, InstantSource.system()));
+            terminal.use(node.server().info().address().grpcAddress());
+          }
+          String endpoint = terminal.endpoint();
+          assertThat(terminal.run(command.map(word -> word.equals("10.0.0.1") ? endpoint : word)))
+              .contains("as admin");
         });
+  }
+
+  private void startFiveWithThePagesCertificates() throws Exception {
+    for (String step : List.of("renew n2", "renew n3", "add node n4", "add node n5")) {
+      String line = "tideline certs %s --host 127.0.0.1 --dir %s";
+      terminal.run(Command.of(line.formatted(step, terminal.file("certs")), "").getFirst());
+    }
+    terminal.startFive(i -> terminal.file("certs/nodes/n" + (i + 1)), _ -> List.of());
   }
 
   private void keysAreInTheirFolder(String... commands) {
@@ -372,12 +406,14 @@ final class Scenes {
 
   private void nodes() throws Exception {
     terminal.startClosedNodes(3);
+    String added = terminal.isWide() ? "n6" : "n4";
+    terminal.callNode("node-4", added);
     certificatesAreInTheirFolder();
     terminal.instead(
         "tideline server",
         command -> {
           // Not every system has more than one address of loopback.
-          String folder = terminal.file("certs/nodes/n4").toString();
+          String folder = terminal.file("certs/nodes/" + added).toString();
           terminal.serve(
               command.map(
                   word ->

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
+import io.tideline.client.TlsOptions;
 import io.tideline.it.guides.Processes.Served;
 import io.tideline.it.guides.Tally.Outcome;
 import io.tideline.server.node.TestCluster;
@@ -23,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assertions;
@@ -61,6 +64,7 @@ final class Terminal implements AutoCloseable {
   private final Processes processes;
   private final Map<String, Step> before = new LinkedHashMap<>();
   private final Map<String, Step> instead = new LinkedHashMap<>();
+  private final Map<String, String> otherNames = new HashMap<>();
   private final Set<Step> taken = new HashSet<>();
   private final Map<String, String> environment = new HashMap<>();
   private final Tideline tideline = new Tideline(environment);
@@ -72,6 +76,10 @@ final class Terminal implements AutoCloseable {
   /** Whether node-1 is n1, as in a {@link TestCluster}. */
   private boolean shortNames = true;
 
+  /** Whether the page gets {@link #startFive five nodes}, however many a scene asks for. */
+  private boolean isWide;
+
+  private @Nullable TestCertificates certificates;
   private String page = "";
   private int number;
   private boolean figures;
@@ -84,6 +92,15 @@ final class Terminal implements AutoCloseable {
     this.shell = new Shell(directory, environment);
     this.processes = new Processes(directory, shell, environment);
     environment.put("XDG_CONFIG_HOME", directory.resolve("config").toString());
+  }
+
+  /** Runs the page on five secured nodes. */
+  void widen() {
+    isWide = true;
+  }
+
+  boolean isWide() {
+    return isWide;
   }
 
   /** Makes what the page presumes, before each try of a command that begins so. */
@@ -219,7 +236,7 @@ final class Terminal implements AutoCloseable {
 
   /** Whether this run of the test has time for a command that takes long. */
   boolean isChosen(Command command) {
-    return Choice.has(page, command.toString());
+    return isWide || Choice.has(page, command.toString());
   }
 
   /** One that {@linkplain #isChosen is not chosen} is only parsed. */
@@ -288,7 +305,10 @@ final class Terminal implements AutoCloseable {
   }
 
   private String firstEndpoint() {
-    return endpoints.isEmpty() ? "nowhere.invalid" : endpoints.getFirst();
+    if (endpoints.isEmpty()) {
+      return "nowhere.invalid";
+    }
+    return isWide ? endpoints.getLast() : endpoints.getFirst();
   }
 
   Printed attempt(Command command) {
@@ -325,7 +345,15 @@ final class Terminal implements AutoCloseable {
 
   /** With the names that the test's nodes have for the page's. */
   String node(String text) {
+    for (Map.Entry<String, String> name : otherNames.entrySet()) {
+      text = text.replace(name.getKey(), name.getValue());
+    }
     return shortNames ? text.replaceAll("node-(\\d)", "n$1") : text;
+  }
+
+  /** Gives one of the page's nodes another name. */
+  void callNode(String onPage, String here) {
+    otherNames.put(onPage, here);
   }
 
   private String asOnPage(String output) {
@@ -353,6 +381,9 @@ final class Terminal implements AutoCloseable {
 
   /** Commands go to these nodes from now on. */
   TestCluster startNodes(int count, String... settings) throws Exception {
+    if (isWide) {
+      return startFive(_ -> List.of(settings));
+    }
     return use(
         TestCluster.start(Files.createTempDirectory(directory, "nodes"), count, null, settings),
         count);
@@ -360,11 +391,51 @@ final class Terminal implements AutoCloseable {
 
   /** The same with TLS; the folder {@code certs} has their certificates. */
   void startClosedNodes(int count) throws Exception {
-    TestCertificates certificates = new TestCertificates(file("certs"));
+    if (isWide) {
+      startFive(_ -> List.of());
+      return;
+    }
     use(
-        TestCluster.startSecure(Files.createTempDirectory(directory, "nodes"), count, certificates),
+        TestCluster.startSecure(
+            Files.createTempDirectory(directory, "nodes"), count, certificates()),
         count);
     given("login " + String.join(",", endpoints) + " --certs certs/accounts/admin");
+  }
+
+  /**
+   * Five secured nodes in three zones. Commands go to the fifth, which is drained, and so has no
+   * replica of any store.
+   *
+   * @param settings of each node, by its index
+   */
+  TestCluster startFive(IntFunction<List<String>> settings) throws Exception {
+    TestCertificates issuer = certificates();
+    return startFive(i -> issuer.node("n" + (i + 1)), settings);
+  }
+
+  /** As above, with other folders of certificates. */
+  TestCluster startFive(IntFunction<Path> tls, IntFunction<List<String>> settings)
+      throws Exception {
+    TestCluster nodes =
+        TestCluster.startWith(
+            Files.createTempDirectory(directory, "nodes"),
+            5,
+            null,
+            i -> {
+              List<String> all = new ArrayList<>(settings.apply(i));
+              all.addAll(List.of("tls.directory=" + tls.apply(i), "node.zone=z" + i % 3));
+              return all;
+            });
+    use(nodes, 5);
+    given("login " + firstEndpoint() + " --certs certs/accounts/admin", "node drain node-5");
+    return nodes;
+  }
+
+  private TestCertificates certificates() throws Exception {
+    if (certificates == null) {
+      certificates = new TestCertificates(file("certs"));
+    }
+    return certificates;
   }
 
   private TestCluster use(TestCluster nodes, int count) {
@@ -390,16 +461,17 @@ final class Terminal implements AutoCloseable {
     endpoints.add(endpoint);
   }
 
-  /** Of the first node, which is started if there is none. */
+  /** Of the node that commands go to, which is started if there is none. */
   String endpoint() throws Exception {
     if (endpoints.isEmpty()) {
       startNodes(1);
     }
-    return endpoints.getFirst();
+    return firstEndpoint();
   }
 
   TidelineClient connect() throws Exception {
-    return TidelineClient.connect(endpoint());
+    TidelineClientBuilder client = TidelineClient.builder().addresses(endpoint());
+    return (isWide ? client.tls(TlsOptions.folder(file("certs/accounts/admin"))) : client).build();
   }
 
   <T extends AutoCloseable> T closedAtEnd(T resource) {

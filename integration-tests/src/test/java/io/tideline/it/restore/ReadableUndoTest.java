@@ -267,17 +267,6 @@ final class ReadableUndoTest {
     }
   }
 
-  @Test
-  void aLoadWhoseEntriesAllExpireIsAFailure() {
-    var _ = client.stores().create(Chats.store("old").build());
-    Path dump = directory.resolve("old.jsonl");
-    run(0, "timeline append old a --field text=hello --time 2020-01-01T00:00:00Z");
-    run(0, "store dump old " + dump);
-
-    assertThat(run(1, "store load " + dump + " --as brief --ttl 1h"))
-        .contains("has expired all of these entries", "--ttl 0s");
-  }
-
   private Messenger chat() {
     return client.messenger(prefix);
   }

@@ -165,12 +165,7 @@ public final class LoadCommand implements Callable<Integer> {
       output.done(
           "Loaded store " + name + ": " + dump.counts() + ".",
           dump.counts().toJson(name).put("expired_entries", job.expiredCount()));
-      if (job.expiredCount() > 0 && job.expiredCount() == dump.counts().entries()) {
-        throw new ToolException(
-            ExitCode.FAILED,
-            "the store's TTL has expired all of these entries",
-            "Drop and purge store " + name + ", and load it with --ttl 0s or a longer TTL.");
-      } else if (job.expiredCount() > 0) {
+      if (job.expiredCount() > 0) {
         output.warn(
             "The store's TTL has expired "
                 + Humans.count(job.expiredCount())

@@ -63,7 +63,7 @@ final class ArchitectureTest {
           .layer("partition")
           .layer("cluster", "raft")
           .layer("replica")
-          .layer("prefetch", "round")
+          .layer("prefetch", "reserve", "round")
           .layer("transfer")
           .layer("access", "event", "slowlog")
           .layer("tls")

@@ -1,5 +1,6 @@
 package io.tideline.server.replica;
 
+import io.tideline.server.reserve.ReserveUse;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

@@ -23,6 +23,7 @@ import io.tideline.server.command.ids.SplitPoints;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.prefetch.WriteFetches;
+import io.tideline.server.reserve.ReserveUse;
 import io.tideline.server.search.index.PartitionIndexes;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.transfer.SnapshotOffer;

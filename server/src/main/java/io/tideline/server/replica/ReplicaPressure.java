@@ -2,6 +2,7 @@ package io.tideline.server.replica;
 
 import io.tideline.lsm.Pressure;
 import io.tideline.lsm.disk.WatchedDisk;
+import io.tideline.server.reserve.ReserveUse;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.InboxItem;
 import io.tideline.server.command.Command;
+import io.tideline.server.reserve.ReserveUse;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package io.tideline.server.replica;
+package io.tideline.server.reserve;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.internal.v1.DeliveryWrite;
@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Threading: safe for many threads. Writes that are admitted at once may exceed the part.
  */
-final class ReserveUse {
+public final class ReserveUse {
 
   /** Deliveries may write this part of the reserve. The rest is for removals and their rewrites. */
   private static final int DELIVERY_PART = 4;
@@ -34,17 +34,17 @@ final class ReserveUse {
   /** What deliveries have written since the disk last had room. */
   private final AtomicLong deliveredBytes = new AtomicLong();
 
-  ReserveUse(long reserveBytes) {
+  public ReserveUse(long reserveBytes) {
     this.deliveredBytesMax = reserveBytes / DELIVERY_PART;
   }
 
   /** Gives deliveries their whole part again. */
-  void diskHasRoom() {
+  public void diskHasRoom() {
     deliveredBytes.set(0);
   }
 
   /** Returns what to {@link #charge} if the write is admitted; empty if it must wait for room. */
-  OptionalLong costOf(List<Command> commands) {
+  public OptionalLong costOf(List<Command> commands) {
     long bytes = 0;
     for (Command command : commands) {
       if (isOfRemoval(command)) {
@@ -59,7 +59,7 @@ final class ReserveUse {
     return OptionalLong.of(bytes);
   }
 
-  void charge(long bytes) {
+  public void charge(long bytes) {
     deliveredBytes.addAndGet(bytes);
   }
 

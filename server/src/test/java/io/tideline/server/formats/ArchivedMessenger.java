@@ -14,6 +14,7 @@ import java.util.List;
 final class ArchivedMessenger {
   private static final String FIELD =
       "identifier_schema { name: '?' type: IDENTIFIER_TYPE_STRING } ";
+  private static final String FREEZE = "FREEZE prepared_time_ms: " + Long.MAX_VALUE;
   private static final String AT = "store: 'chat' timeline { fields { string_value: '?' } } ";
   private static final String TEXT =
       "message { fields { key: 'text' value { string_value: 'hi' } } } ";
@@ -102,13 +103,14 @@ final class ArchivedMessenger {
         "store: 'chat' consumer: '?' owner: 'app' skip { kind: CHANGE_EVENT_KIND_APPENDED sequence_id: 1 timeline { fields { string_value: '?' } } }",
         conversation,
         conversation);
-    restoreInPlace(conversation + "-restored");
+    restoreInPlace(conversation + "-restored", FREEZE, "CLEAR", "FINISH");
+    restoreInPlace(conversation + "-frozen", FREEZE);
   }
 
-  private void restoreInPlace(String conversation) throws IOException {
+  private void restoreInPlace(String conversation, String... steps) throws IOException {
     join(conversation);
     send(conversation, "undone");
-    for (String step : List.of("FREEZE prepared_time_ms: " + Long.MAX_VALUE, "CLEAR", "FINISH")) {
+    for (String step : steps) {
       await()
           .pollInSameThread()
           .ignoreExceptionsMatching(
@@ -153,6 +155,8 @@ final class ArchivedMessenger {
       node.call("ListMembers", AT, conversation + "-closed");
       node.call("ListMembers", AT, conversation + "-restored");
       node.call("Scan", AT, conversation + "-restored");
+      node.call("RestoreConversation", AT, conversation + "-frozen");
+      node.call("RestoreConversation", AT + "step: STEP_FINISH", conversation + "-frozen");
       node.call("ChangeConversation", STEP, conversation);
       node.call("QueryMembers", AT, conversation);
       node.call("ListReactions", AT, conversation);

@@ -11,6 +11,8 @@ import io.tideline.it.harness.PreviousRelease;
 import io.tideline.it.harness.Programs;
 import io.tideline.manager.ClusterVersion;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,8 +32,11 @@ class TortureIT {
   private static final int THINK_MILLIS =
       "full".equals(System.getProperty("tideline.scale")) ? 0 : 200;
 
-  /** An upgrade is mostly starts of nodes, and each takes longer beside busy ones. */
-  private static final int UPGRADE_THINK_MILLIS = 5 * THINK_MILLIS;
+  /** Starts of nodes and an operator's commands take much longer beside busy nodes. */
+  private static final int CROWDED_THINK_MILLIS = 5 * THINK_MILLIS;
+
+  /** Nine nodes start slowly on two busy processors. A test counts as hung after 20 minutes. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(19);
 
   @RegisterExtension final Nodes nodes = new Nodes();
 
@@ -94,6 +99,36 @@ class TortureIT {
         torture("lose,delay,split,merge,move,leave,join", "--nodes", "5", "--messenger"));
   }
 
+  @Test
+  void fiveSecuredNodesServeAMessengerAndItsOperatorThroughFaults() throws IOException {
+    requireRoot();
+    var _ = operate("kill,cut-leader", "--nodes 5 --operations 2");
+  }
+
+  @Test
+  @Tag("long")
+  void securedNodesInThreeZonesDoWhileTheyGrowToNineAndShrinkToFive() throws IOException {
+    requireRoot();
+    Cli.Result run =
+        operate("kill,cut-leader,pause", "--resize 9,5 --zones 3 --heap-mib 128 --operations 3");
+
+    assertThat(run.output())
+        .containsSubsequence("the cluster has 9 nodes", "the cluster has 5 nodes");
+  }
+
+  /** Returns a run in which each operation was checked, and health has told each planted cause. */
+  private Cli.Result operate(String faults, String cluster) throws IOException {
+    String options = cluster + " --secure --messenger --partitions 8 --health";
+    Cli.Result run = torture(CROWDED_THINK_MILLIS, faults, options.split(" "));
+    assertMessengerHas(run, "sent", "joined", "left", "edited", "recalled", "events");
+    assertMessengerHas(
+        run, "users_erased", "conversations_restored", "messengers_copied", "consumers_moved");
+    for (String cause : List.of("silent_nodes", "interrupted_restores", "failing_jobs")) {
+      assertThat(figures(run).path("health").path(cause).asLong()).as(cause).isPositive();
+    }
+    return run;
+  }
+
   private static void assertDelivered(Cli.Result run) throws IOException {
     assertMessengerHas(run, "sent", "joined", "left", "edited", "recalled", "events", "splits");
   }
@@ -132,7 +167,7 @@ class TortureIT {
     Stream<String> release = Stream.of("--upgrade-from", from.distribution().toString());
     Cli.Result run =
         torture(
-            faults.equals("none") ? UPGRADE_THINK_MILLIS : THINK_MILLIS,
+            faults.equals("none") ? CROWDED_THINK_MILLIS : THINK_MILLIS,
             faults,
             Stream.concat(release, Stream.of(more)).toArray(String[]::new));
     assertThat(run.output())
@@ -183,7 +218,8 @@ class TortureIT {
     String[] words = ("torture " + options + " --output json").split(" ");
     return Launcher.ofThisCheckout(nodes.directory())
         .shortLived()
-        .run(Stream.concat(Stream.of(words), Stream.of(more)).toArray(String[]::new));
+        .runWithin(
+            TIMEOUT, Stream.concat(Stream.of(words), Stream.of(more)).toArray(String[]::new));
   }
 
   /** Returns the figures of a run that has kept all promises. */

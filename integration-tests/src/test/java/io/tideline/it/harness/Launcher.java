@@ -137,6 +137,15 @@ public final class Launcher {
 
   /** Runs the script to its end from another working directory. */
   public Cli.Result runIn(Path workingDirectory, String... arguments) {
+    return run(workingDirectory, TIMEOUT, arguments);
+  }
+
+  /** As {@link #run}, for what may take longer than other commands. */
+  public Cli.Result runWithin(Duration timeout, String... arguments) {
+    return run(Path.of("").toAbsolutePath(), timeout, arguments);
+  }
+
+  private Cli.Result run(Path workingDirectory, Duration timeout, String[] arguments) {
     List<String> command = new ArrayList<>(List.of("/bin/bash", script.toString()));
     command.addAll(List.of(arguments));
     try {
@@ -149,7 +158,7 @@ public final class Launcher {
       builder.redirectInput(Path.of("/dev/null").toFile());
       builder.redirectOutput(output.toFile());
       try (ChildProcess process = ChildProcess.start("launcher", builder, output)) {
-        return new Cli.Result(process.awaitExit(TIMEOUT), process.output());
+        return new Cli.Result(process.awaitExit(timeout), process.output());
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

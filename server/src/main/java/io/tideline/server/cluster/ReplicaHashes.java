@@ -2,11 +2,10 @@ package io.tideline.server.cluster;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.tideline.proto.internal.v1.HashRequest;
 import io.tideline.proto.internal.v1.HashResponse;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
-import io.tideline.proto.net.NodeResolver;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,9 +49,13 @@ public final class ReplicaHashes implements AutoCloseable {
    * @param endpoints {@code host:port} where the nodes take calls
    */
   public ReplicaHashes(List<String> endpoints) {
+    this(endpoints, PeerTransport.PLAIN);
+  }
+
+  /** For secured nodes, which tell hashes only to a node. */
+  public ReplicaHashes(List<String> endpoints, PeerTransport transport) {
     for (String endpoint : endpoints) {
-      channels.add(
-          NettyChannelBuilder.forTarget(NodeResolver.target(endpoint)).usePlaintext().build());
+      channels.add(transport.toAnyNode(endpoint).build());
     }
   }
 

@@ -134,7 +134,8 @@ public final class LocalCluster implements AutoCloseable {
     ownSettings.computeIfAbsent(node, _ -> new HashMap<>()).put(key, value);
   }
 
-  private TidelineClientBuilder client() {
+  /** A client that has no address yet, with the credentials that the nodes need. */
+  public TidelineClientBuilder client() {
     TidelineClientBuilder client = TidelineClient.builder();
     return certificates == null
         ? client
@@ -230,7 +231,7 @@ public final class LocalCluster implements AutoCloseable {
     List<String> settings = new ArrayList<>();
     settings.add("node.id=" + nodeId(node));
     if (hosts.addresses().size() > 1) {
-      settings.add("cluster.members=" + members(hosts, ports));
+      settings.add("cluster.members=" + members(hosts.addresses().size(), hosts, ports));
     }
     settings.add("network.bind_address=" + hosts.addresses().get(node));
     if (!InetAddress.ofLiteral(hosts.addresses().get(node)).isLoopbackAddress()) {
@@ -243,8 +244,9 @@ public final class LocalCluster implements AutoCloseable {
     return settings;
   }
 
-  private static String members(Hosts hosts, List<NodePorts> ports) {
-    return IntStream.range(0, hosts.addresses().size())
+  /** The value of {@code cluster.members} that names the first so many nodes. */
+  public static String members(int count, Hosts hosts, List<NodePorts> ports) {
+    return IntStream.range(0, count)
         .mapToObj(
             i ->
                 "node-%d=%s:%d/%d"
@@ -325,9 +327,12 @@ public final class LocalCluster implements AutoCloseable {
     return process;
   }
 
-  /** Nodes whose process has ended. */
+  /** Nodes that were started, and whose process has ended. */
   public List<Integer> dead() {
-    return IntStream.range(0, size()).filter(i -> !running(i).isAlive()).boxed().toList();
+    return IntStream.range(0, size())
+        .filter(i -> processes[i] != null && !running(i).isAlive())
+        .boxed()
+        .toList();
   }
 
   /** Leaves the nodes running when this process ends, unless they are stopped before. */

@@ -2,6 +2,7 @@ package io.tideline.tools.node;
 
 import io.tideline.client.PartitionStatus;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TidelineException;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
@@ -31,7 +32,14 @@ public final class ReplicaWatch implements AutoCloseable {
    * @param endpoint of the node that is asked
    */
   public ReplicaWatch(String endpoint, LongSupplier nanoClock) {
-    this.client = TidelineClient.builder().addresses(endpoint).deadline(DEADLINE).build();
+    this(TidelineClient.builder().addresses(endpoint), nanoClock);
+  }
+
+  /**
+   * @param client has the address of the node that is asked, and the credentials
+   */
+  public ReplicaWatch(TidelineClientBuilder client, LongSupplier nanoClock) {
+    this.client = client.deadline(DEADLINE).build();
     this.nanoClock = nanoClock;
   }
 

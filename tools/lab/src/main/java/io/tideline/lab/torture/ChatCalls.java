@@ -44,12 +44,14 @@ final class ChatCalls {
   private static final Set<String> TROUBLE =
       Set.of("UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED", "ABORTED");
 
+  private final TortureCluster cluster;
   private final TortureWorld world;
   private final History history;
   private final LongSupplier nanoClock;
   private final LongAdder recognisedRetries = new LongAdder();
 
-  ChatCalls(TortureWorld world, History history, LongSupplier nanoClock) {
+  ChatCalls(TortureCluster cluster, TortureWorld world, History history, LongSupplier nanoClock) {
+    this.cluster = cluster;
     this.world = world;
     this.history = history;
     this.nanoClock = nanoClock;
@@ -73,8 +75,8 @@ final class ChatCalls {
   }
 
   TidelineClient client(List<String> endpoints, Duration deadline, Duration attemptTimeout) {
-    return TidelineClient.builder()
-        .addresses(endpoints.toArray(String[]::new))
+    return cluster
+        .client(endpoints)
         .deadline(deadline)
         .autoMessageKeys(world.keys() != Keys.NOBODY)
         .retryPolicy(RetryPolicy.defaults().withAttemptTimeout(attemptTimeout))

@@ -271,6 +271,7 @@ final class Endurance {
                 false,
                 0,
                 Pace.STEADY,
+                Nemesis.Observer.NONE,
                 nanoClock)
             .run(plan.faults(), false, errand, diary, (_, _) -> {}, endEarly);
     result.findings().forEach(finding -> tally.find("round " + round + ": " + finding));
@@ -324,6 +325,7 @@ final class Endurance {
         new ReplicaComparison(
             id ->
                 partition(client, store, id).map(cluster::endpoints).orElseGet(cluster::endpoints),
+            cluster.peerTransport(),
             nanoClock);
     for (PartitionInfo partition : client.stores().describe(store).partitions()) {
       String difference = hashes.difference(partition.partitionId());

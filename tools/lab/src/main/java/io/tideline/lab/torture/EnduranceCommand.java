@@ -131,7 +131,13 @@ public final class EnduranceCommand extends LabCommand {
             where);
     try (TortureCluster cluster =
         new TortureCluster(
-            where, nodes, network, faults, plan.settings(), Pace.STEADY, context.nanoClock())) {
+            where,
+            Layout.of(nodes),
+            network,
+            faults,
+            plan.settings(),
+            Pace.STEADY,
+            context.nanoClock())) {
       CountDownLatch endEarly = new CountDownLatch(1);
       Signals.handle(() -> onSignal(endEarly, cluster, where), "INT", "TERM");
       // A terminal that is closed may send it twice.

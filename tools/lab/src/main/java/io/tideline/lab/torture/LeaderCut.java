@@ -36,28 +36,35 @@ final class LeaderCut {
    * Returns with the lines mended.
    *
    * @param millis how long the cut lasts after another node has taken over
+   * @param observer told of the node while it is cut off
    * @param diary told what happens, for people
    */
-  void inject(long millis, Consumer<String> diary) throws IOException, InterruptedException {
+  void inject(long millis, Nemesis.Observer observer, Consumer<String> diary)
+      throws IOException, InterruptedException {
     PartitionStatus leader =
-        awaitLeader(0, "the store", one -> one.partition().store().equals(TortureWorld.STORE));
+        awaitLeader(
+            cluster.members().getLast(),
+            "the store",
+            one -> one.partition().store().equals(TortureWorld.STORE));
     long id = leader.partition().partitionId();
     int node =
-        IntStream.range(0, cluster.size())
+        IntStream.range(0, cluster.machines())
             .filter(one -> LocalCluster.nodeId(one).equals(leader.nodeId()))
             .findFirst()
             .orElseThrow();
-    int[] peers = IntStream.range(0, cluster.size()).filter(one -> one != node).toArray();
+    int[] peers = IntStream.range(0, cluster.machines()).filter(one -> one != node).toArray();
+    observer.begins(Fault.CUT_LEADER, node);
     for (int peer : peers) {
       cluster.network().cut(node, peer);
     }
     diary.accept(leader.nodeId() + " leads partition " + id + " and is cut off");
     PartitionStatus next =
         awaitLeader(
-            peers[0],
+            node,
             "partition " + id,
             one -> !one.nodeId().equals(leader.nodeId()) && isOrSucceeds(one, leader));
     diary.accept(next.nodeId() + " has taken over");
+    observer.isSilent(node);
     TimeUnit.MILLISECONDS.sleep(millis);
     for (int peer : peers) {
       cluster.network().mend(node, peer);
@@ -73,10 +80,10 @@ final class LeaderCut {
         && (end.isEmpty() || key.compareTo(end) < 0);
   }
 
-  private PartitionStatus awaitLeader(int asked, String of, Predicate<PartitionStatus> fits)
+  private PartitionStatus awaitLeader(int notAsked, String of, Predicate<PartitionStatus> fits)
       throws InterruptedException {
     long begun = nanoClock.getAsLong();
-    try (ReplicaWatch watch = new ReplicaWatch(cluster.endpoint(asked), nanoClock)) {
+    try (ReplicaWatch watch = cluster.watchBeside(notAsked)) {
       while (nanoClock.getAsLong() - begun < ELECTION_MAX.toNanos()) {
         Optional<PartitionStatus> leader =
             watch.replicas().stream()

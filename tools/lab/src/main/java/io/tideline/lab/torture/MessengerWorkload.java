@@ -89,8 +89,8 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   }
 
   private TidelineClient connect() {
-    return TidelineClient.builder()
-        .addresses(cluster.clientEndpoints().toArray(String[]::new))
+    return cluster
+        .client(cluster.clientEndpoints())
         .deadline(DEADLINE)
         .retryPolicy(RetryPolicy.defaults().withAttemptTimeout(ATTEMPT_TIMEOUT))
         .build();
@@ -213,6 +213,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
                     .findFirst()
                     .map(cluster::endpoints)
                     .orElseGet(cluster::endpoints),
+            cluster.peerTransport(),
             nanoClock);
     for (PartitionInfo partition : partitions.get()) {
       String difference = comparison.difference(partition.partitionId());

@@ -1,9 +1,12 @@
 package io.tideline.lab.torture;
 
 import io.tideline.client.Entry;
+import io.tideline.client.Identifier;
+import io.tideline.client.IdentifierType;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.ScanSpec;
+import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import java.util.ArrayList;
@@ -22,8 +25,14 @@ final class MessengerWorld implements AutoCloseable {
 
   static final List<String> USERS = IntStream.range(0, 8).mapToObj(i -> "user-" + i).toList();
 
+  /** One for each user. */
+  static final int PARTITIONS_MAX = USERS.size();
+
   /** One conversation is open to all users, and so becomes a large group on the way. */
   private static final int FAN_OUT_MEMBERS_MAX = 5;
+
+  /** The last is the one that becomes large. */
+  static final List<String> TALKS = List.of("talk-0", "talk-1", "talk-2", "talk-3", "town");
 
   private final TidelineClient client;
   private final Messenger messenger;
@@ -47,14 +56,58 @@ final class MessengerWorld implements AutoCloseable {
           new Talk(
               client,
               messenger,
-              "talk-" + i,
+              TALKS.get(i),
               USERS.subList(i, i + FAN_OUT_MEMBERS_MAX),
               /* isTrimmed= */ false));
     }
-    talks.add(new Talk(client, messenger, "town", USERS, /* isTrimmed= */ false));
+    talks.add(new Talk(client, messenger, TALKS.getLast(), USERS, /* isTrimmed= */ false));
     for (int i = 0; i < USERS.size(); i++) {
       devices.add(new ModelDevice(messenger, USERS.get(i), i % 2 == 1, tally));
     }
+  }
+
+  /**
+   * Creates a messenger's stores with so many partitions, if those are several. {@link
+   * Messenger#createStores} then takes them over.
+   */
+  static void divideStores(TidelineClient client, String prefix, int partitions) {
+    if (partitions == 1) {
+      return;
+    }
+    StoreSpec.Builder inboxes = spec(prefix + "_inboxes", "user");
+    StoreSpec.Builder memberships = spec(prefix + "_memberships", "user", "conversation");
+    StoreSpec.Builder conversations = spec(prefix + "_conversations", "conversation");
+    for (int i = 1; i < partitions; i++) {
+      int part = i * PARTITIONS_MAX / partitions;
+      inboxes.splitPoint(Identifier.of(USERS.get(part)));
+      memberships.splitPoint(Identifier.of(USERS.get(part), "a"));
+      conversations.splitPoint(Identifier.of(conversationIn(part, "")));
+    }
+    for (StoreSpec.Builder store : List.of(inboxes, memberships, conversations)) {
+      var _ = client.stores().create(store.build());
+    }
+  }
+
+  private static StoreSpec.Builder spec(String store, String... fields) {
+    StoreSpec.Builder spec = StoreSpec.builder(store);
+    for (String field : fields) {
+      spec.identifierField(field, IdentifierType.STRING);
+    }
+    return spec;
+  }
+
+  private static String conversationIn(int part, String suffix) {
+    return "talk-" + part / 2 + (part % 2 == 0 ? "" : "-m") + suffix;
+  }
+
+  /** The name of a conversation that the model does not have, in any of the partitions. */
+  static String otherConversation(Random random, String name) {
+    return conversationIn(random.nextInt(PARTITIONS_MAX), "-" + name);
+  }
+
+  /** The name of a user whom the model does not have, in any of the partitions. */
+  static String otherUser(Random random, String name) {
+    return USERS.get(random.nextInt(USERS.size())) + "-" + name;
   }
 
   /** Every third is the one that becomes large. */

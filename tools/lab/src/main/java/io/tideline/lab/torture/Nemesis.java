@@ -26,6 +26,25 @@ import java.util.stream.Collectors;
  */
 final class Nemesis {
 
+  /** Told of each fault, in the thread that injects it. */
+  interface Observer {
+    Observer NONE = new Observer() {};
+
+    /** Before the fault hits the node; a fault may hit two. */
+    default void begins(Fault fault, int node) {}
+
+    /** No other node can reach this one, until this returns. */
+    default void isSilent(int node) throws InterruptedException {}
+
+    /** All nodes serve again. */
+    default void healed() {}
+
+    /** No fault follows. Returns what went wrong, for people. */
+    default List<String> finish() throws InterruptedException {
+      return List.of();
+    }
+  }
+
   private static final long DOWN_MILLIS_MAX = 4_000;
 
   /** A split with all that belongs to it takes about so long. */
@@ -69,6 +88,7 @@ final class Nemesis {
   private final Random random;
   private final Function<Random, Identifier> anyTimeline;
   private final LongConsumer appendLarge;
+  private final Observer observer;
   private final Consumer<String> diary;
   private final Map<Fault, Integer> counts = new EnumMap<>(Fault.class);
 
@@ -93,7 +113,9 @@ final class Nemesis {
       PartitionChanges changes,
       Function<Random, Identifier> anyTimeline,
       LongConsumer appendLarge,
+      Observer observer,
       Consumer<String> diary) {
+    this.observer = observer;
     this.appendLarge = appendLarge;
     this.anyTimeline = anyTimeline;
     this.cluster = cluster;
@@ -114,22 +136,28 @@ final class Nemesis {
     }
     Fault fault = due.removeLast();
     int spared = sparesFirst && fault.endsProcess() ? 1 : 0;
-    int others = cluster.size() - spared;
-    int node = spared + random.nextInt(others);
-    int other = spared + (node - spared + 1 + random.nextInt(others - 1)) % others;
+    List<Integer> victims = cluster.members().subList(spared, cluster.size());
+    int place = random.nextInt(victims.size());
+    int node = victims.get(place);
+    int other = victims.get((place + 1 + random.nextInt(victims.size() - 1)) % victims.size());
     long millis = between(TROUBLE_MILLIS_MIN, TROUBLE_MILLIS_MAX);
     String victim = fault == Fault.CUT_LEADER ? "" : " node-" + (node + 1);
     diary.accept(fault.word() + victim + " for " + millis + " ms");
     counts.merge(fault, 1, Integer::sum);
+    if (fault != Fault.CUT_LEADER) {
+      observer.begins(fault, node);
+    }
     switch (fault) {
       case KILL -> {
         kill(node);
+        observer.isSilent(node);
         pass(between(0, DOWN_MILLIS_MAX));
         cluster.start(node);
       }
       case WIPE -> {
         kill(node);
         cluster.wipe(node);
+        observer.isSilent(node);
         pass(between(0, DOWN_MILLIS_MAX));
         cluster.start(node);
       }
@@ -148,6 +176,7 @@ final class Nemesis {
       case LEAVE -> {
         Thread leaving = cluster.beginLeave(node, diary);
         pass(between(0, MOVE_MILLIS_MAX));
+        observer.begins(Fault.KILL, other);
         kill(other);
         pass(between(0, DOWN_MILLIS_MAX));
         cluster.start(other);
@@ -164,6 +193,7 @@ final class Nemesis {
       }
       case PAUSE -> {
         cluster.pause(node);
+        observer.isSilent(node);
         pass(millis);
         cluster.resume(node);
       }
@@ -178,15 +208,17 @@ final class Nemesis {
       case CUT -> {
         if (random.nextBoolean()) {
           cluster.network().isolate(node);
+          observer.isSilent(node);
           pass(millis);
           cluster.network().rejoin(node);
         } else {
+          observer.begins(fault, other);
           cluster.network().cut(node, other);
           pass(millis);
           cluster.network().mend(node, other);
         }
       }
-      case CUT_LEADER -> cluster.leaderCut().inject(millis, diary);
+      case CUT_LEADER -> cluster.leaderCut().inject(millis, observer, diary);
       case THIN -> {
         int megabits = THIN_MEGABITS.get(random.nextInt(THIN_MEGABITS.size()));
         boolean all = random.nextBoolean();
@@ -220,6 +252,7 @@ final class Nemesis {
     if (fault == Fault.WIPE || fault == Fault.LEAVE || fault == Fault.JOIN) {
       cluster.awaitCaughtUp(node);
     }
+    observer.healed();
     pass(between(0, CALM_MILLIS_MAX));
   }
 

@@ -2,6 +2,7 @@ package io.tideline.lab.torture;
 
 import io.tideline.server.cluster.ReplicaHashes;
 import io.tideline.server.cluster.ReplicaHashes.Hash;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -24,9 +25,11 @@ final class ReplicaComparison {
   private static final long RETRY_MILLIS = 100;
 
   private final Holders holders;
+  private final PeerTransport transport;
   private final LongSupplier nanoClock;
 
-  ReplicaComparison(Holders holders, LongSupplier nanoClock) {
+  ReplicaComparison(Holders holders, PeerTransport transport, LongSupplier nanoClock) {
+    this.transport = transport;
     this.holders = holders;
     this.nanoClock = nanoClock;
   }
@@ -42,7 +45,7 @@ final class ReplicaComparison {
     String latest = "none answered";
     while (nanoClock.getAsLong() < deadline) {
       // A copy may still be on its way: asked anew each time.
-      try (ReplicaHashes replicas = new ReplicaHashes(holders.endpoints(partitionId))) {
+      try (ReplicaHashes replicas = new ReplicaHashes(holders.endpoints(partitionId), transport)) {
         List<Hash> hashes = replicas.ofPartition(partitionId);
         Set<Long> indexes = new HashSet<>();
         hashes.forEach(hash -> indexes.add(hash.appliedIndex()));

@@ -92,28 +92,7 @@ final class Torture {
 
   /** Work of an operator, a step between each two faults. The run goes on until it is done. */
   interface Errand {
-    Errand NONE =
-        new Errand() {
-          @Override
-          public boolean goesOn() {
-            return false;
-          }
-
-          @Override
-          public void step() {
-            throw new IllegalStateException("there is nothing to do");
-          }
-
-          @Override
-          public List<String> finish() {
-            return List.of();
-          }
-
-          @Override
-          public List<Long> partitions() {
-            return List.of();
-          }
-        };
+    Errand NONE = new Errands(List.of());
 
     boolean goesOn();
 
@@ -124,7 +103,40 @@ final class Torture {
     List<String> finish() throws IOException, InterruptedException;
 
     /** Ids of the partitions that it has written to. Every node has them, and all must agree. */
-    List<Long> partitions();
+    default List<Long> partitions() {
+      return List.of();
+    }
+  }
+
+  /** Errands that take their steps, and finish, in this order. */
+  record Errands(List<Errand> all) implements Errand {
+    @Override
+    public boolean goesOn() {
+      return all.stream().anyMatch(Errand::goesOn);
+    }
+
+    @Override
+    public void step() throws IOException, InterruptedException {
+      for (Errand errand : all) {
+        if (errand.goesOn()) {
+          errand.step();
+        }
+      }
+    }
+
+    @Override
+    public List<String> finish() throws IOException, InterruptedException {
+      List<String> findings = new ArrayList<>();
+      for (Errand errand : all) {
+        findings.addAll(errand.finish());
+      }
+      return findings;
+    }
+
+    @Override
+    public List<Long> partitions() {
+      return all.stream().flatMap(errand -> errand.partitions().stream()).toList();
+    }
   }
 
   /** Of each partition, where copies are to move to other nodes; else each node has one. */
@@ -137,6 +149,7 @@ final class Torture {
   private final boolean leaseReads;
   private final int changes;
   private final Pace pace;
+  private final Nemesis.Observer observer;
   private final LongSupplier nanoClock;
 
   /**
@@ -151,7 +164,9 @@ final class Torture {
       boolean leaseReads,
       int changes,
       Pace pace,
+      Nemesis.Observer observer,
       LongSupplier nanoClock) {
+    this.observer = observer;
     this.pace = pace;
     this.changes = changes;
     this.cluster = cluster;
@@ -185,7 +200,7 @@ final class Torture {
             + partitions().stream().map(PartitionInfo::partitionId).toList());
     diary.accept(world.toString());
     History history = new History(world.timelines(), world.keepEntries());
-    ChatCalls calls = new ChatCalls(world, history, nanoClock);
+    ChatCalls calls = new ChatCalls(cluster, world, history, nanoClock);
     Function<Random, Identifier> anyTimeline =
         random -> world.timeline(random.nextInt(world.timelines())).identifier();
     PartitionChanges partitionChanges = cluster.changes(TortureWorld.STORE, diary);
@@ -199,6 +214,7 @@ final class Torture {
             partitionChanges,
             anyTimeline,
             large::append,
+            observer,
             diary);
     Map<Reshaping.Change, Integer> done;
     long begun = nanoClock.getAsLong();
@@ -236,6 +252,7 @@ final class Torture {
     List<String> wrongAnswers = new ArrayList<>(partitionChanges.findings());
     wrongAnswers.addAll(large.findings());
     wrongAnswers.addAll(errand.finish());
+    wrongAnswers.addAll(observer.finish());
     int doneInAll = done.values().stream().mapToInt(Integer::intValue).sum();
     if (doneInAll < changes) {
       wrongAnswers.add("after " + doneInAll + " changes partitions could not be changed any more");
@@ -267,7 +284,7 @@ final class Torture {
   }
 
   private TidelineClient patientClient() {
-    return TidelineClient.builder().addresses(cluster.endpoint(0)).deadline(FINAL_DEADLINE).build();
+    return cluster.client(cluster.endpoints().getFirst()).deadline(FINAL_DEADLINE).build();
   }
 
   private Result judge(
@@ -287,7 +304,8 @@ final class Torture {
       if (content.isEmpty()) {
         content.addAll(there);
       } else if (!content.equals(there)) {
-        findings.add("node " + endpoint + " shows other content than " + cluster.endpoint(0));
+        findings.add(
+            "node " + endpoint + " shows other content than " + cluster.endpoints().getFirst());
       }
     }
     int unequalReads = findings.size();
@@ -295,7 +313,8 @@ final class Torture {
     findings.addAll(verdict.examples());
     findings.addAll(wrongAnswers);
     int mismatches = unequalReads;
-    ReplicaComparison hashes = new ReplicaComparison(this::endpoints, nanoClock);
+    ReplicaComparison hashes =
+        new ReplicaComparison(this::endpoints, cluster.peerTransport(), nanoClock);
     List<Long> all = new ArrayList<>(List.of(0L));
     partitions().forEach(partition -> all.add(partition.partitionId()));
     all.addAll(errandPartitions);
@@ -311,7 +330,7 @@ final class Torture {
     // An append of unknown outcome can wait in a connection for seconds after a cut is healed.
     // A first read that lacked an acknowledged one stays a finding.
     if (verdict.examples().isEmpty()
-        && hasGrown(content, readAll(calls, cluster.endpoint(0), new ArrayList<>()))) {
+        && hasGrown(content, readAll(calls, cluster.endpoints().getFirst(), new ArrayList<>()))) {
       diary.accept("a late append has arrived meanwhile");
       return judge(calls, nemesis, done, wrongAnswers, errandPartitions, diary);
     }

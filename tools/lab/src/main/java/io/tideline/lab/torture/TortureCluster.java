@@ -4,9 +4,17 @@ import io.tideline.client.ClusterVersions;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TidelineException;
 import io.tideline.lab.LabMain;
 import io.tideline.lab.bench.Shell;
+import io.tideline.server.tls.CertificateAuthority;
+import io.tideline.server.tls.CertificateFolder;
+import io.tideline.server.tls.NodeMaterial;
+import io.tideline.server.tls.NodeTls;
+import io.tideline.server.tls.PeerTransport;
+import io.tideline.server.tls.PlainNodes;
+import io.tideline.server.tls.TlsException;
 import io.tideline.tools.cli.FileTrees;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.JavaLaunch;
@@ -18,9 +26,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
@@ -32,12 +44,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A cluster of server processes and what can be done to them.
  *
- * <p>Threading: confined, but for {@link #endpoints} and {@link #changes}. Lifetime: {@link #close}
- * kills what runs and removes disks and networks.
+ * <p>Threading: confined, but for what names nodes or makes clients. Lifetime: {@link #close} kills
+ * what runs and removes disks and networks.
  */
 final class TortureCluster implements AutoCloseable {
-
-  private static final String HEAP = "384m";
 
   /** Small, so that flushes, merges and log deletion happen within seconds. */
   private static final List<String> SETTINGS =
@@ -67,6 +77,15 @@ final class TortureCluster implements AutoCloseable {
   private final Network network;
   private final boolean ownDisks;
   private final Clocks clocks;
+  private final Path certificates;
+
+  /** The nodes that have joined and are not told to leave, oldest first. */
+  private final List<Integer> members = new CopyOnWriteArrayList<>();
+
+  private boolean isSecured;
+
+  /** Null until {@link #peerTransport} needs it. */
+  private @Nullable NodeTls nodeTls;
 
   /** Null unless a fault needs them. */
   private final @Nullable Relays relays;
@@ -79,20 +98,22 @@ final class TortureCluster implements AutoCloseable {
    */
   TortureCluster(
       Path directory,
-      int nodes,
+      Layout layout,
       Network network,
       List<Fault> faults,
       List<String> further,
       Pace pace,
       LongSupplier nanoClock)
       throws IOException, InterruptedException {
+    int nodes = layout.machines();
+    this.certificates = directory.toAbsolutePath().resolve("certs");
     this.nanoClock = nanoClock;
     this.network = network;
     this.ownDisks = faults.contains(Fault.FULL_DISK);
     List<String> settings = new ArrayList<>(SETTINGS);
     settings.addAll(further);
     Class<?> main = faults.contains(Fault.CLOCK) ? SteeredNode.class : LabMain.class;
-    JavaLaunch launch = JavaLaunch.likeThisProcess(main.getName(), HEAP);
+    JavaLaunch launch = JavaLaunch.likeThisProcess(main.getName(), layout.heapMebibytes() + "m");
     List<NodePorts> ports = NodePorts.free(nodes);
     IntFunction<String> address = network::address;
     if (faults.stream().anyMatch(Fault::needsRelays)) {
@@ -103,16 +124,25 @@ final class TortureCluster implements AutoCloseable {
     } else {
       this.relays = null;
     }
+    LocalCluster.Hosts hosts =
+        new LocalCluster.Hosts(
+            IntStream.range(0, nodes).mapToObj(address).toList(),
+            IntStream.range(0, nodes).mapToObj(node -> prefix(network, node, pace)).toList());
+    if (layout.founders() < nodes) {
+      settings.add("cluster.members=" + LocalCluster.members(layout.founders(), hosts, ports));
+    }
     this.processes =
         new LocalCluster(
             pace.isForHours() ? launch.withQuickCompiler() : launch,
             directory,
-            new LocalCluster.Hosts(
-                IntStream.range(0, nodes).mapToObj(address).toList(),
-                IntStream.range(0, nodes).mapToObj(node -> prefix(network, node, pace)).toList()),
+            hosts,
             ports,
             settings,
             nanoClock);
+    IntStream.range(0, layout.founders()).forEach(members::add);
+    for (int node = 0; node < nodes && layout.zones() > 0; node++) {
+      processes.set(node, "node.zone", "z" + (node % layout.zones() + 1));
+    }
     this.clocks = new Clocks(IntStream.range(0, nodes).mapToObj(processes::data).toList());
     for (int i = 0; i < nodes && ownDisks; i++) {
       Shell.run("mount", "-t", "tmpfs", "-o", "size=" + DISK_SIZE, "tmpfs", disk(i).toString());
@@ -137,16 +167,84 @@ final class TortureCluster implements AutoCloseable {
   }
 
   int size() {
+    return members.size();
+  }
+
+  /** The nodes that have joined and are not told to leave, oldest first. */
+  List<Integer> members() {
+    return List.copyOf(members);
+  }
+
+  /** How many nodes there are in all, with those that have left or will join. */
+  int machines() {
     return processes.size();
   }
 
+  /** Of the {@link #members}. */
   List<String> endpoints() {
-    return processes.endpoints();
+    return members.stream().map(this::endpoint).toList();
   }
 
-  /** Where the clients of the workload call. */
+  /** Where the clients of the workload call: all {@link #machines}. */
   List<String> clientEndpoints() {
-    return relays == null ? endpoints() : relays.endpoints();
+    return relays == null ? processes.endpoints() : relays.endpoints();
+  }
+
+  /** A client of these nodes, which calls as the administrator. */
+  TidelineClientBuilder client(List<String> endpoints) {
+    return processes.client().addresses(endpoints.toArray(String[]::new));
+  }
+
+  TidelineClientBuilder client(String endpoint) {
+    return client(List.of(endpoint));
+  }
+
+  /** Gives the nodes certificates, and has them enforce access. Before they start. */
+  void secure(Instant now) throws IOException {
+    Duration life = CertificateAuthority.CERTIFICATE_LIFE;
+    try {
+      CertificateFolder folder =
+          CertificateFolder.create(certificates, UUID.randomUUID().toString(), now);
+      var _ = folder.issue(folder.account(CertificateFolder.ADMIN), List.of(), now, life);
+      for (int node = 0; node < machines(); node++) {
+        List<String> hosts = List.of(network.address(node), Relays.NODES_ADDRESS, "localhost");
+        var _ = folder.issue(folder.node(LocalCluster.nodeId(node)), hosts, now, life);
+        processes.set(node, "security.mode", "enforce");
+      }
+    } catch (TlsException e) {
+      throw new IOException("no certificates can be made in " + certificates, e);
+    }
+    processes.useCertificates(certificates);
+    isSecured = true;
+  }
+
+  /** The administrator's certificates; empty if the nodes are open. */
+  Optional<Path> adminFolder() {
+    return isSecured ? Optional.of(CertificateFolder.adminFolder(certificates)) : Optional.empty();
+  }
+
+  /** For calls that only a node may make. */
+  PeerTransport peerTransport() {
+    if (isSecured && nodeTls == null) {
+      String id = LocalCluster.nodeId(members.getLast());
+      Path folder = CertificateFolder.nodeFolder(certificates, id);
+      try {
+        nodeTls =
+            NodeTls.open(
+                new NodeMaterial.Source(folder, Optional.empty(), id, false),
+                Duration.ofDays(1),
+                InstantSource.system());
+      } catch (TlsException e) {
+        throw new IllegalStateException("the certificates in " + folder + " cannot be used", e);
+      }
+    }
+    return new PeerTransport(Optional.ofNullable(nodeTls), PlainNodes.NEVER);
+  }
+
+  /** Asks another member than this one. */
+  ReplicaWatch watchBeside(int node) {
+    int other = members.get((members.indexOf(node) + 1) % size());
+    return new ReplicaWatch(client(endpoint(other)), nanoClock);
   }
 
   Optional<Relays> relays() {
@@ -163,7 +261,7 @@ final class TortureCluster implements AutoCloseable {
 
   /** Gives each node a second disk, which it takes for an HDD. Before they start. */
   void addHdds() throws IOException {
-    for (int node = 0; node < size(); node++) {
+    for (int node = 0; node < machines(); node++) {
       Files.createDirectories(hdd(node));
       processes.set(node, "node.disks", "hdd=" + hdd(node).toAbsolutePath());
     }
@@ -179,7 +277,12 @@ final class TortureCluster implements AutoCloseable {
   }
 
   void startAll() throws IOException {
-    processes.startAll();
+    for (int node : members) {
+      start(node);
+    }
+    for (int node : members) {
+      awaitServing(node);
+    }
   }
 
   void awaitServing(int node) throws IOException {
@@ -192,7 +295,7 @@ final class TortureCluster implements AutoCloseable {
    * @throws ToolException if it does not come that far in time
    */
   void awaitCaughtUp(int node) throws InterruptedException {
-    try (ReplicaWatch watch = new ReplicaWatch(endpoint((node + 1) % size()), nanoClock)) {
+    try (ReplicaWatch watch = watchBeside(node)) {
       var _ = watch.awaitCaughtUp(LocalCluster.nodeId(node), CATCH_UP_MAX);
     }
   }
@@ -212,9 +315,9 @@ final class TortureCluster implements AutoCloseable {
     return versions;
   }
 
-  /** Nodes whose process has ended by itself. */
+  /** Members whose process has ended by itself. */
   List<Integer> dead() {
-    return processes.dead();
+    return processes.dead().stream().filter(members::contains).toList();
   }
 
   void kill(int node) throws IOException, InterruptedException {
@@ -280,9 +383,26 @@ final class TortureCluster implements AutoCloseable {
     processes.join(node);
   }
 
+  /** Has new nodes join at once, and returns when they serve. */
+  void add(List<Integer> nodes) throws IOException {
+    for (int node : nodes) {
+      processes.join(node);
+    }
+    for (int node : nodes) {
+      awaitServing(node);
+    }
+    members.addAll(nodes);
+  }
+
+  /** As {@link #beginLeave}, but the node does not come back. */
+  Thread beginRemoval(int node, Consumer<String> diary) {
+    members.remove(Integer.valueOf(node));
+    return beginLeave(node, diary);
+  }
+
   /** Where the nodes of a partition's copies take calls. */
   List<String> endpoints(PartitionInfo partition) {
-    return IntStream.range(0, size())
+    return IntStream.range(0, machines())
         .filter(
             node ->
                 partition.replicas().stream()
@@ -322,7 +442,7 @@ final class TortureCluster implements AutoCloseable {
   /** Indexes that were built from rows, by the nodes' logs: their metrics end with each kill. */
   long indexRebuilds() throws IOException {
     long rebuilds = 0;
-    for (int node = 0; node < size(); node++) {
+    for (int node : members) {
       // A kill may have cut a character in two.
       try (Stream<String> lines = Files.lines(processes.log(node), StandardCharsets.ISO_8859_1)) {
         rebuilds += lines.filter(INDEX_BUILT.asPredicate()).count();
@@ -344,7 +464,7 @@ final class TortureCluster implements AutoCloseable {
    */
   void keepData() throws IOException, InterruptedException {
     processes.close();
-    for (int i = 0; i < size() && ownDisks; i++) {
+    for (int i : ownDisks ? members : List.<Integer>of()) {
       Path kept = processes.log(i).resolveSibling(LocalCluster.nodeId(i) + ".data");
       Shell.run("cp", "-a", processes.data(i).toString(), kept.toString());
       if (Files.exists(hdd(i))) {
@@ -356,11 +476,14 @@ final class TortureCluster implements AutoCloseable {
   @Override
   public void close() throws IOException {
     processes.close();
-    for (int i = 0; i < size() && ownDisks; i++) {
+    for (int i = 0; i < machines() && ownDisks; i++) {
       // The process is gone, but the kernel may still be tidying up after it.
       var _ = Shell.succeeds("umount", "--lazy", disk(i).toString());
     }
     network.close();
+    if (nodeTls != null) {
+      nodeTls.close();
+    }
     if (relays != null) {
       relays.close();
     }

@@ -2,6 +2,7 @@ package io.tideline.lab.torture;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.TidelineClient;
 import io.tideline.lab.LabCommand;
 import io.tideline.lab.bench.Shell;
 import io.tideline.lab.bench.WorkDirectory;
@@ -20,8 +21,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -53,6 +56,10 @@ import picocli.CommandLine.Option;
       "With --messenger, users also join, leave, send, edit and recall in a store with delivery.",
       "Each inbox and each device must end with exactly its user's messages. They also rename, mute,",
       "read, hide, trim and set timers; devices with state must end with the server's list and history.",
+      "With --operations, an operator meanwhile erases users, restores conversations in place, copies a",
+      "messenger and moves consumers, through any node. Every node must then show the results.",
+      "With --health, the cluster's health must name each dead or cut node and each planted problem,",
+      "have no problem without a cause, and end as HEALTHY through every node.",
       "Exit code 0 says that all this held.",
       "",
       "Examples:",
@@ -61,6 +68,8 @@ import picocli.CommandLine.Option;
       "  tideline torture --nodes 3 --seconds 600 --faults kill,pause,cut --seed 7 --output json",
       "  tideline torture --nodes 5 --faults kill --changes 20",
       "  tideline torture --faults lose,delay --keys client --changes 5",
+      "  tideline torture --nodes 5 --secure --faults kill --messenger --partitions 8 --operations 2 --health",
+      "  tideline torture --resize 9,5 --zones 3 --heap-mib 128 --faults kill --messenger",
     })
 public final class TortureCommand extends LabCommand {
 
@@ -70,6 +79,13 @@ public final class TortureCommand extends LabCommand {
   private static final int CHANGES_MAX = 50_000;
 
   private static final int THINK_MILLIS_MAX = 10_000;
+
+  /** Each has a process on this machine. */
+  private static final int NODES_MAX = 9;
+
+  private static final int OPERATIONS_MAX = 1_000;
+  private static final int HEAP_MEBIBYTES_MIN = 64;
+  private static final int HEAP_MEBIBYTES_MAX = 65_536;
 
   private static final List<Column> COLUMNS =
       List.of(
@@ -178,8 +194,57 @@ public final class TortureCommand extends LabCommand {
           "Also run a messenger, whose stores are split and merged, and check its devices.")
   private boolean messenger;
 
+  @Option(
+      names = "--partitions",
+      paramLabel = "N",
+      defaultValue = "1",
+      description =
+          "Partitions that each of the messenger's stores begins with, up to 8 (default: ${DEFAULT-VALUE}).")
+  private int partitions;
+
+  @Option(
+      names = "--operations",
+      paramLabel = "N",
+      defaultValue = "0",
+      description =
+          "Rounds in which an operator erases, restores, copies and moves a consumer, with --messenger."
+              + " The run goes on until so many are done (default: ${DEFAULT-VALUE}).")
+  private int operations;
+
+  @Option(names = "--health", description = "Also check what the cluster says of its health.")
+  private boolean checksHealth;
+
+  @Option(names = "--secure", description = "Run the nodes with TLS, and have them enforce access.")
+  private boolean isSecured;
+
+  @Option(
+      names = "--resize",
+      split = ",",
+      paramLabel = "N",
+      description =
+          "Sizes of 3 to 9 nodes, with commas, that a cluster of 3 takes one after the other."
+              + " Between two faults, up to three new nodes join, or the oldest leaves.")
+  private List<Integer> sizes = new ArrayList<>();
+
+  @Option(
+      names = "--zones",
+      paramLabel = "N",
+      defaultValue = "0",
+      description = "Zones that the nodes are spread over, up to 3 (default: none).")
+  private int zones;
+
+  @Option(
+      names = "--heap-mib",
+      paramLabel = "N",
+      defaultValue = "" + Layout.HEAP_MEBIBYTES_DEFAULT,
+      description = "Heap of each node, in MiB (default: ${DEFAULT-VALUE}).")
+  private int heapMebibytes;
+
   /** What the messenger has done, by kind. */
   private Map<String, Long> messengerCounts = Map.of();
+
+  /** What was checked of the cluster's health, by kind. */
+  private Map<String, Long> healthCounts = Map.of();
 
   public TortureCommand(ToolContext context) {
     super(context);
@@ -203,19 +268,20 @@ public final class TortureCommand extends LabCommand {
           nodes == Torture.COPIES && !faults.contains(Fault.CLOCK),
           "--upgrade-from needs --nodes 3, and does not go with the fault clock");
     }
+    Layout layout = layout(faults);
     Path given = directory == null ? null : WorkDirectory.unused(directory);
-    Network network = Network.readyFor(faults, nodes, output::note);
+    Network network = Network.readyFor(faults, layout.machines(), output::note);
     if (!network.canCut() && faults.removeIf(Fault::needsNamespaces)) {
       require(!faults.isEmpty(), "--faults: nothing is left that can be done on this machine");
     }
     Path where = given == null ? Files.createTempDirectory("tideline-torture-") : given;
     Torture.Result result;
     long mishaps;
-    try (TortureCluster cluster = cluster(where, network, faults)) {
+    try (TortureCluster cluster = cluster(where, layout, network, faults)) {
       Thread onSignal = new Thread(() -> closeInterrupted(cluster, where), "torture-stop");
       Runtime.getRuntime().addShutdownHook(onSignal);
       try {
-        result = run(cluster, faults);
+        result = run(cluster, faults, where);
       } catch (RuntimeException unexplained) {
         // An answer that no fault explains is a finding too.
         keepData(cluster);
@@ -230,6 +296,26 @@ public final class TortureCommand extends LabCommand {
     }
     report(output, result, mishaps, where);
     return ExitCode.okIf(result.isGood());
+  }
+
+  private Layout layout(List<Fault> faults) {
+    requireInRange("--partitions", partitions, 1, MessengerWorld.PARTITIONS_MAX);
+    requireInRange("--operations", operations, 0, OPERATIONS_MAX);
+    requireInRange("--zones", zones, 0, Torture.COPIES);
+    requireInRange("--heap-mib", heapMebibytes, HEAP_MEBIBYTES_MIN, HEAP_MEBIBYTES_MAX);
+    sizes.forEach(size -> requireInRange("--resize", size, Torture.COPIES, NODES_MAX));
+    require(
+        messenger || (partitions == 1 && operations == 0),
+        "--partitions and --operations need --messenger");
+    require(
+        earlierRelease == null
+            || !(isSecured || checksHealth || operations > 0 || !sizes.isEmpty()),
+        "--upgrade-from does not go with --secure, --health, --operations and --resize");
+    require(
+        sizes.isEmpty()
+            || (nodes == Torture.COPIES && faults.stream().noneMatch(Fault::needsRelays)),
+        "--resize needs --nodes 3, and does not go with the faults lose and delay");
+    return new Layout(nodes, Resizing.machines(nodes, sizes), zones, heapMebibytes);
   }
 
   /** A finding is reported whether its data can be kept or not. */
@@ -251,60 +337,105 @@ public final class TortureCommand extends LabCommand {
     context.err().println("Logs are kept in " + where + ".");
   }
 
-  private Torture.Result run(TortureCluster cluster, List<Fault> faults)
+  private Torture.Result run(TortureCluster cluster, List<Fault> faults, Path where)
       throws IOException, InterruptedException {
     try (Progress progress = new Progress(context, "torture", "appends")) {
       Consumer<String> diary = line -> progress.interject(() -> context.err().println(line));
+      Run run = new Run(cluster, faults, where, diary, progress);
+      if (isSecured) {
+        cluster.secure(context.wallClock().instant());
+      }
       if (earlierRelease == null) {
         cluster.startAll();
-        return runWorkloads(cluster, faults, Torture.Errand.NONE, diary, progress);
+        return run.withHealth();
       }
       Path jar = RollingUpgrade.toolsJar(earlierRelease).orElseThrow();
       try (RollingUpgrade upgrade = new RollingUpgrade(cluster, jar, diary)) {
         cluster.startAll();
-        return runWorkloads(cluster, faults, upgrade, diary, progress);
+        run.errands.add(upgrade);
+        return run.withHealth();
       }
     }
   }
 
-  private Torture.Result run(
-      TortureCluster cluster,
-      List<Fault> faults,
-      Torture.Errand errand,
-      Consumer<String> diary,
-      Progress progress)
-      throws IOException, InterruptedException {
-    return new Torture(
-            cluster,
-            Duration.ofSeconds(seconds),
-            seed,
-            world(),
-            leaseReads,
-            changes,
-            Pace.FULL.withRestMillis(thinkMillis),
-            context.nanoClock())
-        .run(faults, eachFault, errand, diary, progress::update, new CountDownLatch(1));
-  }
+  /** Starts the parts that the options ask for around a {@link Torture}, and closes them. */
+  private final class Run {
+    private final TortureCluster cluster;
+    private final List<Fault> faults;
+    private final Path where;
+    private final Consumer<String> diary;
+    private final Progress progress;
+    private final List<Torture.Errand> errands = new ArrayList<>();
 
-  private Torture.Result runWorkloads(
-      TortureCluster cluster,
-      List<Fault> faults,
-      Torture.Errand errand,
-      Consumer<String> diary,
-      Progress progress)
-      throws IOException, InterruptedException {
-    if (!messenger) {
-      return run(cluster, faults, errand, diary, progress);
+    Run(
+        TortureCluster cluster,
+        List<Fault> faults,
+        Path where,
+        Consumer<String> diary,
+        Progress progress) {
+      this.cluster = cluster;
+      this.faults = faults;
+      this.where = where;
+      this.diary = diary;
+      this.progress = progress;
     }
-    Tally tally = new Tally(diary);
-    try (MessengerWorkload workload =
-        new MessengerWorkload(
-            cluster, errand, seed, tally, context.wallClock(), context.nanoClock())) {
-      workload.start(thinkMillis, diary);
-      Torture.Result result = run(cluster, faults, workload, diary, progress);
-      messengerCounts = tally.counts();
-      diary.accept("the messenger: " + messengerCounts);
-      return result;
+
+    Torture.Result withHealth() throws IOException, InterruptedException {
+      Tally tally = new Tally(diary);
+      try (HealthWatch watch =
+          checksHealth ? new HealthWatch(cluster, tally, context.nanoClock()) : null) {
+        Torture.Result result = withMessenger(Optional.ofNullable(watch));
+        healthCounts = tally.counts();
+        return result;
+      }
+    }
+
+    private Torture.Result withMessenger(Optional<HealthWatch> health)
+        throws IOException, InterruptedException {
+      if (!sizes.isEmpty()) {
+        errands.add(new Resizing(cluster, sizes, health, diary));
+      }
+      if (!messenger) {
+        return torture(new Torture.Errands(errands), health);
+      }
+      Tally tally = new Tally(diary);
+      try (TidelineClient client = cluster.processes().connect(Operations.DEADLINE)) {
+        MessengerWorld.divideStores(client, MessengerWorld.PREFIX, partitions);
+      }
+      Commands commands = new Commands(cluster, where, diary, context);
+      // The rounds take their step first, or a removal would end while a round waits for its own.
+      try (Operations rounds =
+              new Operations(
+                  cluster, commands, operations, health, seed, tally, context.nanoClock());
+          MessengerWorkload workload =
+              new MessengerWorkload(
+                  cluster,
+                  new Torture.Errands(Stream.concat(Stream.of(rounds), errands.stream()).toList()),
+                  seed,
+                  tally,
+                  context.wallClock(),
+                  context.nanoClock())) {
+        workload.start(thinkMillis, diary);
+        Torture.Result result = torture(workload, health);
+        messengerCounts = tally.counts();
+        diary.accept("the messenger: " + messengerCounts);
+        return result;
+      }
+    }
+
+    private Torture.Result torture(Torture.Errand errand, Optional<HealthWatch> health)
+        throws IOException, InterruptedException {
+      return new Torture(
+              cluster,
+              Duration.ofSeconds(seconds),
+              seed,
+              world(),
+              leaseReads,
+              changes,
+              Pace.FULL.withRestMillis(thinkMillis),
+              health.isPresent() ? health.get() : Nemesis.Observer.NONE,
+              context.nanoClock())
+          .run(faults, eachFault, errand, diary, progress::update, new CountDownLatch(1));
     }
   }
 
@@ -345,16 +476,23 @@ public final class TortureCommand extends LabCommand {
     return faults;
   }
 
-  private TortureCluster cluster(Path where, Network network, List<Fault> faults)
+  private TortureCluster cluster(Path where, Layout layout, Network network, List<Fault> faults)
       throws IOException, InterruptedException {
     // A second, so that a run sees many elections. Packets wait that long for a thin link.
     String electionTimeout = faults.contains(Fault.THIN) ? "5s" : "1s";
+    List<String> settings =
+        new ArrayList<>(
+            List.of(
+                "raft.election_timeout_ms=" + electionTimeout, "raft.lease_reads=" + leaseReads));
+    if (checksHealth) {
+      settings.add(HealthWatch.SETTING);
+    }
     return new TortureCluster(
         where,
-        nodes,
+        layout,
         network,
         faults,
-        List.of("raft.election_timeout_ms=" + electionTimeout, "raft.lease_reads=" + leaseReads),
+        settings,
         Pace.FULL.withRestMillis(thinkMillis),
         context.nanoClock());
   }
@@ -398,6 +536,9 @@ public final class TortureCommand extends LabCommand {
     json.put("lease_reads", leaseReads);
     if (messenger) {
       messengerCounts.forEach(json.putObject("messenger")::put);
+    }
+    if (checksHealth) {
+      healthCounts.forEach(json.putObject("health")::put);
     }
     ArrayNode findings = json.putArray("findings");
     result.findings().forEach(findings::add);

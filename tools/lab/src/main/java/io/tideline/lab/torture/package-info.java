@@ -10,6 +10,11 @@
  * analysis of logs (jepsen.tests.kafka): a timeline is its key, a sequence id its offset, values
  * are unique.
  *
+ * <p>Beside them, {@link io.tideline.lab.torture.MessengerWorkload} runs a messenger, {@link
+ * io.tideline.lab.torture.Operations} an operator's commands on it, and {@link
+ * io.tideline.lab.torture.Resizing} changes the number of nodes. {@link
+ * io.tideline.lab.torture.HealthWatch} compares the cluster's health with the faults.
+ *
  * <p>{@link io.tideline.lab.torture.Endurance} repeats such runs for hours on one cluster, beside a
  * {@link io.tideline.lab.torture.SteadyChat}, and has {@link io.tideline.lab.torture.Trend} judge
  * whether the nodes grow.

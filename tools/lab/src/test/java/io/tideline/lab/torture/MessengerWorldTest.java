@@ -135,7 +135,13 @@ final class MessengerWorldTest {
   private static TortureCluster oneNode(Path directory, Fault... faults) throws Exception {
     Network network = Network.readyFor(List.of(), 1, _ -> {});
     return new TortureCluster(
-        directory, 1, network, List.of(faults), List.of(), Pace.STEADY, System::nanoTime);
+        directory,
+        Layout.of(1),
+        network,
+        List.of(faults),
+        List.of(),
+        Pace.STEADY,
+        System::nanoTime);
   }
 
   /** Has a stranger join, and deletes the copy of the announcement. */

@@ -38,7 +38,7 @@ class UnnoticedTroubleTest {
     Network network = Network.readyFor(KILL, NODES, NO_DIARY);
     cluster =
         new TortureCluster(
-            directory, NODES, network, KILL, List.of(), Pace.STEADY, System::nanoTime);
+            directory, Layout.of(NODES), network, KILL, List.of(), Pace.STEADY, System::nanoTime);
     cluster.startAll();
   }
 
@@ -67,6 +67,7 @@ class UnnoticedTroubleTest {
             cluster.changes(TortureWorld.STORE, NO_DIARY),
             _ -> Identifier.of(0L),
             _ -> {},
+            Nemesis.Observer.NONE,
             endsTheVictim);
     // One ends between two faults, and one when its fault has been chosen.
     cluster.kill(0);
@@ -81,7 +82,8 @@ class UnnoticedTroubleTest {
   void anAppendThatIsRefusedForNoTroubleIsFound() {
     TortureWorld world = TortureWorld.draw(1);
     ChatCalls calls =
-        new ChatCalls(world, new History(world.timelines(), world.keepEntries()), System::nanoTime);
+        new ChatCalls(
+            cluster, world, new History(world.timelines(), world.keepEntries()), System::nanoTime);
     // Nobody has made the world's store.
     try (TidelineClient client = calls.client(cluster.endpoints(), Duration.ofSeconds(60))) {
       assertThatThrownBy(() -> calls.append(client, 0, new History.Value(0, 1), new Random(1)))

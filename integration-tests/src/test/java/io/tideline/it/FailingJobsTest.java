@@ -3,8 +3,10 @@ package io.tideline.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
+import io.tideline.client.Messenger;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
@@ -20,6 +22,7 @@ import io.tideline.server.node.TestCluster;
 import io.tideline.tools.cli.ExitCode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
@@ -102,6 +105,22 @@ final class FailingJobsTest {
 
     assertThat(InProcessCli.run(ExitCode.OK, "cluster health --endpoint " + cluster.grpcAddress(0)))
         .contains("Incomplete, and closed to writes: chat.");
+  }
+
+  @Test
+  void statusHasTheVerdictOfHealthOnAFrozenConversation() {
+    Messenger chat = client.messenger("chat").createStores();
+    var _ = chat.join("team", "ana");
+
+    client
+        .history()
+        .conversations(chat.store())
+        .inPlace(Identifier.of("team"))
+        .freeze(Instant.now().plusSeconds(60));
+
+    await().atMost(PATIENCE).untilAsserted(() -> assertThat(health()).contains("is frozen"));
+    assertThat(InProcessCli.run(ExitCode.OK, "cluster status --endpoint " + cluster.grpcAddress(0)))
+        .containsPattern("CLUSTER +DEGRADED");
   }
 
   private static StoreSpec.Builder chat() {

@@ -2,7 +2,6 @@ package io.tideline.tools.cluster;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tideline.client.AdminClient;
 import io.tideline.client.ClusterHealth;
 import io.tideline.client.ClusterPlan;
 import io.tideline.client.ClusterVersions;
@@ -24,7 +23,6 @@ import io.tideline.tools.data.ConnectionOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -89,10 +87,10 @@ public final class ClusterCommands {
     @Override
     public Integer call() {
       Output output = outputOptions.output(context);
-      Answer answer;
+      HealthAnswer answer;
       RecentCrashes crashes;
       try (TidelineClient client = connection.connect()) {
-        answer = ask(client.admin());
+        answer = HealthAnswer.ask(client.admin(), lagMax);
         crashes = RecentCrashes.ask(client.admin(), output);
       } catch (TidelineException refused) {
         if (!LostMajority.isAwaited(refused)) {
@@ -106,26 +104,6 @@ public final class ClusterCommands {
       }
       report(output, answer, crashes);
       return ExitCode.okIf(answer.health().state() == ClusterHealth.State.HEALTHY);
-    }
-
-    /**
-     * @param report empty from a node that lacks the call
-     */
-    private record Answer(ClusterHealth health, Optional<HealthReport> report) {}
-
-    private Answer ask(AdminClient admin) {
-      try {
-        HealthReport report = admin.healthReport(lagMax);
-        return new Answer(report.health(), Optional.of(report));
-      } catch (TidelineException e) {
-        if (!e.status().equals("UNIMPLEMENTED")) {
-          throw e;
-        }
-        return new Answer(
-            new Findings(admin.nodes(), PartitionView.of(admin.replicas("")))
-                .health(lagMax, admin.versions()),
-            Optional.empty());
-      }
     }
 
     /** Whether other machines can reach an address. */
@@ -155,7 +133,7 @@ public final class ClusterCommands {
       }
     }
 
-    private void report(Output output, Answer answer, RecentCrashes crashes) {
+    private void report(Output output, HealthAnswer answer, RecentCrashes crashes) {
       ClusterHealth health = answer.health();
       ClusterHealth.State state = health.state();
       List<ClusterHealth.Node> nodes = health.nodes();

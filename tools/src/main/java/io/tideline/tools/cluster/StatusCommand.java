@@ -120,8 +120,7 @@ public final class StatusCommand implements Callable<Integer> {
 
     Map<String, Integer> copies =
         stores.stream().collect(Collectors.toMap(StoreInfo::name, s -> s.options().replicas()));
-    ClusterHealth health =
-        new Findings(nodes, partitions).health(Diagnosis.LAG_MAX_DEFAULT, versions);
+    ClusterHealth health = HealthAnswer.ask(client.admin(), Diagnosis.LAG_MAX_DEFAULT).health();
     ObjectNode json = Json.object();
     json.put("state", health.state().name())
         .put("node_count", nodes.size())

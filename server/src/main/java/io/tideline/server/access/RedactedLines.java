@@ -31,8 +31,12 @@ final class RedactedLines implements UnaryOperator<String> {
   private static final Pattern IDENTIFIER =
       Pattern.compile("(?:fields \\{ \\w+_value: (?:-?\\d+|\"(?:[^\"\\\\]++|\\\\.)*+\") \\} )+");
 
-  /** Release 0.6 wrote this method's lists of users as timelines, after the conversation. */
-  private static final String WITH_USERS_AS_TIMELINES = "MemberService/ChangeConversation";
+  /**
+   * The methods whose lines have users as timelines, after the conversation. Of ChangeConversation,
+   * only those of release 0.6 do.
+   */
+  private static final List<String> WITH_USERS_AS_TIMELINES =
+      List.of("TimelineService/CheckDelivery", "MemberService/ChangeConversation");
 
   private final String store;
   private final Set<String> messengers;
@@ -55,7 +59,7 @@ final class RedactedLines implements UnaryOperator<String> {
   public String apply(String line) {
     boolean mayName =
         line.contains("fields { ")
-            || (line.contains("\"timelines\":") && line.contains('"' + store + '"'))
+            || line.contains('"' + store + '"')
             || messengers.stream().anyMatch(one -> line.contains('"' + one + '"'));
     if (!mayName) {
       return line;
@@ -81,7 +85,10 @@ final class RedactedLines implements UnaryOperator<String> {
           case "stores" -> {
             List<String> stores = texts(in);
             isOfStore = stores.contains(store);
-            isOfMessenger = stores.stream().anyMatch(messengers::contains);
+            // A call may name the inboxes by mistake, in place of the conversation store.
+            isOfMessenger =
+                stores.stream().anyMatch(messengers::contains)
+                    || (isOfStore && !messengers.isEmpty());
             write(stores, out);
           }
           case "users" -> {
@@ -92,7 +99,8 @@ final class RedactedLines implements UnaryOperator<String> {
           }
           case "timelines" -> {
             out.writeStartArray();
-            boolean hasUsers = isOfMessenger && line.contains(WITH_USERS_AS_TIMELINES);
+            boolean hasUsers =
+                isOfMessenger && WITH_USERS_AS_TIMELINES.stream().anyMatch(line::contains);
             for (int i = 0; in.nextToken() == JsonToken.START_ARRAY; i++) {
               List<String> fields = texts(in);
               List<String> kept = hasUsers && i > 0 ? withoutErased(fields) : fields;

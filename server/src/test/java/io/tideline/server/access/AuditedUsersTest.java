@@ -2,6 +2,7 @@ package io.tideline.server.access;
 
 import static io.tideline.server.node.SampleDialogue.methodOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.MethodDescriptor;
@@ -30,6 +31,7 @@ final class AuditedUsersTest {
       """
       ChangeConversation {$D,$T,"join":[{"stringValue":"bob"},$U],"message":$M}
       AwaitDelivery {$D,$T}
+      CheckDelivery {$D,$T,"user":{"fields":[$U]}}
       ReadFeed {$D,"user":$U}
       SyncInbox {$D,"user":$U}
       ListUserConversations {$D,"user":$U}
@@ -51,6 +53,8 @@ final class AuditedUsersTest {
           SampleRequests.OF_A_MESSENGER.lines().filter(line -> !line.startsWith("Erase")).toList();
       samples.forEach(line -> call(node, line));
       FURTHER_READS.lines().forEach(line -> call(node, line));
+      assertThatThrownBy(() -> call(node, "TotalUnread {\"store\":\"$P_in\",\"user\":$U}"))
+          .hasMessageContaining("talk_in");
 
       await().until(() -> lines("ListUserConversations").size() == 2);
       for (String sample : samples) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.apache.lucene.index.FilterMergePolicy;
@@ -39,6 +40,7 @@ final class IndexMergePolicy extends FilterMergePolicy {
 
   private final LongSupplier roomBytes;
   private final LongSupplier usableBytes;
+  private final Semaphore reserveMerges;
   private final LongSupplier coldRoomBytes;
   private final Runnable ended;
   private final MergePolicy coldTiers = tiers().setDeletesPctAllowed(COLD_DELETED_PERCENT_MAX);
@@ -66,12 +68,14 @@ final class IndexMergePolicy extends FilterMergePolicy {
   /**
    * @param roomBytes what may still be written to the disk
    * @param usableBytes the same with the disk's reserve
+   * @param reserveMerges permits for merges that need the reserve, shared with other indexes
    * @param coldRoomBytes what may still be written to cold storage
    * @param ended told, by any thread, when a merge that was asked for has ended
    */
   IndexMergePolicy(
       LongSupplier roomBytes,
       LongSupplier usableBytes,
+      Semaphore reserveMerges,
       LongSupplier coldRoomBytes,
       Runnable ended) {
     super(tiers());
@@ -79,6 +83,7 @@ final class IndexMergePolicy extends FilterMergePolicy {
     this.coldRoomBytes = coldRoomBytes;
     this.roomBytes = roomBytes;
     this.usableBytes = usableBytes;
+    this.reserveMerges = reserveMerges;
   }
 
   private static TieredMergePolicy tiers() {
@@ -260,9 +265,17 @@ final class IndexMergePolicy extends FilterMergePolicy {
     boolean areCold = expungesCold && hot.isEmpty();
     List<SegmentCommitInfo> due = areCold ? cold : hot;
     long withReserve = usableBytes.getAsLong() / EXPUNGING_PART / DISK_BYTES_PER_BYTE;
-    List<SegmentCommitInfo> chosen = fitting(due, Math.max(mergeableBytes(), withReserve));
-    bytesWithoutRoom = chosen.isEmpty() && !due.isEmpty() ? due.getFirst().sizeInBytes() : 0;
-    if (chosen.isEmpty()) {
+    List<SegmentCommitInfo> chosen = fitting(due, mergeableBytes());
+    boolean needsReserve = chosen.isEmpty() && !due.isEmpty();
+    if (needsReserve) {
+      chosen = fitting(due, withReserve);
+    }
+    // While another index's merge has the reserve, what is free says nothing yet.
+    bytesWithoutRoom =
+        needsReserve && chosen.isEmpty() && reserveMerges.availablePermits() > 0
+            ? due.getFirst().sizeInBytes()
+            : 0;
+    if (chosen.isEmpty() || (needsReserve && !reserveMerges.tryAcquire())) {
       return null;
     }
     isExpunging = true;
@@ -271,6 +284,9 @@ final class IndexMergePolicy extends FilterMergePolicy {
         new Merge(chosen, areCold) {
           @Override
           public void mergeFinished(boolean success, boolean segmentDropped) throws IOException {
+            if (needsReserve) {
+              reserveMerges.release();
+            }
             if (success && !segmentDropped) {
               bytesExpunging.addAndGet(getMergeInfo().sizeInBytes());
             }

@@ -98,6 +98,7 @@ public final class NodeIndexes implements AutoCloseable {
   private final IndexThreads hddThreads = IndexThreads.named("hdd-");
   private final Cache<HddFile.Key, PagedInput.Page> hddPages;
   private final Semaphore tieringSteps = new Semaphore(TIERING_STEPS);
+  private final Semaphore reserveMerges = new Semaphore(1);
   private final BuildQueue builds;
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("index-tick").factory());
@@ -172,6 +173,11 @@ public final class NodeIndexes implements AutoCloseable {
 
   Cache<HddFile.Key, PagedInput.Page> hddPages() {
     return hddPages;
+  }
+
+  /** One merge at a time may use the reserve, because each may take half of what is free. */
+  Semaphore reserveMerges() {
+    return reserveMerges;
   }
 
   Semaphore tieringSteps() {

@@ -153,6 +153,7 @@ final class OpenIndex implements AutoCloseable {
         new IndexMergePolicy(
             () -> node.roomBytes(directory),
             () -> node.usableBytes(directory),
+            node.reserveMerges(),
             setting::coldRoomBytes,
             setting.troubled());
     this.merges = new PooledMerges(node, setting.engine().disk(), setting.isOnHdd(), this::failed);

@@ -44,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -56,6 +57,7 @@ import org.apache.lucene.document.Field;
 import org.apache.lucene.document.StringField;
 import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
+import org.apache.lucene.index.NoMergeScheduler;
 import org.apache.lucene.index.SegmentInfos;
 import org.apache.lucene.index.SerialMergeScheduler;
 import org.apache.lucene.index.Term;
@@ -369,7 +371,8 @@ final class PartitionIndexTest {
   @Test
   void aLargeMergeIsNotBegunWithoutRoomAndASmallOneIs() throws Exception {
     AtomicLong roomBytes = new AtomicLong();
-    IndexMergePolicy policy = new IndexMergePolicy(roomBytes::get, () -> 0, () -> 0, () -> {});
+    IndexMergePolicy policy =
+        new IndexMergePolicy(roomBytes::get, () -> 0, new Semaphore(1), () -> 0, () -> {});
     IndexWriterConfig config =
         new IndexWriterConfig()
             .setMergePolicy(policy)
@@ -391,7 +394,8 @@ final class PartitionIndexTest {
   @Test
   void deletedDocumentsOfALargeSegmentAreExpungedWithinTheReserve() throws Exception {
     AtomicLong usableBytes = new AtomicLong(NodeIndexes.SMALL_MERGE_BYTES);
-    IndexMergePolicy policy = new IndexMergePolicy(() -> -1, usableBytes::get, () -> 0, () -> {});
+    IndexMergePolicy policy =
+        new IndexMergePolicy(() -> -1, usableBytes::get, new Semaphore(1), () -> 0, () -> {});
     policy.expungeBelow(Long.MAX_VALUE, false);
     IndexWriterConfig config =
         new IndexWriterConfig()
@@ -408,6 +412,39 @@ final class PartitionIndexTest {
       assertThat(writer.hasDeletions()).isFalse();
       assertThat(policy.bytesWithoutRoom()).isZero();
     }
+  }
+
+  @Test
+  void onlyOneMergeOfANodeUsesTheReserveAtATime() throws Exception {
+    Semaphore reserveMerges = new Semaphore(1);
+    try (IndexWriter second = withALargeSegmentToExpunge(reserveMerges)) {
+      try (IndexWriter first = withALargeSegmentToExpunge(reserveMerges)) {
+        first.forceMergeDeletes(false);
+        second.forceMergeDeletes(false);
+        assertThat(first.hasPendingMerges()).isTrue();
+        assertThat(second.hasPendingMerges()).isFalse();
+      }
+
+      second.forceMergeDeletes(false);
+      assertThat(second.hasPendingMerges()).isTrue();
+    }
+    assertThat(reserveMerges.availablePermits()).isOne();
+  }
+
+  /** Its disk is at the reserve. Its merges wait until it is closed, which aborts them. */
+  private static IndexWriter withALargeSegmentToExpunge(Semaphore reserveMerges)
+      throws IOException {
+    IndexMergePolicy policy =
+        new IndexMergePolicy(() -> -1, () -> 64L << 20, reserveMerges, () -> 0, () -> {});
+    policy.expungeBelow(Long.MAX_VALUE, false);
+    IndexWriterConfig config =
+        new IndexWriterConfig()
+            .setMergePolicy(policy)
+            .setMergeScheduler(NoMergeScheduler.INSTANCE)
+            .setCommitOnClose(false);
+    IndexWriter writer = new IndexWriter(new ByteBuffersDirectory(), config);
+    addMostlyDeletedSegment(writer, (int) NodeIndexes.SMALL_MERGE_BYTES / 2);
+    return writer;
   }
 
   private static void addMostlyDeletedSegment(IndexWriter writer, int bytes) throws IOException {

@@ -204,7 +204,8 @@ final class CheckedPermit implements Permit {
   }
 
   private AuditLine newLine(String store) {
-    AuditLine begun = new AuditLine(caller.name(), address(), rule.name());
+    AuditLine begun =
+        new AuditLine(caller.name(), address(), rule.name()).withUsers(door.auditsUsers());
     if (caller instanceof Caller.Bearer bearer) {
       begun.put("token_id", bearer.tokenId());
     } else if (caller instanceof Caller.SignedIn(Session session)) {

@@ -58,7 +58,8 @@ final class AccessSetup {
               var _ = controller.changeAccess(use);
             },
             name -> catalog.find(name).filter(store -> store.options().getAuditAll()).isPresent(),
-            () -> members.transport().tls().flatMap(NodeTls::masterKey)),
+            () -> members.transport().tls().flatMap(NodeTls::masterKey),
+            () -> catalog.image().activeVersion()),
         clock,
         monotonic,
         opened.apply(audit),

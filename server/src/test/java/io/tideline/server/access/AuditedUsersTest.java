@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.MethodDescriptor;
+import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.server.node.SampleDialogue;
 import io.tideline.server.node.SampleRequests;
 import io.tideline.server.node.TestNode;
@@ -46,9 +48,12 @@ final class AuditedUsersTest {
   void linesNameUserAndConversationUntilEachIsErased() throws Exception {
     try (Callers callers = new Callers(directory);
         TestNode node = callers.start(directory.resolve("data"), InstantSource.system())) {
-      Visitor.served(node).stream()
-          .filter(Visitor::isPublic)
-          .forEach(method -> methods.put(method.getBareMethodName(), method));
+      findMethods(node);
+      await()
+          .until(
+              () ->
+                  node.admin().listNodes(ListNodesRequest.getDefaultInstance()).getClusterVersion(),
+              ClusterVersion.NEWEST.toString()::equals);
       List<String> samples =
           SampleRequests.OF_A_MESSENGER.lines().filter(line -> !line.startsWith("Erase")).toList();
       samples.forEach(line -> call(node, line));
@@ -73,6 +78,26 @@ final class AuditedUsersTest {
       call(node, "Erase {$D,\"timelines\":[$I],\"requestId\":$N}");
       assertThat(lines("")).noneMatch(line -> line.matches(".*\"c\\\\?\"( }|]).*"));
     }
+  }
+
+  @Test
+  void linesNameNoUserWhileTheNodeMayGoBackToAReleaseThatCannotRedactThem() throws Exception {
+    try (Callers callers = new Callers(directory);
+        TestNode node =
+            callers.start(
+                directory.resolve("data"), InstantSource.system(), "cluster.auto_finalize=false")) {
+      findMethods(node);
+      assertThatThrownBy(() -> call(node, "TotalUnread {$D,\"user\":$U}"));
+
+      await().until(() -> !lines("TotalUnread").isEmpty());
+      assertThat(lines("TotalUnread")).noneMatch(line -> line.contains("\"ana\""));
+    }
+  }
+
+  private void findMethods(TestNode node) throws Exception {
+    Visitor.served(node).stream()
+        .filter(Visitor::isPublic)
+        .forEach(method -> methods.put(method.getBareMethodName(), method));
   }
 
   private void call(TestNode node, String line) {

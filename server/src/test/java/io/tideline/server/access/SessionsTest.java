@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.tideline.manager.AccessImage;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.AccessRecord;
 import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.v1.AccessMode;
@@ -51,7 +52,13 @@ final class SessionsTest {
             AccessRecord.getDefaultInstance());
     audit = AuditLog.open(directory, Duration.ZERO, clock, clock, () -> 0);
     var cluster =
-        new Doorkeeper.Cluster("cluster", () -> accounts, _ -> {}, _ -> false, Optional::empty);
+        new Doorkeeper.Cluster(
+            "cluster",
+            () -> accounts,
+            _ -> {},
+            _ -> false,
+            Optional::empty,
+            () -> ClusterVersion.NEWEST);
     sessions =
         new Doorkeeper(AccessMode.ACCESS_MODE_OBSERVE, cluster, clock, millis::get, audit, 0)
             .sessions();

@@ -149,6 +149,7 @@ final class SecuredHealthTest {
     }
 
     var _ = client.stores().recover(chat.store());
+    awaitProblem(cluster.node(0), TOPIC_JOB, "is being restored");
     steps.finish();
     awaitHealthy();
     assertThat(chat.members("secret-team")).containsExactly("ana");

@@ -36,6 +36,9 @@ public final class CleanupFailures {
           ERROR_REASON_REPLICA_FAILED,
           ERROR_REASON_STORE_NOT_FOUND);
 
+  /** Identifies the wait of a cleanup for its stores. */
+  private record Lack(List<Object> cleanupId) {}
+
   private final String nodeId;
   private final Catalog catalog;
   private final Eraser eraser;
@@ -50,13 +53,29 @@ public final class CleanupFailures {
 
   /** An attempt has ended with a failure, or could not begin. */
   void failed(OpenCleanup cleanup, Failure failure) {
-    Work.Task task = task(cleanup);
-    failing.failed(task, describe(failure), () -> isDue(task));
+    List<Object> id = idOf(cleanup);
+    failing.failed(task(cleanup, id), describe(failure), () -> isDue(id));
+  }
+
+  /** No attempt can begin. That is a task of its own, which ends when the stores are back. */
+  void lacksStores(OpenCleanup cleanup) {
+    List<Object> id = idOf(cleanup);
+    Failure failure =
+        Failure.of(
+            ERROR_REASON_ERASURE_BLOCKED,
+            "one of the messenger's stores was dropped, or its delivery was switched off");
+    failing.ended(task(cleanup, id));
+    failing.failed(task(cleanup, new Lack(id)), describe(failure), () -> isDue(id));
+  }
+
+  void hasStores(OpenCleanup cleanup) {
+    failing.ended(task(cleanup, new Lack(idOf(cleanup))));
   }
 
   /** Its own node answers again, and goes on with it. */
   void handedBack(OpenCleanup cleanup) {
-    failing.ended(task(cleanup));
+    failing.ended(task(cleanup, idOf(cleanup)));
+    failing.ended(task(cleanup, new Lack(idOf(cleanup))));
   }
 
   /** A step has failed, and is retried within its attempt. */
@@ -68,19 +87,19 @@ public final class CleanupFailures {
     failing.ended(task(steps));
   }
 
-  private boolean isDue(Work.Task task) {
+  private boolean isDue(List<Object> id) {
     return catalog.image().erasures().settings().getCleanupsList().stream()
-        .filter(open -> idOf(open).equals(task.id()))
+        .filter(open -> idOf(open).equals(id))
         .anyMatch(open -> open.getNodeId().equals(nodeId) || eraser.isInCharge());
   }
 
-  private Work.Task task(OpenCleanup cleanup) {
+  private Work.Task task(OpenCleanup cleanup, Object id) {
     String store =
         catalog
             .find(cleanup.getConversationStoreId())
             .map(StoreDescriptor::name)
             .orElse("that was purged");
-    return Work.ERASURE.of("store " + store, idOf(cleanup));
+    return Work.ERASURE.of("store " + store, id);
   }
 
   private static List<Object> idOf(OpenCleanup cleanup) {

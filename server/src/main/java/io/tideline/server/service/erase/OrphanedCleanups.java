@@ -5,13 +5,11 @@ import io.tideline.proto.internal.v1.EndedErasure;
 import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.OpenCleanup;
 import io.tideline.proto.internal.v1.StoreState;
-import io.tideline.proto.v1.ErrorReason;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.service.admin.ClusterNodes;
-import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.routing.DeliveryStores;
 import java.util.HashMap;
@@ -101,14 +99,10 @@ public final class OrphanedCleanups {
         || last.get().state() != StoreState.LIVE
         || targets.size() < 2) {
       pauses.remove(open);
-      jobs.failures()
-          .failed(
-              open,
-              Failure.of(
-                  ErrorReason.ERROR_REASON_ERASURE_BLOCKED,
-                  "one of the messenger's stores was dropped, or its delivery was switched off"));
+      jobs.failures().lacksStores(open);
       return; // It goes on when the dropped store is recovered.
     }
+    jobs.failures().hasStores(open);
     if (pauses.putIfAbsent(open, clock.after(RETRY_SECONDS, TimeUnit.SECONDS)) != null) {
       return;
     }

@@ -267,6 +267,20 @@ final class ReadableUndoTest {
     }
   }
 
+  @Test
+  void aStoreWhoseTtlHasPassedFailsOnlyIfItHadEntries() {
+    for (String store : List.of("profiles", "news")) {
+      var _ = client.stores().create(Chats.store(store).ttl(HOUR).build());
+      run(0, "meta put " + store + " a --field name=Ana");
+    }
+    run(0, "timeline append news a --field text=hello");
+    backUp();
+    letTwoHoursPass();
+
+    run(0, "restore --store profiles --as profiles_2" + from());
+    assertThat(run(1, "restore --store news --as news_2" + from())).contains("has nothing to read");
+  }
+
   private Messenger chat() {
     return client.messenger(prefix);
   }

@@ -35,6 +35,7 @@ final class StoreServices {
         new RestoreCalls(
             node.restores(),
             shared.stores,
+            shared.listing,
             shared.versions,
             shared.cluster,
             new RestoredIndexes(node.catalog(), descriptions, node.monotonic()),

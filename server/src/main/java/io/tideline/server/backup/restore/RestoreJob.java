@@ -107,9 +107,9 @@ final class RestoreJob {
     try (RestorePoint point = point()) {
       Replay replay = point.replay();
       requireVersionOf(replay);
-      List<PlannedStore> stores =
-          new StorePlanner(order, point, node.catalog(), node.clock().millis(), plan::addWarnings)
-              .plan();
+      StorePlanner planner =
+          new StorePlanner(order, point, node.catalog(), node.clock().millis(), plan::addWarnings);
+      List<PlannedStore> stores = planner.plan();
       RestoredAccess access = planAccess(replay);
       if (stores.isEmpty() && (request.getTimeMs() == 0 || access.equals(RestoredAccess.NONE))) {
         throw new RestoreException(
@@ -138,6 +138,14 @@ final class RestoreJob {
               .build());
       if (!request.getDryRun()) {
         carryOut(replay, stores, access, job);
+        // A store with nothing but meta has lost nothing.
+        planner.expired().stream()
+            .filter(order.hasHadEntries())
+            .map(
+                name ->
+                    "store %s %s. A restore with a longer TTL keeps its entries"
+                        .formatted(name, Shortfall.EXPIRED.phrase()))
+            .forEach(plan::addWarnings);
       }
       return plan.build();
     }

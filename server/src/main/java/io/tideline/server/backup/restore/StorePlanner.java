@@ -43,6 +43,7 @@ final class StorePlanner {
   private final Catalog live;
   private final long nowMillis;
   private final Consumer<String> warnings;
+  private final List<String> expired = new ArrayList<>();
 
   StorePlanner(
       RestoreOrder order,
@@ -82,6 +83,11 @@ final class StorePlanner {
           new PlannedStore(source, name, options, nodes(Storage.of(options)), pieces(source)));
     }
     return stores;
+  }
+
+  /** The planned stores that are wanted for their entries, but whose TTL leaves none. */
+  List<String> expired() {
+    return expired;
   }
 
   private boolean goesBeside(StoreDescriptor holder) {
@@ -173,11 +179,13 @@ final class StorePlanner {
     long keptSince = replay.timeMillis() - source.options().getTtlMs();
     if (options.getTtlMs() != 0 && expiredBefore > keptSince) {
       boolean losesAll = expiredBefore > replay.timeMillis();
+      if (losesAll && isWantedForItsEntries(source)) {
+        expired.add(name);
+      }
       warnings.accept(
-          "store %s%s: %s at once, because of the store's TTL. A restore with a longer TTL keeps them"
+          "store %s: %s at once, because of the store's TTL. A restore with a longer TTL keeps them"
               .formatted(
                   name,
-                  losesAll && isWantedForItsEntries(source) ? " " + Shortfall.EXPIRED.phrase() : "",
                   losesAll
                       ? "ALL restored entries expire"
                       : "any entries from before "

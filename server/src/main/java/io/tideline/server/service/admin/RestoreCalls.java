@@ -5,8 +5,10 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SHUTTING_DOWN;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.SeedReplicaRequest;
 import io.tideline.proto.v1.JobKind;
+import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.RestoreRequest;
+import io.tideline.proto.v1.TimelineHead;
 import io.tideline.server.backup.restore.RestoreOrder;
 import io.tideline.server.backup.restore.Restores;
 import io.tideline.server.clock.MonotonicClock;
@@ -15,11 +17,16 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.OpenStream;
 import io.tideline.server.service.call.Outbound;
+import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.read.TimelineListing;
+import io.tideline.server.service.routing.Listing;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.RestoreValidator;
 import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * RestoreService and SeedService. Each restore is a job.
@@ -28,8 +35,11 @@ import java.util.concurrent.RejectedExecutionException;
  */
 public final class RestoreCalls {
 
+  private static final Logger LOG = LoggerFactory.getLogger(RestoreCalls.class);
+
   private final Restores restores;
   private final Stores stores;
+  private final TimelineListing listing;
   private final VersionGate gate;
   private final ClusterNodes cluster;
   private final RestoredIndexes indexes;
@@ -40,6 +50,7 @@ public final class RestoreCalls {
   public RestoreCalls(
       Restores restores,
       Stores stores,
+      TimelineListing listing,
       VersionGate gate,
       ClusterNodes cluster,
       RestoredIndexes indexes,
@@ -48,6 +59,7 @@ public final class RestoreCalls {
       Jobs jobs) {
     this.restores = restores;
     this.stores = stores;
+    this.listing = listing;
     this.gate = gate;
     this.cluster = cluster;
     this.indexes = indexes;
@@ -70,12 +82,36 @@ public final class RestoreCalls {
         new RestoreOrder(
             request,
             schema -> RestoreValidator.encodeTimelines(request, schema),
-            cluster.answering());
+            cluster.answering(),
+            store -> hasHadEntries(store, out));
     try {
       return new RunningRestore(restores, indexes, delivery, monotonic, order, out)
           .start(jobs, context);
     } catch (RejectedExecutionException _) {
       throw Failure.of(ERROR_REASON_SHUTTING_DOWN, "the node is shutting down").toException();
+    }
+  }
+
+  /** True also if the store cannot be asked: the restore then claims no success. */
+  private boolean hasHadEntries(String name, Outbound out) {
+    CallContext context = out.newContext();
+    ListTimelinesRequest.Builder first =
+        ListTimelinesRequest.newBuilder().setStore(name).setLimit(1);
+    try {
+      Listing.Page<TimelineHead> page;
+      do {
+        page = listing.page(first.build(), stores.require(name, context), context);
+        first.setPageToken(page.nextPageToken());
+      } while (page.items().isEmpty() && !page.nextPageToken().isEmpty());
+      return !page.items().isEmpty();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return true;
+    } catch (Exception e) {
+      LOG.warn("restored store {} cannot be listed: {}", name, CallErrors.toFailure(e).reason());
+      return true;
+    } finally {
+      context.releaseAll();
     }
   }
 

@@ -3,10 +3,12 @@ package io.tideline.server.health;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
+import com.google.common.collect.MapMaker;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -33,6 +35,10 @@ public final class FailingWork {
 
   private final LongSupplier monotonicMillis;
   private final Map<Work.Task, Streak> streaks = new ConcurrentHashMap<>();
+
+  /** The causes that {@link #failedWith} has counted. Weak keys are compared by identity. */
+  private final Set<Throwable> counted =
+      Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
 
   /** Set as the node starts. */
   private volatile LongSupplier patienceMillis = () -> PATIENCE_MILLIS_DEFAULT;
@@ -62,6 +68,13 @@ public final class FailingWork {
         task,
         (_, before) ->
             new Streak(task, before == null ? now : before.firstMillis, now, error, isDue));
+  }
+
+  /** As {@link #failed}, for a caller that polls a task's last failure: each one counts once. */
+  public void failedWith(Work.Task task, Throwable cause, BooleanSupplier isDue) {
+    if (counted.add(cause)) {
+      failed(task, cause.toString(), isDue);
+    }
   }
 
   /** As {@link #failed}, of a task whose end nobody can tell: it is over if it stops failing. */

@@ -786,9 +786,9 @@ public final class ReplicaHost implements AutoCloseable {
         .compactionFailure()
         .ifPresent(
             cause ->
-                failing.failed(
+                failing.failedWith(
                     Work.COMPACTION.ofPartition(replica.partitionId()),
-                    cause.toString(),
+                    cause,
                     () -> engine.compactionFailure().isPresent()));
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.proto.v1.HealthProblem;
 import io.tideline.proto.v1.NodeHealth;
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,20 @@ class FailingWorkTest {
     now += 10 * PATIENCE;
 
     assertThat(failing.warnings()).isEmpty();
+  }
+
+  @Test
+  void aFailureThatIsPolledDuringALongRetryCountsOnce() {
+    Work.Task compaction = Work.COMPACTION.ofPartition(7);
+    IOException first = new IOException("no write");
+    failing.failedWith(compaction, first, () -> true);
+    now = PATIENCE;
+
+    failing.failedWith(compaction, first, () -> true);
+    assertThat(failing.warnings()).isEmpty();
+
+    failing.failedWith(compaction, new IOException("no write"), () -> true);
+    assertThat(failing.warnings()).hasSize(1);
   }
 
   @Test

@@ -14,7 +14,6 @@ import io.tideline.server.json.JsonTexts;
 import io.tideline.server.json.JsonValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.math.BigDecimal;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
@@ -130,7 +129,7 @@ public final class FilterEvaluator {
     JsonPath path = new JsonPath(name);
     long chars = path.jsonChars(fields);
     // Each dot costs a look-up, also in a message without JSON.
-    effort.work(chars + (long) CONDITION_BYTES * (path.fieldNames().size() - 1));
+    effort.work(chars + (long) CONDITION_BYTES * path.dotCount());
     return chars > 0 && path.anyMatch(fields, reach, test);
   }
 
@@ -171,10 +170,19 @@ public final class FilterEvaluator {
     return value.hasInt64Value() || value.hasDoubleValue();
   }
 
-  private static BigDecimal exactly(Value number) {
-    return number.hasInt64Value()
-        ? BigDecimal.valueOf(number.getInt64Value())
-        : new BigDecimal(number.getDoubleValue());
+  /** How an int64 and a double compare, in either order. */
+  private static int compareExactly(Value a, Value b) {
+    if (!a.hasInt64Value()) {
+      return -compareExactly(b, a);
+    }
+    long whole = a.getInt64Value();
+    double other = b.getDoubleValue();
+    // Rounding keeps the order. Where it ties, the double is an integer: an int64, or 2^63.
+    int rounded = compareNumbers((double) whole, other);
+    if (rounded != 0) {
+      return rounded;
+    }
+    return other == 0x1p63 ? -1 : Long.compare(whole, (long) other);
   }
 
   private static Value int64(long number) {
@@ -187,7 +195,7 @@ public final class FilterEvaluator {
       // double holds all values of the other.
       return isNumber(found)
           && isNumber(operand)
-          && holds(int64(exactly(found).compareTo(exactly(operand))), operator, int64(0));
+          && holds(int64(compareExactly(found, operand)), operator, int64(0));
     }
     return switch (operator) {
       case COMPARISON_OPERATOR_EQUAL -> areEqual(found, operand);

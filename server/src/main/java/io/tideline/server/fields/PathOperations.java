@@ -56,11 +56,7 @@ final class PathOperations {
       return List.of();
     }
     return new JsonPath(name)
-        .fieldNames().stream()
-            .filter(field -> !field.equals(name))
-            .filter(
-                field -> JsonValues.isJson(fields.getOrDefault(field, Value.getDefaultInstance())))
-            .toList();
+        .jsonFieldNames(fields).stream().filter(field -> !field.equals(name)).toList();
   }
 
   /** Changes the JSON values. A flat field of that name is left to the caller. */

@@ -1,11 +1,15 @@
 package io.tideline.server.json;
 
+import static java.util.Objects.requireNonNull;
+
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.google.common.base.CharMatcher;
 import io.tideline.proto.v1.Value;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -25,6 +29,11 @@ import java.util.function.Predicate;
  * @param name as the caller gave it
  */
 public record JsonPath(String name) {
+
+  private static final CharMatcher DOT = CharMatcher.is('.');
+
+  /** To copy and hash the name up to a dot takes as long as to pass so many fields. */
+  private static final int FIELDS_PER_LOOK_UP = 8;
 
   /** What is taken of the value at which a path ends. */
   public enum Reach {
@@ -54,24 +63,50 @@ public record JsonPath(String name) {
     return names;
   }
 
+  /** How many dots the name has. */
+  public int dotCount() {
+    return DOT.countIn(name);
+  }
+
+  /** Those of {@link #fieldNames} that have a JSON value, in the same order. */
+  public List<String> jsonFieldNames(Map<String, Value> fields) {
+    List<String> names = new ArrayList<>();
+    if (fields.size() > FIELDS_PER_LOOK_UP * dotCount()) {
+      for (String fieldName : fieldNames()) {
+        Value field = fields.get(fieldName);
+        if (field != null && JsonValues.isJson(field)) {
+          names.add(fieldName);
+        }
+      }
+      return names;
+    }
+    for (Map.Entry<String, Value> field : fields.entrySet()) {
+      if (JsonValues.isJson(field.getValue()) && beginsWith(field.getKey())) {
+        names.add(field.getKey());
+      }
+    }
+    names.sort(Comparator.comparingInt(String::length));
+    return names;
+  }
+
+  private boolean beginsWith(String fieldName) {
+    return name.startsWith(fieldName)
+        && (name.length() == fieldName.length() || name.charAt(fieldName.length()) == '.');
+  }
+
   /** How much JSON text {@link #anyMatch} may have to read; 0 if there is none. */
   public long jsonChars(Map<String, Value> fields) {
     long chars = 0;
-    for (String fieldName : fieldNames()) {
-      Value field = fields.get(fieldName);
-      chars += field != null && JsonValues.isJson(field) ? JsonValues.text(field).length() : 0;
+    for (String fieldName : jsonFieldNames(fields)) {
+      chars += JsonValues.text(requireNonNull(fields.get(fieldName))).length();
     }
     return chars;
   }
 
   /** Whether one of its values in the JSON fields passes the test. Other fields do not count. */
   public boolean anyMatch(Map<String, Value> fields, Reach reach, Predicate<Value> test) {
-    for (String fieldName : fieldNames()) {
-      Value field = fields.get(fieldName);
-      if (field == null || !JsonValues.isJson(field)) {
-        continue;
-      }
-      String text = JsonValues.text(field);
+    for (String fieldName : jsonFieldNames(fields)) {
+      String text = JsonValues.text(requireNonNull(fields.get(fieldName)));
       try (JsonParser in = JsonValues.parser(text)) {
         in.nextToken();
         if (new Walk(name, text, in, reach, test).visit(fieldName.length())) {

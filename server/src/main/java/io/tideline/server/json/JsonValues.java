@@ -31,6 +31,8 @@ public final class JsonValues {
                   .build())
           .build();
 
+  private static final String SHORTEST_POINT = "{\"latitude\":0,\"longitude\":0}";
+
   private JsonValues() {}
 
   /** Whether it is JSON, in either form. */
@@ -69,6 +71,9 @@ public final class JsonValues {
   public static Optional<GeoPoint> point(Value value) {
     if (!isJson(value)) {
       return value.hasGeoPointValue() ? Optional.of(value.getGeoPointValue()) : Optional.empty();
+    }
+    if (text(value).length() < SHORTEST_POINT.length()) {
+      return Optional.empty(); // Else an array of empty objects costs two parsers for each.
     }
     double latitude = member(value, "latitude");
     double longitude = member(value, "longitude");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.proto.v1.Value;
 import io.tideline.server.json.JsonPath.Reach;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -54,6 +55,21 @@ final class JsonPathTest {
 
     assertThat(shown(new JsonPath("a.b.c").values(fields, Reach.ELEMENTS, 9))).isEqualTo("1 2 3 4");
     assertThat(shown(new JsonPath("a.b.c").values(fields, Reach.ELEMENTS, 2))).isEqualTo("1 2");
+  }
+
+  @Test
+  void itsJsonFieldsAreTheSameAmongFewFieldsAndAmongMany() {
+    Map<String, Value> fields = new HashMap<>();
+    for (String name : List.of("a.b.c.d", "a.b.", "a.", "a", "a.b.c.d.e", "a.b.c", "b")) {
+      fields.put(name, JsonValues.of("{}"));
+    }
+    fields.put("a.b", Value.newBuilder().setStringValue("{}").build());
+
+    for (int more = 0; more < 100; more++) {
+      assertThat(new JsonPath("a.b.c.d").jsonFieldNames(fields))
+          .containsExactly("a", "a.b.c", "a.b.c.d");
+      fields.put("other" + more, JsonValues.of("{}"));
+    }
   }
 
   @Test

@@ -238,6 +238,9 @@ partition:
   # A single timeline cannot be split. If it gets more entries a second than this, the rest is refused, and clients
   # send it again later: so it cannot take all that a node can do. 0: no limit.
   timeline_entries_max: 20000 # live
+  # Writes with wide guards, JSON paths or large values may take so much of a partition's time, because its reads and
+  # other writes wait meanwhile. Beyond that they wait for their turn, or are refused and sent again. 100: no limit.
+  costly_writes_percent: 20 # live
   # Neighbouring partitions that were made by splits, and have their copies on the same nodes, are merged when both
   # have had little data and hardly any load for so long, for example 1h. 0: never.
   merge_after_ms: 0 # live

@@ -78,6 +78,8 @@ final class ExpectedOutcomes {
     outcomes.addAll(
         switch (method) {
           case "Tail", "TailCursors", "TailInbox" -> Set.of("TOO_MANY_TAILS");
+          // Costly writes wait for their turn, and only so many.
+          case "ChangeConversation" -> Set.of("RATE_LIMITED");
           // The node limits the time of a search, of which it may have waited nearly all.
           case "SearchMessages", "SearchMeta", "Aggregate" ->
               Set.of("SEARCH_BUSY", "DEADLINE_EXCEEDED");

@@ -337,6 +337,7 @@ final class ClusterFixture implements AutoCloseable {
                     0,
                     splitLoad,
                     0,
+                    20,
                     replaceAfter,
                     Duration.ZERO,
                     mergeAbandonedAfter),

@@ -115,7 +115,7 @@ final class HostFixture implements AutoCloseable {
         1 << 20,
         1L << 30,
         ReadSettings.DEFAULTS,
-        () -> new Thresholds(Duration.ofDays(3), 0, 0, 0, Duration.ZERO, Duration.ZERO),
+        () -> new Thresholds(Duration.ofDays(3), 0, 0, 0, 20, Duration.ZERO, Duration.ZERO),
         "",
         List.of());
   }

@@ -149,7 +149,7 @@ public final class CommandFormat {
   }
 
   /** Upper bound of the bytes one command adds to a batch. */
-  private static int encodedBound(Command command) {
+  public static int encodedBound(Command command) {
     int fixed = FIXED_BYTES;
     return switch (command) {
       case Command.FanOut c ->

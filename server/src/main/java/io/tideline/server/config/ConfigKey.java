@@ -108,6 +108,7 @@ public enum ConfigKey {
   SPLIT_LOAD("partition.split_load", ConfigType.NUMBER, 20_000, 0, 1_000_000_000),
   TIMELINE_ENTRIES_MAX(
       "partition.timeline_entries_max", ConfigType.NUMBER, 20_000, 0, 1_000_000_000),
+  COSTLY_WRITES_PERCENT("partition.costly_writes_percent", ConfigType.NUMBER, 20, 1, 100),
   MERGE_AFTER("partition.merge_after_ms", ConfigType.MILLIS, 0, 0, 365L * 86_400_000),
   REPLACE_AFTER("partition.replace_after_ms", ConfigType.MILLIS, 5L * 60_000, 0, 365L * 86_400_000),
 
@@ -171,6 +172,7 @@ public enum ConfigKey {
           SPLIT_BYTES,
           SPLIT_LOAD,
           TIMELINE_ENTRIES_MAX,
+          COSTLY_WRITES_PERCENT,
           MERGE_AFTER,
           REPLACE_AFTER,
           DROP_GRACE,

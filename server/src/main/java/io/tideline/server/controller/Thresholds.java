@@ -10,6 +10,7 @@ import java.time.Duration;
  * @param splitLoad load above which one is, as {@link io.tideline.server.replica.PartitionLoad}
  *     counts it; 0 for never
  * @param timelineEntriesMax entries a second that one timeline may get; 0 for any number
+ * @param costlyWritesPercent of a partition's time, for writes whose apply may take long
  * @param replaceAfter how long a node is silent before its copies are made elsewhere; 0 for ever
  * @param mergeAfter how long neighbours are small and quiet before they are merged; 0 for never
  * @param mergeAbandonedAfter how long a merge stays undecided before the catalog's leader takes it
@@ -20,6 +21,7 @@ public record Thresholds(
     long splitBytes,
     long splitLoad,
     long timelineEntriesMax,
+    int costlyWritesPercent,
     Duration replaceAfter,
     Duration mergeAfter,
     Duration mergeAbandonedAfter) {
@@ -30,6 +32,7 @@ public record Thresholds(
       long splitBytes,
       long splitLoad,
       long timelineEntriesMax,
+      int costlyWritesPercent,
       Duration replaceAfter,
       Duration mergeAfter) {
     this(
@@ -37,6 +40,7 @@ public record Thresholds(
         splitBytes,
         splitLoad,
         timelineEntriesMax,
+        costlyWritesPercent,
         replaceAfter,
         mergeAfter,
         Duration.ofMillis(PartitionMerges.ABANDONED_MILLIS));

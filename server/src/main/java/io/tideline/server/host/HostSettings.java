@@ -94,6 +94,7 @@ public record HostSettings(
                 8L << 30,
                 20_000,
                 20_000,
+                20,
                 Duration.ofMinutes(5),
                 Duration.ofHours(1)),
         "",

@@ -59,6 +59,7 @@ import io.tideline.server.recovery.LocalCopies;
 import io.tideline.server.recovery.RecoveryCalls;
 import io.tideline.server.recovery.RecoveryCoordinator;
 import io.tideline.server.replica.Admission;
+import io.tideline.server.replica.ApplyShares;
 import io.tideline.server.replica.ChangeListener;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Replica;
@@ -239,6 +240,10 @@ public final class ReplicaHost implements AutoCloseable {
         new ReplicaContext(
             groups,
             admission,
+            new ApplyShares(
+                () -> settings.thresholds().get().costlyWritesPercent(),
+                Runtime.getRuntime().availableProcessors(),
+                MonotonicClock.SYSTEM),
             new ProposalRounds(
                 () -> settings.members().all().size() > 1 && ProcessorLoad.MACHINE.isBusy(),
                 timer,

@@ -77,6 +77,7 @@ final class HostSetup {
         config.number(ConfigKey.SPLIT_BYTES),
         config.number(ConfigKey.SPLIT_LOAD),
         config.number(ConfigKey.TIMELINE_ENTRIES_MAX),
+        config.count(ConfigKey.COSTLY_WRITES_PERCENT),
         Duration.ofMillis(config.number(ConfigKey.REPLACE_AFTER)),
         Duration.ofMillis(config.number(ConfigKey.MERGE_AFTER)));
   }

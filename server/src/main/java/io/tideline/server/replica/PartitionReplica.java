@@ -80,6 +80,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   private final DamagedWrites damagedWrites;
   private final ReplicaContext context;
   private final Proposer proposer;
+  private final CostlyWrites costlyWrites;
   private final @Nullable WriteFetches fetches;
   private final ReplicaLifecycle lifecycle;
   private final ReplicaStateMachine state;
@@ -121,6 +122,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
             context.passed(),
             context.timer(),
             context.answers());
+    this.costlyWrites = new CostlyWrites(partitionId, context.applyShares(), Scheduler.REAL);
     this.fetches =
         stateMachine
             .prefetch()
@@ -141,6 +143,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
             damagedWrites,
             context,
             proposer,
+            costlyWrites,
             lifecycle,
             load,
             wakefulness,
@@ -245,9 +248,18 @@ public final class PartitionReplica implements Replica, AutoCloseable {
           .thenComposeAsync(present -> eraseIfDue(erase, present), context.answers());
     }
     // Of one that was split the successors have the timeline, and room for it.
-    PartialWrite part = internal || !leads() || isSplit() ? null : load.take(commands);
-    if (part == null) {
+    if (internal || !leads() || isSplit()) {
       return writeAll(commands, internal, watch);
+    }
+    return costlyWrites.inTurn(commands.getFirst(), watch, () -> writeLimited(commands, watch));
+  }
+
+  /** Writes a client's commands, as far as their timelines may get more entries. */
+  private CompletableFuture<WriteOutcome<List<CommandResult>>> writeLimited(
+      List<Command> commands, CallWatch watch) {
+    PartialWrite part = load.take(commands);
+    if (part == null) {
+      return writeAll(commands, false, watch);
     }
     List<Command> rest = part.rest();
     return rest.isEmpty()

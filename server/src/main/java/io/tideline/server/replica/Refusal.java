@@ -32,6 +32,8 @@ public record Refusal(Reason reason, String detail, long used, long limit, long 
     DISK_FULL,
     /** One timeline gets more entries than it may. */
     HOT_TIMELINE,
+    /** Too many writes wait whose apply may take long. */
+    COSTLY_WRITES,
     /** A file that the write needs is damaged, and there is no other copy. */
     DAMAGED,
     /** The partition was split or merged: others have taken its place. */

@@ -29,6 +29,7 @@ import java.util.function.LongSupplier;
 public record ReplicaContext(
     RaftGroups groups,
     Admission admission,
+    ApplyShares applyShares,
     ProposalRounds rounds,
     SnapshotTransfers transfers,
     InstantSource clock,

@@ -58,6 +58,7 @@ final class ReplicaStateMachine implements ReplicatedState {
   private final DamagedWrites damagedWrites;
   private final ReplicaContext context;
   private final Proposer proposer;
+  private final CostlyWrites costlyWrites;
   private final ReplicaLifecycle lifecycle;
   private final PartitionLoad load;
   private final Wakefulness wakefulness;
@@ -90,6 +91,7 @@ final class ReplicaStateMachine implements ReplicatedState {
       DamagedWrites damagedWrites,
       ReplicaContext context,
       Proposer proposer,
+      CostlyWrites costlyWrites,
       ReplicaLifecycle lifecycle,
       PartitionLoad load,
       Wakefulness wakefulness,
@@ -103,6 +105,7 @@ final class ReplicaStateMachine implements ReplicatedState {
     this.damagedWrites = damagedWrites;
     this.context = context;
     this.proposer = proposer;
+    this.costlyWrites = costlyWrites;
     this.lifecycle = lifecycle;
     this.load = load;
     this.wakefulness = wakefulness;
@@ -192,6 +195,7 @@ final class ReplicaStateMachine implements ReplicatedState {
       return;
     }
     flushAsked |= batch.commands().contains(FLUSH);
+    long startNanos = context.monotonic().nanos();
     List<CommandResult> results;
     try {
       results =
@@ -217,6 +221,7 @@ final class ReplicaStateMachine implements ReplicatedState {
       lastRemovalIndex = position.index();
     }
     if (proposal != null) {
+      costlyWrites.applied(batch.commands(), context.monotonic().nanos() - startNanos);
       load.wrote(batch.commands());
       context.written().add(results);
       proposal.applied(position.index(), results);

@@ -25,6 +25,7 @@ import io.tideline.server.cluster.Members;
 import io.tideline.server.command.PartitionOptions;
 import io.tideline.server.metrics.WrittenEntries;
 import io.tideline.server.replica.Admission;
+import io.tideline.server.replica.ApplyShares;
 import io.tideline.server.replica.ChangeListener;
 import io.tideline.server.replica.ReadSettings;
 import io.tideline.server.replica.ReplicaContext;
@@ -109,6 +110,7 @@ public final class PartitionFixture implements AutoCloseable {
             new ReplicaContext(
                 groups,
                 new Admission(1 << 20, 0, 1L << 30),
+                new ApplyShares(() -> 20, 2, MonotonicClock.SYSTEM),
                 new ProposalRounds(() -> true, timer, answers, MonotonicClock.SYSTEM),
                 transfers,
                 InstantSource.system(),

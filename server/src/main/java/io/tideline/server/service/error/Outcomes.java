@@ -40,6 +40,7 @@ public final class Outcomes {
       case DELIVERY_BACKLOG -> ErrorReason.ERROR_REASON_DELIVERY_BACKLOG;
       case DISK_FULL -> ErrorReason.ERROR_REASON_DISK_FULL;
       case HOT_TIMELINE -> ErrorReason.ERROR_REASON_HOT_TIMELINE;
+      case COSTLY_WRITES -> ErrorReason.ERROR_REASON_RATE_LIMITED;
       case DAMAGED -> ErrorReason.ERROR_REASON_CORRUPTION;
       case NOT_LEADER -> ErrorReason.ERROR_REASON_NOT_LEADER;
       // The next attempt goes to the partition that has the timeline now.

@@ -18,14 +18,16 @@ import java.util.List;
  * <p>Only the leader's pacing uses this, so it is no part of a format.
  *
  * @param bytes that may be read
- * @param hasPaths whether an operation may lead into JSON. An array there multiplies its work again
  */
-public record ApplyWork(long bytes, boolean hasPaths) {
+public record ApplyWork(long bytes) {
 
   /** A few milliseconds at worst. A guard of 25 comparisons on 8 KiB of meta stays below it. */
   private static final long ORDINARY_BYTES_MAX = 256 << 10;
 
-  private static final ApplyWork NONE = new ApplyWork(0, false);
+  /** A path that changes every object of an array takes about as long as so many comparisons. */
+  private static final int READS_PER_PATH = 8;
+
+  private static final ApplyWork NONE = new ApplyWork(0);
 
   public static ApplyWork of(Command command) {
     return switch (command) {
@@ -37,20 +39,20 @@ public record ApplyWork(long bytes, boolean hasPaths) {
 
   /** Whether the command may hold up its partition for long. */
   public boolean isCostly() {
-    return hasPaths || bytes > ORDINARY_BYTES_MAX;
+    return bytes > ORDINARY_BYTES_MAX;
   }
 
   private static ApplyWork of(Command.UpdateFields command) {
     int room = command.roomBytes();
     if (!Bytes.contains(command.update(), (byte) '.')) {
-      return new ApplyWork(room, false);
+      return new ApplyWork(room);
     }
     try {
       FieldUpdate update = FieldUpdate.parseFrom(command.update());
       long paths = paths(update.getOperationsMap().keySet());
-      return new ApplyWork((1 + paths) * room, paths > 0);
+      return new ApplyWork((1 + READS_PER_PATH * paths) * room);
     } catch (InvalidProtocolBufferException _) {
-      return new ApplyWork(room, false); // Applying it tells.
+      return new ApplyWork(room); // Applying it tells.
     }
   }
 
@@ -66,8 +68,7 @@ public record ApplyWork(long bytes, boolean hasPaths) {
         Math.min(filtered, StepChecks.FILTER_BYTES_MAX)
             + step.getGuard().getSerializedSize()
             + (long) step.getMembersCount() * SharedFields.BYTES_MAX
-            + (1 + paths) * room,
-        paths > 0);
+            + (1 + READS_PER_PATH * paths) * room);
   }
 
   private static long paths(Collection<String> names) {

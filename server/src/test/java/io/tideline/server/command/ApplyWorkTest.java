@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -15,7 +16,9 @@ import io.tideline.proto.v1.MessageChange;
 import io.tideline.proto.v1.Value;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +39,8 @@ final class ApplyWorkTest {
             List.of(
                 command(step().setGuard(guard).putMeta("title", SET)),
                 command(step().setUpdate(MessageChange.newBuilder().setCondition(none(25)))),
+                command(step().putAllMeta(paths(3))),
+                update(paths(3), FIRST_ROOM),
                 update("text", FIRST_ROOM),
                 update("text", 200 << 10)))
         .noneMatch(command -> ApplyWork.of(command).isCostly());
@@ -48,14 +53,15 @@ final class ApplyWorkTest {
                 command(step().setGuard(StepGuard.newBuilder().setMemberFilter(none(1_000)))),
                 command(step().setGuard(StepGuard.newBuilder().setMetaFilter(none(50)))),
                 command(step().setUpdate(MessageChange.newBuilder().setCondition(none(50)))),
-                command(step().putMeta("a.b", SET)),
-                command(step().setUpdate(MessageChange.newBuilder().putOperations("a.b", SET))),
+                command(step().putAllMeta(paths(4))),
+                command(step().setUpdate(MessageChange.newBuilder().putAllOperations(paths(4)))),
                 command(step().setRoomBytes(LARGE_ROOM)),
                 command(
                     step()
                         .addAllMembers(
                             Collections.nCopies(1_000, SharedStep.getDefaultInstance()))),
-                update("a.b", FIRST_ROOM),
+                update(paths(4), FIRST_ROOM),
+                update(paths(1), 32 << 10),
                 update("text", LARGE_ROOM)))
         .allMatch(command -> ApplyWork.of(command).isCostly());
   }
@@ -80,8 +86,16 @@ final class ApplyWorkTest {
             .build());
   }
 
+  private static Map<String, FieldOperation> paths(int count) {
+    return IntStream.range(0, count).boxed().collect(toMap(i -> "stats.n" + i, _ -> SET));
+  }
+
   private static Command update(String name, int room) {
-    byte[] update = FieldUpdate.newBuilder().putOperations(name, SET).build().toByteArray();
+    return update(Map.of(name, SET), room);
+  }
+
+  private static Command update(Map<String, FieldOperation> operations, int room) {
+    byte[] update = FieldUpdate.newBuilder().putAllOperations(operations).build().toByteArray();
     return new Command.UpdateFields(new byte[1], OptionalLong.empty(), room, update);
   }
 }

@@ -89,14 +89,16 @@ class TortureIT {
   @Tag("long")
   void devicesEndEqualToTheModelThroughEachTroubleOfANode() throws IOException {
     requireRoot();
-    assertDelivered(torture("kill,pause,cut,cut-leader,slow,wipe,full-disk,clock", "--messenger"));
+    assertDelivered(
+        torture("kill,pause,cut,cut-leader,slow,wipe,full-disk,clock", "--messenger", "--health"));
   }
 
   @Test
   @Tag("long")
   void devicesDoWhileCallsAreLostAndReplicasMove() throws IOException {
     assertDelivered(
-        torture("lose,delay,split,merge,move,leave,join", "--nodes", "5", "--messenger"));
+        torture(
+            "lose,delay,split,merge,move,leave,join", "--nodes", "5", "--messenger", "--health"));
   }
 
   @Test

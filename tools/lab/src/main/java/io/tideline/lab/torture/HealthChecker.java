@@ -98,7 +98,8 @@ final class HealthChecker {
                   + NO_DEFECT),
           Symptom.of("^node (\\S+): keeps failing to ", Cause.FULL_DISK),
           Symptom.of("^node (\\S+): was removed from the cluster", Cause.LEAVING),
-          Symptom.of("^node (\\S+): refuses writes:", Cause.FULL_DISK),
+          Symptom.of(
+              "^node (\\S+): (?:refuses writes:|.*No space left on device)", Cause.FULL_DISK),
           Symptom.of(PARTITION + "has failed on (\\S+):", Cause.FULL_DISK),
           Symptom.of("^node (\\S+): the clock of its machine", Cause.WRONG_CLOCK));
 

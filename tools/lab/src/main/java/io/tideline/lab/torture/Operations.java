@@ -31,8 +31,8 @@ final class Operations implements Torture.Errand, AutoCloseable {
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(20);
   private static final int FAULTS_PER_ROUND = 2;
 
-  /** Before the first fault. A command takes about so long. */
-  private static final int HEAD_START_MILLIS_MAX = 3_000;
+  /** Of each command and of the first fault, so that either may come first. */
+  private static final int DELAY_MILLIS_MAX = 3_000;
 
   private interface Stage {
     void take(Operation operation) throws InterruptedException;
@@ -110,23 +110,32 @@ final class Operations implements Torture.Errand, AutoCloseable {
     // A fault may interrupt any restore, and each erasure then waits for it.
     plant(Cause.INTERRUPTED_RESTORE, restore.conversation());
     plant(Cause.FAILING_JOB, MessengerWorld.STORES.getFirst());
-    Stage carryOut = operation -> operation.carryOut(commands);
     if (round % 2 == 1) {
       // An erasure makes a restore begin again, so only one that goes first meets the faults.
-      start(carryOut, restore, erase);
+      carryOut(restore, erase);
     } else if (round == 0 && health.isPresent() && running.contains(restore)) {
       restore.interrupt(client);
-      start(carryOut, erase);
+      carryOut(erase);
       health.get().awaitReport(Cause.INTERRUPTED_RESTORE, restore.conversation());
       health.get().awaitReport(Cause.FAILING_JOB, MessengerWorld.STORES.getFirst());
-      start(carryOut, restore);
+      carryOut(restore);
     } else {
-      start(carryOut, erase);
-      start(carryOut, restore);
+      carryOut(erase);
+      carryOut(restore);
     }
-    start(carryOut, copy);
-    start(carryOut, move);
-    Thread.sleep(seeds.nextInt(HEAD_START_MILLIS_MAX));
+    carryOut(copy);
+    carryOut(move);
+    Thread.sleep(seeds.nextInt(DELAY_MILLIS_MAX));
+  }
+
+  private void carryOut(Operation... operations) {
+    int delayMillis = seeds.nextInt(DELAY_MILLIS_MAX);
+    start(
+        operation -> {
+          Thread.sleep(delayMillis);
+          operation.carryOut(commands);
+        },
+        operations);
   }
 
   private void plant(Cause cause, String subject) {

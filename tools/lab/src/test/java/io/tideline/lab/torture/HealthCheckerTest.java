@@ -48,6 +48,7 @@ final class HealthCheckerTest {
       value = {
         FROZEN + "| INTERRUPTED_RESTORE | family",
         "node node-2: refuses writes: its disk is full | FULL_DISK | node-2",
+        "node node-2: its audit log cannot be written (No space left on device) | FULL_DISK | node-2",
         "node node-2: the clock of its machine is 1 h ahead | WRONG_CLOCK | node-2",
         "node node-2: was removed from the cluster and stops | LEAVING | node-2",
       })

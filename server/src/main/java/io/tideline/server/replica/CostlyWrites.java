@@ -4,11 +4,11 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.grpc.Context;
 import io.tideline.server.clock.Scheduler;
-import io.tideline.server.command.ApplyWork;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandFormat;
 import io.tideline.server.command.format.ByteKey;
 import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.pacing.ApplyWork;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.slowlog.Phase;
 import java.util.ArrayList;
@@ -60,27 +60,31 @@ final class CostlyWrites {
   /** Forwarded writes share a connection of a thousand calls with those that must not wait. */
   static final int WAITING_MAX = 256;
 
-  /** Waiting commands hold the memory of their calls. Two of the largest fit. */
-  private static final long WAITING_BYTES_MAX = 16 << 20;
+  /** Waiting writes hold the memory of their calls. Two of the largest fit. */
+  private static final long WAITING_BYTES_MAX = 32 << 20;
 
   private static final long RETRY_AFTER_MILLIS = 500;
 
   private record Write(
       Command command,
-      long workBytes,
+      ApplyWork work,
       long dueMillis,
       Supplier<CompletableFuture<WriteOutcome<List<CommandResult>>>> start,
       Context call,
       CallWatch watch,
-      CompletableFuture<WriteOutcome<List<CommandResult>>> outcome) {}
+      CompletableFuture<WriteOutcome<List<CommandResult>>> outcome) {
+    /** The command, and the values of its result with a copy. */
+    int callBytes() {
+      return Math.toIntExact(CommandFormat.encodedBound(command) + 2 * work.roomBytes());
+    }
+  }
 
   private final long partitionId;
   private final ApplyShares shares;
   private final Scheduler scheduler;
 
   // Guarded by this.
-  private final TurnQueue<ByteKey, Write> waiting =
-      new TurnQueue<>(write -> CommandFormat.encodedBound(write.command()));
+  private final TurnQueue<ByteKey, Write> waiting = new TurnQueue<>(Write::callBytes);
   private final Set<Command> inFlight = Collections.newSetFromMap(new IdentityHashMap<>());
   private long inFlightBytes;
   private boolean wasSlow;
@@ -101,6 +105,9 @@ final class CostlyWrites {
   /**
    * Starts a client's write now, on this thread, or in its turn.
    *
+   * <p>The present context must be that of its call, or it could start after its caller has gone
+   * on.
+   *
    * @param first of its commands; a step or an update has no other
    */
   CompletableFuture<WriteOutcome<List<CommandResult>>> inTurn(
@@ -114,13 +121,7 @@ final class CostlyWrites {
     long dueMillis = scheduler.millis() + WAIT_MILLIS_MAX;
     Write write =
         new Write(
-            first,
-            work.bytes(),
-            dueMillis,
-            start,
-            Context.current(),
-            watch,
-            new CompletableFuture<>());
+            first, work, dueMillis, start, Context.current(), watch, new CompletableFuture<>());
     watch.begin(Phase.QUEUE);
     List<Write> displaced = new ArrayList<>();
     boolean startsNow;
@@ -128,7 +129,7 @@ final class CostlyWrites {
       startsNow = waiting.isEmpty() && takeTurn(write);
       if (!startsNow) {
         waiting.add(new ByteKey(one.timeline()), write);
-        while (waiting.count() > WAITING_MAX || waiting.bytes() > WAITING_BYTES_MAX) {
+        while (isQueueFull()) {
           displaced.add(waiting.removeFromLongest());
         }
         if (news == null) {
@@ -142,6 +143,12 @@ final class CostlyWrites {
     }
     displaced.forEach(this::refuse);
     return write.outcome();
+  }
+
+  /** Writes that turn out cheap only queue for the log, so any number may. With the lock held. */
+  private boolean isQueueFull() {
+    return (wasSlow || earnedNanos > scheduler.nanos())
+        && (waiting.count() > WAITING_MAX || waiting.bytes() > WAITING_BYTES_MAX);
   }
 
   /** Charges the time of a log entry that has costly writes. Called before they are answered. */
@@ -165,12 +172,12 @@ final class CostlyWrites {
   private boolean takeTurn(Write write) {
     boolean fits =
         inFlight.isEmpty()
-            || (!wasSlow && inFlightBytes + write.workBytes() <= IN_FLIGHT_BYTES_MAX);
+            || (!wasSlow && inFlightBytes + write.work().bytes() <= IN_FLIGHT_BYTES_MAX);
     if (!fits || earnedNanos > scheduler.nanos()) {
       return false;
     }
     inFlight.add(write.command());
-    inFlightBytes += write.workBytes();
+    inFlightBytes += write.work().bytes();
     return true;
   }
 
@@ -196,7 +203,7 @@ final class CostlyWrites {
 
   private synchronized void ended(Write write) {
     inFlight.remove(write.command());
-    inFlightBytes -= write.workBytes();
+    inFlightBytes -= write.work().bytes();
     if (news != null) {
       news.countDown();
     }

@@ -121,13 +121,28 @@ final class CostlyWritesTest {
   void aFullQueueRefusesTheTimelineThatHasFilledIt() {
     emptyTheBucket();
     List<CompletableFuture<WriteOutcome<List<CommandResult>>>> flood = new ArrayList<>();
-    for (int i = 0; i < CostlyWrites.WAITING_MAX; i++) {
+    // Each holds twice its room, so one more passes 32 MiB.
+    for (int i = 0; i < 15; i++) {
       flood.add(submit(1, LARGE_ROOM));
     }
 
     assertThat(submit(2, LARGE_ROOM)).isNotDone();
     assertThat(flood).filteredOn(CompletableFuture::isDone).containsExactly(flood.getLast());
     assertThat(refusalOf(flood.getLast()).reason()).isEqualTo(Refusal.Reason.COSTLY_WRITES);
+  }
+
+  @Test
+  void noNumberOfWritesIsRefusedWhileTheyTurnOutCheap() {
+    List<CompletableFuture<WriteOutcome<List<CommandResult>>>> burst = new ArrayList<>();
+    for (int i = 0; i < 2 * CostlyWrites.WAITING_MAX; i++) {
+      burst.add(submit(1, LARGE_ROOM));
+    }
+
+    for (int i = 0; i < burst.size(); i++) {
+      awaitStarted(i + 1);
+      apply(i, 0);
+    }
+    assertThat(burst).allMatch(write -> write.join() instanceof WriteOutcome.Applied);
   }
 
   @Test

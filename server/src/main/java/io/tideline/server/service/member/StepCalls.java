@@ -23,6 +23,7 @@ import io.tideline.proto.v1.SharedChange;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.pacing.ApplyWork;
 import io.tideline.server.service.backlog.DeliveryWaits;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -35,7 +36,6 @@ import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.StepValidator;
 import io.tideline.server.service.write.OperationWrites;
 import io.tideline.server.service.write.UpdateLocks;
-import java.util.concurrent.Callable;
 
 /** MemberService.ChangeConversation. The partition checks the guard, so nothing is read here. */
 public record StepCalls(
@@ -77,20 +77,24 @@ public record StepCalls(
       ConversationStep.Builder step,
       CallContext context)
       throws Exception {
-    Callable<Write<Conversation.Written>> write =
-        () ->
-            conversation.plan(
-                stores,
-                ConversationWrite.newBuilder().setStep(step),
-                outcome ->
-                    !changesMembers(request) && outcome.getStep().getFault() != Fault.NEEDS_ROOM,
-                context);
+    UpdateLocks.Plan<Conversation.Written> write =
+        unlock -> {
+          ConversationStep whole = step.build();
+          UpdateLocks.beforeProposing(ApplyWork.of(whole), unlock);
+          return conversation.plan(
+              stores,
+              ConversationWrite.newBuilder().setStep(whole),
+              outcome ->
+                  !changesMembers(request) && outcome.getStep().getFault() != Fault.NEEDS_ROOM,
+              context);
+        };
+
     // The lock ends with the partition's answer, before any wait for the courier.
     Write<Conversation.Written> planned =
         request.hasUpdate() || request.getMetaCount() > 0
             ? locks.shared(
                 conversation.partition().partitionId(), conversation.key(), context, write)
-            : write.call();
+            : write.plan(() -> {});
     return planned.map(written -> finish(request, conversation, step, written, context));
   }
 

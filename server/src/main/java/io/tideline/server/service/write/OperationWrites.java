@@ -22,6 +22,7 @@ import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.fields.FieldOperations;
 import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.json.JsonValues;
+import io.tideline.server.pacing.ApplyWork;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -157,10 +158,11 @@ public final class OperationWrites {
       update.clearLaterRequestIds();
     }
     long partitionId = subject.partition().partitionId();
-    Rounds rounds = new Rounds(subject, update, context);
+    UpdateLocks.Plan<Updated> plan = unlock -> new Rounds(subject, update, unlock, context).first();
+    // A conditional update keeps its lock in any case, or concurrent ones would fail each other.
     return subject.isConditional()
-        ? locks.exclusive(partitionId, subject.key(), context, rounds::first)
-        : locks.shared(partitionId, subject.key(), context, rounds::first);
+        ? locks.exclusive(partitionId, subject.key(), context, () -> plan.plan(() -> {}))
+        : locks.shared(partitionId, subject.key(), context, plan);
   }
 
   /** What set_fields and remove_fields make of a message, whose limits the caller checks. */
@@ -210,11 +212,13 @@ public final class OperationWrites {
   private static final class Rounds {
     private final Subject subject;
     private final FieldUpdate.Builder update;
+    private final Runnable unlock;
     private final CallContext context;
     private int roomBytes;
     private int count;
 
-    Rounds(Subject subject, FieldUpdate.Builder update, CallContext context) {
+    Rounds(Subject subject, FieldUpdate.Builder update, Runnable unlock, CallContext context) {
+      this.unlock = unlock;
       this.subject = subject;
       this.update = update;
       this.context = context;
@@ -238,6 +242,7 @@ public final class OperationWrites {
       Command.UpdateFields command =
           new Command.UpdateFields(
               subject.key(), subject.sequenceId(), roomBytes, ProtoFormat.encode(update.build()));
+      UpdateLocks.beforeProposing(ApplyWork.of(command), unlock);
       return Write.of(
               context,
               () -> subject.partition().write(command),

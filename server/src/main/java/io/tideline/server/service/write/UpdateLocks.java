@@ -4,11 +4,13 @@ import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 import io.tideline.lsm.MemoryOnly;
+import io.tideline.server.pacing.ApplyWork;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Write;
 import java.util.Arrays;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Locks for writes that depend on what was read before, by timeline: those that come through this
@@ -26,6 +28,14 @@ public final class UpdateLocks {
   /** A lock is a semaphore, because another thread may finish a write. This is all of one. */
   private static final int ALL_PERMITS = Integer.MAX_VALUE;
 
+  /** Plans a write under a lock. */
+  public interface Plan<T> {
+    /**
+     * @param unlock gives the lock up before the write has finished; may run any number of times
+     */
+    Write<T> plan(Runnable unlock) throws Exception;
+  }
+
   private record Stripe(long partitionId, int number) {}
 
   /** Weak, so that those of ended partitions go. Whoever holds or awaits a lock refers to it. */
@@ -38,30 +48,42 @@ public final class UpdateLocks {
   public <T> Write<T> exclusive(
       long partitionId, byte[] timeline, CallContext context, Callable<Write<T>> plan)
       throws Exception {
-    return locked(of(partitionId, timeline), ALL_PERMITS, context, plan);
+    return locked(of(partitionId, timeline), ALL_PERMITS, context, _ -> plan.call());
   }
 
   /**
    * For operations that read nothing. They share the lock; without it, a stream of them would
    * overtake an edit or a recall every time.
    */
-  public <T> Write<T> shared(
-      long partitionId, byte[] timeline, CallContext context, Callable<Write<T>> plan)
+  public <T> Write<T> shared(long partitionId, byte[] timeline, CallContext context, Plan<T> plan)
       throws Exception {
     return locked(of(partitionId, timeline), 1, context, plan);
   }
 
-  private static <T> Write<T> locked(
-      Semaphore lock, int permits, CallContext context, Callable<Write<T>> plan) throws Exception {
+  /**
+   * Prepares a write for the wait that {@link ApplyWork costly ones} may have. It needs a thread,
+   * whose context tells when its caller has gone, and others must not queue for its lock.
+   */
+  public static void beforeProposing(ApplyWork work, Runnable unlock) {
+    if (work.isCostly()) {
+      MemoryOnly.beforeWaiting();
+      unlock.run();
+    }
+  }
+
+  private static <T> Write<T> locked(Semaphore lock, int permits, CallContext context, Plan<T> plan)
+      throws Exception {
     context.awaitPermits(lock, permits);
+    AtomicInteger held = new AtomicInteger(permits);
+    Runnable unlock = () -> lock.release(held.getAndSet(0));
     try {
-      Write<T> write = plan.call();
+      Write<T> write = plan.plan(unlock);
       if (MemoryOnly.isGivenUp()) {
         throw MemoryOnly.giveUp(); // The attempt would drop the write, and with it the lock.
       }
-      return write.andFinally(() -> lock.release(permits));
+      return write.andFinally(unlock);
     } catch (Throwable e) {
-      lock.release(permits);
+      unlock.run();
       throw e;
     }
   }

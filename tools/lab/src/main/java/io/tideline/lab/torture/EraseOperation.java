@@ -62,6 +62,7 @@ final class EraseOperation implements Operation {
       if (i == 0) {
         var _ = messenger.leave(talk, user);
       }
+      messenger.awaitDelivery(talk);
       kept.put(talk, id);
     }
   }

@@ -56,7 +56,13 @@ final class OperationChecksTest {
             () ->
                 assertThat(findings(erase).stream().map(finding -> finding.split(" ")[0]))
                     .contains(
-                        "inboxes", "memberships", "members", "cursors", "reactions", "texts"));
+                        "inboxes",
+                        "memberships",
+                        "members",
+                        "cursors",
+                        "reactions",
+                        "texts",
+                        "the"));
 
     erase.carryOut(commands);
     assertThat(findings(erase)).isEmpty();

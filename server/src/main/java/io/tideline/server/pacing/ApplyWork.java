@@ -1,10 +1,11 @@
-package io.tideline.server.command;
+package io.tideline.server.pacing;
 
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.internal.v1.ConversationStep;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.v1.Filter;
+import io.tideline.server.command.Command;
 import io.tideline.server.command.delivery.SharedFields;
 import io.tideline.server.command.delivery.StepChecks;
 import java.util.Collection;
@@ -18,8 +19,9 @@ import java.util.List;
  * <p>Only the leader's pacing uses this, so it is no part of a format.
  *
  * @param bytes that may be read
+ * @param roomBytes the largest value that it may read
  */
-public record ApplyWork(long bytes) {
+public record ApplyWork(long bytes, long roomBytes) {
 
   /** A few milliseconds at worst. A guard of 25 comparisons on 8 KiB of meta stays below it. */
   private static final long ORDINARY_BYTES_MAX = 256 << 10;
@@ -27,7 +29,7 @@ public record ApplyWork(long bytes) {
   /** A path that changes every object of an array takes about as long as so many comparisons. */
   private static final int READS_PER_PATH = 8;
 
-  private static final ApplyWork NONE = new ApplyWork(0);
+  private static final ApplyWork NONE = new ApplyWork(0, 0);
 
   public static ApplyWork of(Command command) {
     return switch (command) {
@@ -45,18 +47,18 @@ public record ApplyWork(long bytes) {
   private static ApplyWork of(Command.UpdateFields command) {
     int room = command.roomBytes();
     if (!Bytes.contains(command.update(), (byte) '.')) {
-      return new ApplyWork(room);
+      return new ApplyWork(room, room);
     }
     try {
       FieldUpdate update = FieldUpdate.parseFrom(command.update());
       long paths = paths(update.getOperationsMap().keySet());
-      return new ApplyWork((1 + READS_PER_PATH * paths) * room);
+      return new ApplyWork((1 + READS_PER_PATH * paths) * room, room);
     } catch (InvalidProtocolBufferException _) {
-      return new ApplyWork(room); // Applying it tells.
+      return new ApplyWork(room, room); // Applying it tells.
     }
   }
 
-  private static ApplyWork of(ConversationStep step) {
+  public static ApplyWork of(ConversationStep step) {
     long room = step.getRoomBytes();
     long filtered =
         comparisons(step.getGuard().getMemberFilter()) * SharedFields.BYTES_MAX
@@ -68,7 +70,8 @@ public record ApplyWork(long bytes) {
         Math.min(filtered, StepChecks.FILTER_BYTES_MAX)
             + step.getGuard().getSerializedSize()
             + (long) step.getMembersCount() * SharedFields.BYTES_MAX
-            + (1 + READS_PER_PATH * paths) * room);
+            + (1 + READS_PER_PATH * paths) * room,
+        room);
   }
 
   private static long paths(Collection<String> names) {

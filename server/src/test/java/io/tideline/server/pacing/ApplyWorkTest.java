@@ -1,4 +1,4 @@
-package io.tideline.server.command;
+package io.tideline.server.pacing;
 
 import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,6 +14,7 @@ import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.FilterList;
 import io.tideline.proto.v1.MessageChange;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.command.Command;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

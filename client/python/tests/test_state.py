@@ -46,6 +46,7 @@ def test_the_first_screen_has_recent_messages_with_their_ttls(chat):
     view = last["state"].state
     assert (view.member, view.ttl, view.timer) == (True, 3 * HOUR, 2 * HOUR)
     [row] = chat.conversations("cy", as_delivered=True)
+    assert list(chat.conversations("cy", from_inbox=True)) == [row]
     assert (view.row.last, view.row.unread) == (row.last, 4)
     assert chat.describe("brief").timer == 2 * HOUR
     chat.set_timer("brief", None)

@@ -42,9 +42,9 @@ async function catchUp(messenger: Messenger, user: string, device = new DeviceSt
 
 async function assertAsOnServer(messenger: Messenger, user: string, device: DeviceState) {
   const rows = device.conversations();
-  for (const asDelivered of [false, true]) {
-    assert.deepEqual(rows.map(brief), (await messenger.conversations(user, { asDelivered }).toArray()).map(brief));
-    assert.deepEqual(device.unread(), await messenger.unread(user, { asDelivered }));
+  for (const options of [{}, { asDelivered: true }, { fromInbox: true }]) {
+    assert.deepEqual(rows.map(brief), (await messenger.conversations(user, options).toArray()).map(brief));
+    assert.deepEqual(device.unread(), await messenger.unread(user, options));
   }
   for (const { timeline } of rows) {
     assert.deepEqual(device.messages(timeline).reverse(), await messenger.history(user, timeline).toArray());

@@ -19,6 +19,11 @@ export interface MembershipFilter {
 export interface UserListOptions extends MembershipFilter {
   /** Lets the answer lack what is not yet delivered. It then costs by its size, not by the user's conversations. */
   asDelivered?: boolean;
+  /**
+   * As `asDelivered`, but a list takes its rows from the user's inbox too, so it costs the same on any cluster. They then
+   * show a read mark, an edit, a recall or new meta only once that is delivered.
+   */
+  fromInbox?: boolean;
   /** Only entries that match are messages, and can be the last or unread. Needs nodes of 0.6, as the next. */
   whereMessage?: Filter;
   /** Up to four further counts of unread messages by name, such as of mentions. `whereMessage` does not limit them. */
@@ -60,7 +65,8 @@ export function conversations<M>(
   user: string,
   options: UserListOptions & PageOptions,
 ): Pages<Conversation<M>> {
-  const request = { store, ...encodeSelection(user, options), limit: options.pageSize ?? 1000 };
+  const { fromInbox, pageSize } = options;
+  const request = { store, ...encodeSelection(user, options), fromInbox, limit: pageSize ?? 1000 };
   return new Pages(async (token) => {
     const page = { ...request, pageToken: encodePageToken(token) };
     const call = async (rest: CallOptions) =>
@@ -80,7 +86,9 @@ export async function unread(
   return { messages: Number(reply.messages), conversations, capped, ...decodeCounts(options.counts, reply.counts) };
 }
 
-function encodeSelection(user: string, { where, asDelivered, whereMessage, counts = {} }: UserListOptions) {
+function encodeSelection(user: string, options: UserListOptions) {
+  const { where, whereMessage, counts = {} } = options;
+  const asDelivered = options.fromInbox === true || options.asDelivered;
   const named = encodeMap(counts, "counts", (filter) => filter as Filter);
   return { user: encodeUser(user), membershipFilter: where, asDelivered, messageFilter: whereMessage, counts: named };
 }

@@ -25,11 +25,13 @@ class Users(StoreCalls):
         as_delivered: bool = False,
         message_where: Where | None = None,
         counts: Mapping[str, Where] | None = None,
+        from_inbox: bool = False,
     ) -> Listing[Conversation]:
         """Those that the user is or was in, newest first. `where` tests the membership record.
 
         `as_delivered` lets the answer lack what is not yet delivered. It then costs by its size,
-        not by the user's conversations.
+        not by the user's conversations. `from_inbox` also takes the rows from the user's inbox, so
+        that it costs the same on any cluster. They then show reads, edits and meta once delivered.
 
         Only entries that match `message_where` can be the last or unread. `counts` names up to four
         further counts of unread messages, such as of mentions. Both need nodes of 0.6.
@@ -43,7 +45,8 @@ class Users(StoreCalls):
                 membership_filter=encode_filter(where),
                 limit=page_size,
                 page_token=token,
-                as_delivered=as_delivered,
+                as_delivered=as_delivered or from_inbox,
+                from_inbox=from_inbox,
                 message_filter=messages,
                 counts=counted,
             ),

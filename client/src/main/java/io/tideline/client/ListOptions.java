@@ -7,20 +7,23 @@ import org.jspecify.annotations.Nullable;
 /** What a {@link Messenger}'s list of conversations and its badge cover. Immutable. */
 public final class ListOptions {
 
-  private static final ListOptions DEFAULTS = new ListOptions(null, false, null, Map.of());
+  private static final ListOptions DEFAULTS = new ListOptions(null, false, false, null, Map.of());
 
   final @Nullable Filter filter;
   final boolean isAsDelivered;
+  final boolean isFromInbox;
   final @Nullable Filter messages;
   private final Map<String, Filter> counts;
 
   private ListOptions(
       @Nullable Filter filter,
       boolean isAsDelivered,
+      boolean isFromInbox,
       @Nullable Filter messages,
       Map<String, Filter> counts) {
     this.filter = filter;
     this.isAsDelivered = isAsDelivered;
+    this.isFromInbox = isFromInbox;
     this.messages = messages;
     this.counts = counts;
   }
@@ -32,7 +35,7 @@ public final class ListOptions {
 
   /** Only conversations whose membership record matches, such as those not muted. */
   public ListOptions withFilter(Filter membershipFilter) {
-    return new ListOptions(membershipFilter, isAsDelivered, messages, counts);
+    return new ListOptions(membershipFilter, isAsDelivered, isFromInbox, messages, counts);
   }
 
   /**
@@ -41,7 +44,17 @@ public final class ListOptions {
    * cluster version 0.6 it changes nothing.
    */
   public ListOptions asDelivered() {
-    return new ListOptions(filter, true, messages, counts);
+    return new ListOptions(filter, true, isFromInbox, messages, counts);
+  }
+
+  /**
+   * As {@link #asDelivered}, but a list takes its rows from the user's inbox too, so it costs the
+   * same on any cluster. A row then shows a read mark, an edit, a recall or new meta only once that
+   * is delivered. It saves nothing with {@link #withMessages} or {@link #counting}, for a badge,
+   * and before cluster version 0.7.
+   */
+  public ListOptions fromInbox() {
+    return new ListOptions(filter, true, true, messages, counts);
   }
 
   /**
@@ -49,7 +62,7 @@ public final class ListOptions {
    * 0.6.
    */
   public ListOptions withMessages(Filter messageFilter) {
-    return new ListOptions(filter, isAsDelivered, messageFilter, counts);
+    return new ListOptions(filter, isAsDelivered, isFromInbox, messageFilter, counts);
   }
 
   /**
@@ -60,7 +73,7 @@ public final class ListOptions {
   public ListOptions counting(String name, Filter messageFilter) {
     Map<String, Filter> more = new TreeMap<>(counts);
     more.put(Utf8.requireWellFormed(name), messageFilter);
-    return new ListOptions(filter, isAsDelivered, messages, more);
+    return new ListOptions(filter, isAsDelivered, isFromInbox, messages, more);
   }
 
   Map<String, io.tideline.proto.v1.Filter> wireCounts() {
@@ -80,6 +93,7 @@ public final class ListOptions {
         + filter
         + ", asDelivered="
         + isAsDelivered
+        + (isFromInbox ? ", fromInbox=true" : "")
         + (isFiltered() ? ", messages=" + messages + ", counts=" + counts : "")
         + "]";
   }

@@ -105,6 +105,7 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
             .setStore(calls.store())
             .setUser(user)
             .setAsDelivered(options.isAsDelivered)
+            .setFromInbox(options.isFromInbox)
             .setPageToken(pageToken);
     if (options.filter != null) {
       request.setMembershipFilter(WireValues.toWire(options.filter));

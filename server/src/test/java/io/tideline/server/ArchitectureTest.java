@@ -63,7 +63,7 @@ final class ArchitectureTest {
           .layer("partition")
           .layer("cluster", "raft")
           .layer("replica")
-          .layer("prefetch", "reserve", "round")
+          .layer("prefetch", "reserve", "pacing")
           .layer("transfer")
           .layer("access", "event", "slowlog")
           .layer("tls")

@@ -1,20 +1,21 @@
 package io.tideline.server.cluster;
 
-import io.grpc.CallOptions;
-import io.grpc.ClientInterceptors;
+import com.google.protobuf.Any;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.MetadataUtils;
+import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
 import io.tideline.proto.internal.v1.FollowRequest;
 import io.tideline.proto.internal.v1.FollowResponse;
 import io.tideline.proto.internal.v1.NewsServiceGrpc;
+import io.tideline.proto.internal.v1.PeerCall;
 import io.tideline.proto.internal.v1.TableUploadServiceGrpc;
 import io.tideline.proto.internal.v1.UploadTablesRequest;
 import io.tideline.proto.internal.v1.UploadTablesResponse;
+import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.server.access.MethodRule;
 import io.tideline.server.access.NodeRights;
 import java.io.ByteArrayInputStream;
@@ -23,7 +24,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes calls of the contract on to other nodes, as bytes. A call that was passed on says so, and
@@ -116,14 +117,36 @@ public final class PeerCalls {
     public boolean wasSent() {
       return sent;
     }
+
+    /** Null unless the other node says so itself, readably, and not gRPC in its name. */
+    static @Nullable ErrorDetail toldByNode(StatusRuntimeException error) {
+      com.google.rpc.Status told = StatusProto.fromThrowable(error);
+      if (told != null) {
+        for (Any detail : told.getDetailsList()) {
+          if (detail.is(ErrorDetail.class)) {
+            try {
+              return detail.unpack(ErrorDetail.class);
+            } catch (InvalidProtocolBufferException _) {
+              return null;
+            }
+          }
+        }
+      }
+      return null;
+    }
   }
 
   private final PeerChannels channels;
-  private final String self;
+  private final PeerStreams streams;
 
-  PeerCalls(PeerChannels channels, String self) {
+  PeerCalls(PeerChannels channels, PeerStreams streams) {
     this.channels = channels;
-    this.self = self;
+    this.streams = streams;
+  }
+
+  /** How many calls and writes this node has passed on. */
+  public long count() {
+    return streams.calls();
   }
 
   ReplicaOffers offers() {
@@ -144,7 +167,8 @@ public final class PeerCalls {
 
   /**
    * Makes a call; the future completes with the encoded reply, or fails with {@link
-   * PeerCallException}.
+   * PeerCallException}. It may complete on the network's thread, so what depends on it must not
+   * block.
    *
    * @param millis how long it may take
    * @param entryBytesMax see {@link #ENTRY_BYTES_MAX}
@@ -172,32 +196,14 @@ public final class PeerCalls {
       List<Metadata.Key<String>> flags) {
     // Also on an open cluster, where most tests run and no node would refuse it.
     assert NodeRights.mayPassOn(MethodRule.of(method)) : "nodes refuse " + method;
-    Metadata headers = new Metadata();
-    headers.put(FORWARDED_BY, self);
+    PeerCall.Builder envelope =
+        PeerCall.newBuilder()
+            .setRequest(UnsafeByteOperations.unsafeWrap(request))
+            .setOnlyIfSmall(flags.contains(ONLY_IF_SMALL))
+            .setByLease(flags.contains(BY_LEASE));
     if (entryBytesMax != NO_LIMIT) {
-      headers.put(ENTRY_BYTES_MAX, Integer.toString(entryBytesMax));
+      envelope.setEntryBytesMax(entryBytesMax);
     }
-    flags.forEach(flag -> headers.put(flag, "1"));
-    SentFlag sent = new SentFlag();
-    return Answers.of(
-            ClientCalls.futureUnaryCall(
-                ClientInterceptors.intercept(
-                        channels.to(target, PeerChannels.Use.PASSED_ON.orBulk(request.length)),
-                        MetadataUtils.newAttachHeadersInterceptor(headers))
-                    .newCall(
-                        method.toBuilder(BYTES, BYTES).build(),
-                        CallOptions.DEFAULT
-                            .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)
-                            .withStreamTracerFactory(sent)),
-                request),
-            bytes -> bytes)
-        .exceptionallyCompose(
-            error ->
-                CompletableFuture.failedFuture(
-                    new PeerCallException(
-                        error instanceof StatusRuntimeException told
-                            ? told
-                            : Status.fromThrowable(error).asRuntimeException(),
-                        sent.isSet())));
+    return streams.call(target, PeerChannels.Use.PASSED_ON, method, envelope, millis);
   }
 }

@@ -34,8 +34,9 @@ public final class Peers implements AutoCloseable {
   public Peers(Members members) {
     this.members = members;
     this.channels = new PeerChannels(members);
-    this.writes = new RemoteWrites(channels);
-    this.calls = new PeerCalls(channels, members.self().nodeId());
+    PeerStreams streams = new PeerStreams(channels, members.self().nodeId());
+    this.writes = new RemoteWrites(streams);
+    this.calls = new PeerCalls(channels, streams);
     this.admin = new PeerAdmin(channels);
     this.offers = new ReplicaOffers(channels);
     this.merges = new PeerMerges(channels);
@@ -120,8 +121,6 @@ public final class Peers implements AutoCloseable {
    * What other nodes may call on this one.
    *
    * @param replicas the replicas on this node, by partition
-   * @param whenLed as {@link SplitWatch#whenLed}
-   * @param lost why a partition's only copy, which is on this node, cannot be used, for people
    * @param clock this node's
    * @param joins takes nodes into the cluster
    * @param load hears what nodes have to do
@@ -129,13 +128,12 @@ public final class Peers implements AutoCloseable {
    */
   public BindableService service(
       LongFunction<Optional<PartitionReplica>> replicas,
-      LongFunction<CompletableFuture<Void>> whenLed,
-      LongFunction<Optional<String>> lost,
+      ReplicaWrites forwarded,
       ClusterClock clock,
       Joins joins,
       LoadReceiver load,
       Merges made) {
-    return new ReplicaCalls(replicas, whenLed, lost, members, clock, joins, load, made);
+    return new ReplicaCalls(replicas, forwarded, members, clock, joins, load, made);
   }
 
   /**

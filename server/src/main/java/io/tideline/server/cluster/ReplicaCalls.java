@@ -1,6 +1,5 @@
 package io.tideline.server.cluster;
 
-import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
@@ -23,39 +22,23 @@ import io.tideline.proto.internal.v1.ShowSealRequest;
 import io.tideline.proto.internal.v1.ShowSealResponse;
 import io.tideline.proto.internal.v1.TellTimeRequest;
 import io.tideline.proto.internal.v1.TellTimeResponse;
-import io.tideline.proto.internal.v1.WriteApplied;
-import io.tideline.proto.internal.v1.WriteRefused;
 import io.tideline.proto.internal.v1.WriteRequest;
 import io.tideline.proto.internal.v1.WriteResponse;
-import io.tideline.proto.internal.v1.WriteUnknown;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandFormat;
 import io.tideline.server.command.format.FormatException;
-import io.tideline.server.command.result.CommandResult;
-import io.tideline.server.command.result.ResultFormat;
 import io.tideline.server.replica.PartitionReplica;
-import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.ReplicaFitness;
-import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.slowlog.CallWatch;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
 /** What other nodes ask of this one's replicas. gRPC calls it on threads that may block. */
 final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
 
-  /**
-   * For a partition that does not run here. As a rule it is being opened after a split, so the hint
-   * is short enough for the node that asks to wait for it.
-   */
-  private static final long RETRY_AFTER_MILLIS = 20;
-
   private final LongFunction<Optional<PartitionReplica>> replicas;
-  private final LongFunction<CompletableFuture<Void>> whenLed;
-  private final LongFunction<Optional<String>> lost;
+  private final ReplicaWrites writes;
   private final Members members;
   private final ClusterClock clock;
   private final Joins joins;
@@ -65,16 +48,14 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
 
   ReplicaCalls(
       LongFunction<Optional<PartitionReplica>> replicas,
-      LongFunction<CompletableFuture<Void>> whenLed,
-      LongFunction<Optional<String>> lost,
+      ReplicaWrites writes,
       Members members,
       ClusterClock clock,
       Joins joins,
       LoadReceiver load,
       Merges merges) {
     this.replicas = replicas;
-    this.whenLed = whenLed;
-    this.lost = lost;
+    this.writes = writes;
     this.members = members;
     this.clock = clock;
     this.joins = joins;
@@ -124,29 +105,21 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
 
   @Override
   public void write(WriteRequest request, StreamObserver<WriteResponse> answer) {
-    long partitionId = request.getPartitionId();
     List<Command> commands;
     try {
-      commands = CommandFormat.decode(request.getCommands().toByteArray()).commands();
+      commands = ReplicaWrites.commandsOf(request);
     } catch (FormatException e) {
       answer.onError(
           Status.INVALID_ARGUMENT.withDescription(e.getMessage()).withCause(e).asException());
       return;
     }
-    CallWatch watch = CallWatch.current();
     var _ =
-        HeldWrite.after(
-                whenLed.apply(partitionId),
-                watch,
-                () ->
-                    replicas
-                        .apply(partitionId)
-                        .map(replica -> replica.write(commands, request.getInternal(), watch))
-                        .orElseGet(() -> CompletableFuture.completedFuture(notHere(partitionId))))
+        writes
+            .write(request, commands, CallWatch.current())
             .whenComplete(
                 (done, error) -> {
                   if (error == null) {
-                    answer.onNext(toProto(done, partitionId));
+                    answer.onNext(done);
                     answer.onCompleted();
                   } else {
                     answer.onError(Status.INTERNAL.withCause(error).asException());
@@ -278,50 +251,5 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
                             .asException());
                   }
                 });
-  }
-
-  private WriteOutcome<List<CommandResult>> notHere(long partitionId) {
-    return new WriteOutcome.Refused<>(
-        lost.apply(partitionId)
-            .map(why -> Refusal.of(Refusal.Reason.REPLICA_FAILED, why, 0))
-            .orElseGet(
-                () ->
-                    Refusal.of(
-                        Refusal.Reason.NOT_LEADER,
-                        "partition " + partitionId + " is not running here (yet)",
-                        RETRY_AFTER_MILLIS)));
-  }
-
-  private WriteResponse toProto(WriteOutcome<List<CommandResult>> outcome, long partitionId) {
-    return switch (outcome) {
-      case WriteOutcome.Applied<List<CommandResult>> applied ->
-          WriteResponse.newBuilder()
-              .setApplied(
-                  WriteApplied.newBuilder()
-                      .setPosition(applied.position())
-                      .setResults(
-                          UnsafeByteOperations.unsafeWrap(ResultFormat.encode(applied.result()))))
-              .build();
-      case WriteOutcome.Refused<List<CommandResult>>(Refusal refusal) ->
-          WriteResponse.newBuilder()
-              .setRefused(
-                  WriteRefused.newBuilder()
-                      .setReason(refusal.reason().name())
-                      .setDetail(refusal.detail())
-                      .setUsed(refusal.used())
-                      .setLimit(refusal.limit())
-                      .setRetryAfterMs(refusal.retryAfterMillis())
-                      .setLeaderNodeId(
-                          refusal.reason() == Refusal.Reason.NOT_LEADER ? leader(partitionId) : ""))
-              .build();
-      case WriteOutcome.Unknown<List<CommandResult>> unknown ->
-          WriteResponse.newBuilder()
-              .setUnknown(WriteUnknown.newBuilder().setWhy(unknown.why()))
-              .build();
-    };
-  }
-
-  private String leader(long partitionId) {
-    return replicas.apply(partitionId).flatMap(PartitionReplica::leader).orElse("");
   }
 }

@@ -7,6 +7,7 @@ import io.tideline.server.clock.Timeout;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.pacing.WriteClass;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.PartitionReplica;
@@ -163,17 +164,43 @@ public final class RoutedPartition implements Partition {
   @Override
   public <R extends CommandResult> CompletableFuture<WriteOutcome<R>> write(
       Command.Write<R> command) {
-    return write(List.of(command), false, results -> RoutedPartition.<R>typed(results).getFirst());
+    return write(
+        List.of(command),
+        WriteClass.ORDINARY,
+        results -> RoutedPartition.<R>typed(results).getFirst());
   }
 
   @Override
   public <R extends CommandResult> CompletableFuture<WriteOutcome<List<R>>> writeAll(
       List<? extends Command.Write<R>> commands) {
+    return writeAll(commands, WriteClass.ORDINARY);
+  }
+
+  @Override
+  public <R extends CommandResult> CompletableFuture<WriteOutcome<List<R>>> writeGathered(
+      List<? extends Command.Write<R>> commands) {
+    return writeAll(commands, WriteClass.GATHERED);
+  }
+
+  @Override
+  public void releaseGathered() {
+    Optional<PartitionReplica> here = local.get();
+    if (here.isPresent() && here.get().leads()) {
+      here.get().releaseGathered();
+    } else {
+      targets(here.filter(replica -> replica.isServing() && isServedHere())).stream()
+          .findFirst()
+          .ifPresent(leader -> remote.releaseGathered(leader, partitionId));
+    }
+  }
+
+  private <R extends CommandResult> CompletableFuture<WriteOutcome<List<R>>> writeAll(
+      List<? extends Command.Write<R>> commands, WriteClass kind) {
     if (commands.isEmpty() || commands.size() > CommandBatch.COMMANDS_MAX) {
       throw new IllegalArgumentException(
           commands.size() + " commands, allowed are 1.." + CommandBatch.COMMANDS_MAX);
     }
-    return write(List.<Command>copyOf(commands), false, RoutedPartition::<R>typed);
+    return write(List.<Command>copyOf(commands), kind, RoutedPartition::<R>typed);
   }
 
   @SuppressWarnings("unchecked") // The state machine answers each command with the type it names.
@@ -183,7 +210,7 @@ public final class RoutedPartition implements Partition {
 
   /** A command of the cluster itself: passes admission. */
   public CompletableFuture<WriteOutcome<CommandResult>> execute(Command command) {
-    return write(List.of(command), true, List::getFirst);
+    return write(List.of(command), WriteClass.INTERNAL, List::getFirst);
   }
 
   /** As an only copy is for a moment that has come from another node. */
@@ -192,16 +219,16 @@ public final class RoutedPartition implements Partition {
   }
 
   private <R> CompletableFuture<WriteOutcome<R>> write(
-      List<Command> commands, boolean internal, Function<List<CommandResult>, R> toResult) {
+      List<Command> commands, WriteClass kind, Function<List<CommandResult>, R> toResult) {
     CallWatch watch = CallWatch.current();
     watch.usesPartition(partitionId);
     return HeldWrite.after(
-        splits.whenLed(partitionId), watch, () -> writeNow(commands, internal, watch, toResult));
+        splits.whenLed(partitionId), watch, () -> writeNow(commands, kind, watch, toResult));
   }
 
   private <R> CompletableFuture<WriteOutcome<R>> writeNow(
       List<Command> commands,
-      boolean internal,
+      WriteClass kind,
       CallWatch watch,
       Function<List<CommandResult>, R> toResult) {
     Optional<PartitionReplica> here = local.get();
@@ -210,7 +237,7 @@ public final class RoutedPartition implements Partition {
             || here.get().isSplit()
             || (isHereOnly() && !isLedElsewhere(here.get())))) {
       return here.get()
-          .write(commands, internal, watch)
+          .write(commands, kind, watch)
           .thenApply(outcome -> map(retryable(outcome), toResult));
     }
     List<Member> targets = targets(here.filter(replica -> replica.isServing() && isServedHere()));
@@ -218,7 +245,7 @@ public final class RoutedPartition implements Partition {
       return CompletableFuture.completedFuture(new WriteOutcome.Refused<>(nobody()));
     }
     return watch
-        .during(Phase.FORWARDING, pass(targets, commands, internal, HOPS_MAX))
+        .during(Phase.FORWARDING, pass(targets, commands, kind, HOPS_MAX))
         .thenApply(outcome -> map(outcome, toResult));
   }
 
@@ -252,11 +279,11 @@ public final class RoutedPartition implements Partition {
    * @param hops how many may be asked for which of them leads
    */
   private CompletableFuture<WriteOutcome<List<CommandResult>>> pass(
-      List<Member> targets, List<Command> commands, boolean internal, int hops) {
+      List<Member> targets, List<Command> commands, WriteClass kind, int hops) {
     Member target = targets.getFirst();
     silent.computeIfAbsent(target, silenceTimeout);
     return remote
-        .write(target, partitionId, commands, internal)
+        .write(target, partitionId, commands, kind)
         .thenCompose(
             answer -> {
               if (answer.isOfNode()) {
@@ -272,12 +299,12 @@ public final class RoutedPartition implements Partition {
               if (leader.isPresent()) {
                 Optional<PartitionReplica> here = local.get();
                 return leader.get().equals(members.self()) && here.isPresent()
-                    ? here.get().write(commands, internal).thenApply(this::retryable)
-                    : pass(List.of(leader.get()), commands, internal, hops - 1);
+                    ? here.get().write(commands, kind, CallWatch.OFF).thenApply(this::retryable)
+                    : pass(List.of(leader.get()), commands, kind, hops - 1);
               }
               List<Member> others = targets.subList(1, targets.size());
               return isForAnother(answer.outcome()) && !others.isEmpty()
-                  ? pass(others, commands, internal, hops)
+                  ? pass(others, commands, kind, hops)
                   : CompletableFuture.completedFuture(retryable(answer.outcome()));
             });
   }

@@ -135,8 +135,11 @@ final class Deliveries {
         if (!add(inbox, item, values.get(i))) {
           return false;
         }
-        if (!item.getOnlyChanges()) {
-          IndexEntries.addMessage(mark, UnsafeByteOperations.unsafeWrap(user), item);
+        if (item.getOnlyChanges()) {
+          IndexEntries.addChanges(mark, item);
+        } else {
+          long row = context.isActive(ClusterVersion.V0_7) ? inbox.head().lastSequenceId() : 0;
+          IndexEntries.addMessage(mark, UnsafeByteOperations.unsafeWrap(user), item, row);
           notePlace(user, inbox.head(), item, mark);
         }
         mark.setThrough(item.getSequenceId());
@@ -241,6 +244,9 @@ final class Deliveries {
         IndexEntry entry =
             IndexEntries.noticed(
                 before, write, notice, context.head(user).lastMillis(), context.commandNumber());
+        if (entry.getMetaHash() != before.getIndex().getMetaHash()) {
+          marks.putMeta(user, conversation, entry.getMetaHash() == 0 ? null : all.getMeta());
+        }
         marks.put(
             user,
             key,

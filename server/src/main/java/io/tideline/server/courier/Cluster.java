@@ -26,11 +26,14 @@ interface Cluster {
   /** The time that has surely passed, since the epoch. Any thread. */
   long timeMillis();
 
-  /** Whether this machine's processors are nearly used up. */
-  boolean isBusy();
-
+  /**
+   * @param mayWait whether the partition's leader may gather the writes with later ones
+   */
   CompletableFuture<WriteOutcome<List<DeliveryOutcome>>> deliver(
-      long partitionId, List<DeliveryWrite> writes);
+      long partitionId, List<DeliveryWrite> writes, boolean mayWait);
+
+  /** Asks a partition's leader to propose what it has gathered. */
+  void releaseDeliveries(long partitionId);
 
   /** Completes with whether the writes are known to be applied. */
   CompletableFuture<Boolean> write(long partitionId, List<ConversationWrite> writes);

@@ -166,7 +166,7 @@ final class Dispatcher implements ChangeListener {
     }
     step.reviewChanged();
     next = Math.min(next, lanes.send(step));
-    intake.payFor(step);
+
     sources.values().forEach(source -> source.settlements.sendIfDue(step));
     if (ticks) {
       lanes.reportTo(sources.values(), step);

@@ -155,7 +155,7 @@ final class FieldRelay {
     Mailbox mailbox = step.mailbox;
     var _ =
         CompletableFuture.completedFuture(writes)
-            .thenCompose(all -> step.cluster.deliver(target, all))
+            .thenCompose(all -> step.cluster.deliver(target, all, /* mayWait= */ false))
             .whenComplete(
                 (outcome, defect) -> {
                   if (defect != null) {

@@ -100,6 +100,7 @@ final class InboxLeg extends Leg {
         && (lane.isDiskFull() || (isMembershipDown && !isReady()))) {
       forerunner = new InboxLeg(conversation, lane.bypass(), users, done, true);
       forerunner.waitingSinceMillis = waitingSinceMillis;
+      forerunner.urgency = Urgency.HIGH;
       conversation.legs.add(forerunner);
     }
   }
@@ -140,6 +141,9 @@ final class InboxLeg extends Leg {
       case TRIM -> planTrim(step, round);
       case MEMBERS -> planMembers(step, round);
       case NOTICES -> planNotices(step, round);
+    }
+    if (nextPage != null || (pass == Pass.ENTRIES && turnThrough < round.lastId())) {
+      urgency = Urgency.HIGH; // Each further turn would wait again.
     }
   }
 
@@ -372,6 +376,9 @@ final class InboxLeg extends Leg {
       done = done.max(due.goal());
       waitingSinceMillis = roundMillis;
       round = null;
+      if (urgency == Urgency.HIGH && !isForerunner && conversation.hasNothingUrgentAfter(due)) {
+        urgency = Urgency.ORDINARY;
+      }
     }
   }
 

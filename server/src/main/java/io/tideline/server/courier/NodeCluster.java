@@ -17,7 +17,6 @@ import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.replica.WriteRound;
-import io.tideline.server.round.ProcessorLoad;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -71,18 +70,13 @@ final class NodeCluster implements Cluster {
   }
 
   @Override
-  public boolean isBusy() {
-    return ProcessorLoad.MACHINE.isBusy();
-  }
-
-  @Override
   public long timeMillis() {
     return passed.millis();
   }
 
   @Override
   public CompletableFuture<WriteOutcome<List<DeliveryOutcome>>> deliver(
-      long partitionId, List<DeliveryWrite> writes) {
+      long partitionId, List<DeliveryWrite> writes, boolean mayWait) {
     Optional<Partition> partition = route(partitionId);
     if (partition.isEmpty()) {
       return CompletableFuture.completedFuture(
@@ -96,8 +90,18 @@ final class NodeCluster implements Cluster {
     // In a round the apply thread answers, so no other thread is woken just to post the answer.
     var proposed =
         new CompletableFuture<CompletableFuture<WriteOutcome<List<CommandResult.Delivered>>>>();
-    WriteRound.gather(() -> proposed.complete(partition.get().writeAll(commands)));
+    WriteRound.gather(
+        () ->
+            proposed.complete(
+                mayWait
+                    ? partition.get().writeGathered(commands)
+                    : partition.get().writeAll(commands)));
     return proposed.join().thenApply(NodeCluster::unwrap);
+  }
+
+  @Override
+  public void releaseDeliveries(long partitionId) {
+    route(partitionId).ifPresent(Partition::releaseGathered);
   }
 
   private static WriteOutcome<List<DeliveryOutcome>> unwrap(

@@ -57,6 +57,11 @@ record Route(
     return store.facts().getClusterVersion() >= ClusterVersion.V0_6.number();
   }
 
+  /** Whether its notices may have previews, as from version 0.7. */
+  boolean hasPreviews() {
+    return store.facts().getClusterVersion() >= ClusterVersion.V0_7.number();
+  }
+
   /** Whether the walk has to watch a conversation's TTL, because no record has its next expiry. */
   boolean polls(Due due) {
     return due.state().getTtlMs() > 0 && !hasNotices();
@@ -93,6 +98,7 @@ record Route(
   boolean isLike(Route other) {
     return store.options().equals(other.store.options())
         && hasNotices() == other.hasNotices()
+        && hasPreviews() == other.hasPreviews()
         && isLike(inboxes, other.inboxes)
         && isLike(memberships, other.memberships);
   }

@@ -18,9 +18,6 @@ final class Step implements AutoCloseable {
   /** By the monotonic clock. */
   final long nowMillis;
 
-  /** That lanes have sent in this step. */
-  int writes;
-
   /** As {@link Cluster#timeMillis}. */
   final long timeMillis;
 

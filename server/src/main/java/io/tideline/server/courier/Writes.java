@@ -23,6 +23,7 @@ import io.tideline.server.command.delivery.MemberNotices;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
 /** Makes the commands of one conversation. */
 record Writes(Route route, ByteString conversation) {
@@ -34,6 +35,9 @@ record Writes(Route route, ByteString conversation) {
 
   /** Of one record for each user of a command. A notice writes several. */
   private static final int NOTICE_BYTES_MAX = 64 << 10;
+
+  /** Of a command. Each may also write a copy of the meta. */
+  private static final int NOTICES_MAX = 400;
 
   Origin.Builder origin(long sequenceId, long timeMillis) {
     return Origin.newBuilder()
@@ -114,10 +118,18 @@ record Writes(Route route, ByteString conversation) {
       return List.of();
     }
     MemberNotices notices =
-        new MemberNotices(view, MessageRows::scan, conversation.toByteArray(), route.senderField());
+        new MemberNotices(
+            view,
+            MessageRows::scan,
+            conversation.toByteArray(),
+            route.senderField(),
+            route.hasPreviews()
+                ? OptionalLong.of(IdFloor.read(view).epoch(0))
+                : OptionalLong.empty());
     List<DeliveryWrite> commands = new ArrayList<>();
     for (List<NamedMember> some :
-        Lists.partition(members, NOTICE_BYTES_MAX / (ROW_BYTES + conversation.size()))) {
+        Lists.partition(
+            members, Math.min(NOTICES_MAX, NOTICE_BYTES_MAX / (ROW_BYTES + conversation.size())))) {
       commands.add(
           write()
               .setNotify(notices.of(some, nowMillis).setVersion(IdFloor.versionOf(view)))

@@ -14,8 +14,8 @@
  * is the one answer to splits, merges, new leaders, altered stores, read errors and lack of room.
  *
  * <p>Each target partition has its own queue, in which conversations take turns and share log
- * entries. Above 500 sends a second, a node gathers them for up to 20 ms, unless a caller awaits
- * delivery. On a busy machine, {@code Intake} gathers for longer.
+ * entries. {@code Urgency} tells which work may wait for other work, here and at the target's
+ * leader.
  *
  * <p>Threading: confined to the courier's thread, where a class says nothing else.
  */

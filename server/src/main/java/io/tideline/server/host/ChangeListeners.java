@@ -40,4 +40,9 @@ final class ChangeListeners implements ChangeListener {
   public void split(long partitionId, List<Long> successors) {
     all.forEach(listener -> listener.split(partitionId, successors));
   }
+
+  @Override
+  public boolean isWatching(long partitionId) {
+    return all.stream().anyMatch(listener -> listener.isWatching(partitionId));
+  }
 }

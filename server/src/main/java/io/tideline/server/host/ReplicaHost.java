@@ -28,6 +28,7 @@ import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.cluster.PeerClocks;
 import io.tideline.server.cluster.Peers;
+import io.tideline.server.cluster.ReplicaWrites;
 import io.tideline.server.cold.ColdPool;
 import io.tideline.server.controller.ControlPlane;
 import io.tideline.server.controller.Controller;
@@ -41,6 +42,7 @@ import io.tideline.server.log.GroupLogStats;
 import io.tideline.server.metrics.IndexMetrics;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.metrics.WrittenEntries;
+import io.tideline.server.pacing.DeliveryIntervals;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.DamageLog;
 import io.tideline.server.partition.DamagedCopy;
@@ -65,8 +67,6 @@ import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.replica.ReplicaContext;
 import io.tideline.server.replica.TimelineWatchers;
-import io.tideline.server.round.ProcessorLoad;
-import io.tideline.server.round.ProposalRounds;
 import io.tideline.server.search.index.NodeIndexes;
 import io.tideline.server.transfer.SnapshotTransfers;
 import io.tideline.server.transfer.TransferLimits;
@@ -244,11 +244,8 @@ public final class ReplicaHost implements AutoCloseable {
                 () -> settings.thresholds().get().costlyWritesPercent(),
                 Runtime.getRuntime().availableProcessors(),
                 MonotonicClock.SYSTEM),
-            new ProposalRounds(
-                () -> settings.members().all().size() > 1 && ProcessorLoad.MACHINE.isBusy(),
-                timer,
-                answers,
-                MonotonicClock.SYSTEM),
+            new DeliveryIntervals(
+                Runtime.getRuntime().availableProcessors(), timer, answers, MonotonicClock.SYSTEM),
             transfers,
             clock,
             clock::passed,
@@ -616,12 +613,16 @@ public final class ReplicaHost implements AutoCloseable {
   public BindableService peerService() {
     return peers.service(
         this::replica,
-        partitions.young()::whenLed,
-        partitions::lostOnlyCopy,
+        replicaWrites(),
         clock,
         control.joins(),
         control.reports(),
         control::makeMerged);
+  }
+
+  /** Carries out the writes that other nodes pass on. */
+  public ReplicaWrites replicaWrites() {
+    return new ReplicaWrites(this::replica, partitions.young()::whenLed, partitions::lostOnlyCopy);
   }
 
   /** What an unsafe recovery calls; answers also before {@link #serve} returns. */

@@ -183,6 +183,7 @@ final class GrpcPort {
             host.members(),
             host.peerAdmin(),
             host.peerCalls(),
+            host.replicaWrites(),
             backups.backups(),
             backups.duty(),
             backups.overview(),

@@ -32,6 +32,7 @@ import io.tideline.server.raft.election.MemberProcessors;
 import io.tideline.server.raft.election.OrderedAppendProcessor;
 import io.tideline.server.raft.election.Rejoin;
 import io.tideline.server.raft.election.SharedHeartbeats;
+import io.tideline.server.raft.jraft.AnswerExecutors;
 import io.tideline.server.raft.jraft.JRaftProcess;
 import io.tideline.server.raft.jraft.NodeFacts;
 import io.tideline.server.raft.storage.EngineSnapshotStorage;
@@ -550,7 +551,8 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     client.sending(node);
     client.keepLinks();
     heartbeats.add(node, client);
-    GroupBarrier barrier = barriers.add(node, state::ledTerm, rejoin::withholdsVotes);
+    GroupBarrier barrier =
+        barriers.add(node, state::ledTerm, rejoin::withholdsVotes, state::awaitsCommits);
     logStorage.onStored(
         (last, count) -> {
           storedEntries.add(count);
@@ -669,6 +671,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     options.setSharedStepDownTimer(true);
     options.setSharedSnapshotTimer(true);
     options.setSharedTimerPool(true);
+    options.setAppendEntriesExecutors(new AnswerExecutors());
     options.setDisableCli(true);
     options.setCatchupMargin(CATCH_UP_ENTRIES);
     options.setEnableMetrics(false);

@@ -185,6 +185,11 @@ final class SupervisedState implements ReplicatedState {
     return ledTerm;
   }
 
+  @Override
+  public boolean awaitsCommits() {
+    return state.awaitsCommits();
+  }
+
   long leadingSinceMillis() {
     return leadingSinceMillis;
   }

@@ -24,8 +24,16 @@ final class AppliedWaiters {
   /** Smallest index waited for; written under the lock, read without it by the apply thread. */
   private volatile long next = Long.MAX_VALUE;
 
+  private volatile boolean wasUsed;
+
+  /** Whether anybody has ever waited, as sessions do that read their own writes. */
+  boolean wasUsed() {
+    return wasUsed;
+  }
+
   /** Completes with true once {@link #applied} tells of this index; not before. */
   CompletableFuture<Boolean> await(long index) {
+    wasUsed = true;
     Waiter waiter = new Waiter(index, new CompletableFuture<>());
     lock.lock();
     try {

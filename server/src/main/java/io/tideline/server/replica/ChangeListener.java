@@ -36,4 +36,9 @@ public interface ChangeListener {
 
   /** This node has begun to lead the partition. */
   default void elected(long partitionId, long term) {}
+
+  /** Whether somebody waits for the partition's changes, also where it only follows. Any thread. */
+  default boolean isWatching(long partitionId) {
+    return false;
+  }
 }

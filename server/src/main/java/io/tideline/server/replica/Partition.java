@@ -3,6 +3,7 @@ package io.tideline.server.replica;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.pacing.WriteClass;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -56,6 +57,15 @@ public interface Partition {
    */
   <R extends CommandResult> CompletableFuture<WriteOutcome<List<R>>> writeAll(
       List<? extends Command.Write<R>> commands);
+
+  /**
+   * As {@link #writeAll}, but the leader may hold the commands back: {@link WriteClass#GATHERED}.
+   */
+  <R extends CommandResult> CompletableFuture<WriteOutcome<List<R>>> writeGathered(
+      List<? extends Command.Write<R>> commands);
+
+  /** Asks the leader to propose what it holds back. If the request is lost, that only waits on. */
+  void releaseGathered();
 
   /**
    * Whether a session that has seen these partitions may have been at one that takes the place of

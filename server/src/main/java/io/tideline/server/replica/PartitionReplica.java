@@ -22,6 +22,7 @@ import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.ids.SplitPoints;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.pacing.WriteClass;
 import io.tideline.server.prefetch.WriteFetches;
 import io.tideline.server.reserve.ReserveUse;
 import io.tideline.server.search.index.PartitionIndexes;
@@ -115,7 +116,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     this.proposer =
         new Proposer(
             context.admission(),
-            context.rounds(),
+            context.intervals(),
             () -> engine.get().pressure(),
             stateMachine::takesSeeds,
             context.clock(),
@@ -228,17 +229,16 @@ public final class PartitionReplica implements Replica, AutoCloseable {
    * each with its own result. Completes normally, also with a refusal or an unknown outcome; may
    * complete on the thread that applies log entries.
    *
-   * @param internal for commands of the cluster itself (options, time, catalog): they pass
-   *     admission and pressure, so that what relieves a full node is not refused because it is full
+   * @param internal as {@link WriteClass#INTERNAL}
    */
   public CompletableFuture<WriteOutcome<List<CommandResult>>> write(
       List<Command> commands, boolean internal) {
-    return write(commands, internal, CallWatch.OFF);
+    return write(commands, internal ? WriteClass.INTERNAL : WriteClass.ORDINARY, CallWatch.OFF);
   }
 
   /** As above, for a call whose watch is told how far the write has come. */
   public CompletableFuture<WriteOutcome<List<CommandResult>>> write(
-      List<Command> commands, boolean internal, CallWatch watch) {
+      List<Command> commands, WriteClass kind, CallWatch watch) {
     wakefulness.wake();
     if (commands.getFirst() instanceof Command.Erase erase
         && leads()
@@ -248,23 +248,29 @@ public final class PartitionReplica implements Replica, AutoCloseable {
           .thenComposeAsync(present -> eraseIfDue(erase, present), context.answers());
     }
     // Of one that was split the successors have the timeline, and room for it.
-    if (internal || !leads() || isSplit()) {
-      return writeAll(commands, internal, watch);
+    if (kind == WriteClass.INTERNAL || !leads() || isSplit()) {
+      return writeAll(commands, kind, watch);
     }
-    return costlyWrites.inTurn(commands.getFirst(), watch, () -> writeLimited(commands, watch));
+    return costlyWrites.inTurn(
+        commands.getFirst(), watch, () -> writeLimited(commands, kind, watch));
+  }
+
+  /** As {@link Partition#releaseGathered}. */
+  public void releaseGathered() {
+    proposer.releaseDeliveries();
   }
 
   /** Writes a client's commands, as far as their timelines may get more entries. */
   private CompletableFuture<WriteOutcome<List<CommandResult>>> writeLimited(
-      List<Command> commands, CallWatch watch) {
+      List<Command> commands, WriteClass kind, CallWatch watch) {
     PartialWrite part = load.take(commands);
     if (part == null) {
-      return writeAll(commands, false, watch);
+      return writeAll(commands, kind, watch);
     }
     List<Command> rest = part.rest();
     return rest.isEmpty()
         ? CompletableFuture.completedFuture(new WriteOutcome.Refused<>(part.refusal()))
-        : writeAll(rest, false, watch).thenApply(part::complete);
+        : writeAll(rest, kind, watch).thenApply(part::complete);
   }
 
   /**
@@ -288,13 +294,14 @@ public final class PartitionReplica implements Replica, AutoCloseable {
               new WriteOutcome.Refused<>(
                   Refusal.of(Refusal.Reason.UNAVAILABLE, e.toString(), ReplicaReads.RETRY_MILLIS)));
         }
-        yield writeAll(List.of(erase), true, CallWatch.OFF);
+        yield writeAll(List.of(erase), WriteClass.INTERNAL, CallWatch.OFF);
       }
     };
   }
 
   private CompletableFuture<WriteOutcome<List<CommandResult>>> writeAll(
-      List<Command> commands, boolean internal, CallWatch watch) {
+      List<Command> commands, WriteClass kind, CallWatch watch) {
+    boolean internal = kind == WriteClass.INTERNAL;
     PendingWrite<List<CommandResult>> write =
         new PendingWrite<>(commands, results -> results, watch);
     Refusal ended = lifecycle.retirement();
@@ -322,6 +329,9 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     }
     if (fetches != null) {
       write.holdUntil(fetches.start(commands));
+    }
+    if (kind == WriteClass.GATHERED) {
+      write.allowWaiting();
     }
     proposer.submit(write);
     if (internal && commands.getFirst() instanceof Command.Split) {

@@ -39,6 +39,9 @@ final class PendingWrite<R> {
   /** Set before the proposer gets it. */
   private boolean isOfARound;
 
+  /** Likewise. */
+  private boolean mayWait;
+
   /** Likewise; null unless its data is being read. */
   private @Nullable CompletableFuture<Optional<String>> fetch;
 
@@ -75,6 +78,15 @@ final class PendingWrite<R> {
   /** As {@link WriteFetches#start}. */
   @Nullable CompletableFuture<Optional<String>> fetch() {
     return fetch;
+  }
+
+  void allowWaiting() {
+    mayWait = true;
+  }
+
+  /** Whether it is a delivery that may wait for others. */
+  boolean mayWait() {
+    return mayWait;
   }
 
   void joinRound() {

@@ -4,11 +4,11 @@ import io.tideline.lsm.Pressure;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandFormat;
+import io.tideline.server.pacing.DeliveryIntervals;
 import io.tideline.server.prefetch.HeldWrites;
 import io.tideline.server.receipt.Receipts;
 import io.tideline.server.receipt.Seed;
 import io.tideline.server.receipt.SeedSource;
-import io.tideline.server.round.ProposalRounds;
 import io.tideline.server.slowlog.Phase;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The simple case: nothing is in flight, so a write becomes an entry at once. While entries are
  * in flight, writes gather; the next entry is cut when one comes back, or earlier when {@link
  * #EAGER_COMMANDS} or {@link #EAGER_BYTES} are waiting and the pipeline has room. So load makes
- * entries larger by itself. On a busy node, a small entry also waits for its {@link ProposalRounds
- * round}.
+ * entries larger by itself. Deliveries that may wait join any entry, but start only one in each of
+ * the {@link DeliveryIntervals}.
  *
  * <p>Invariants: (1) writes enter the log in the order in which they were submitted, unless {@link
  * HeldWrites} lets them pass: only one thread at a time cuts entries; (2) every write is answered
@@ -69,7 +69,7 @@ final class Proposer {
   private static final long COLD_RETRY_MILLIS = 1_000;
 
   private final Admission admission;
-  private final ProposalRounds rounds;
+  private final DeliveryIntervals.Gate gate;
   private final Supplier<Pressure> pressure;
   private final BooleanSupplier takesSeeds;
   private final InstantSource clock;
@@ -84,12 +84,13 @@ final class Proposer {
   private final HeldWrites<PendingWrite<?>> held = new HeldWrites<>(this::enqueue);
   private final Set<EntryProposal> inFlight = new HashSet<>();
   private final SeedSource seeds;
+  private int waitingUrgent;
   private int waitingCommands;
   private long waitingBytes;
   private long term;
   private boolean cutting;
   private boolean pausing;
-  private boolean awaitsRound;
+
   private @Nullable Refusal closedBy;
   private @Nullable RaftGroup group;
 
@@ -103,7 +104,7 @@ final class Proposer {
    */
   Proposer(
       Admission admission,
-      ProposalRounds rounds,
+      DeliveryIntervals intervals,
       Supplier<Pressure> pressure,
       BooleanSupplier takesSeeds,
       InstantSource clock,
@@ -111,7 +112,7 @@ final class Proposer {
       ScheduledExecutorService timer,
       Executor answers) {
     this.admission = admission;
-    this.rounds = rounds;
+    this.gate = intervals.newGate(this::pump);
     this.pressure = pressure;
     this.takesSeeds = takesSeeds;
     this.clock = clock;
@@ -181,6 +182,12 @@ final class Proposer {
     pump();
   }
 
+  /** Lets the deliveries that wait, or else the next ones, leave at once. */
+  void releaseDeliveries() {
+    gate.open();
+    pump();
+  }
+
   private void fetched(PendingWrite<?> write, Optional<String> problem) {
     boolean isWithdrawn;
     lock.lock();
@@ -204,6 +211,7 @@ final class Proposer {
       write.enter(Phase.QUEUE);
     }
     waiting.add(write);
+    waitingUrgent += write.mayWait() ? 0 : 1;
     waitingCommands += write.weight();
     waitingBytes += write.bytes();
   }
@@ -256,14 +264,6 @@ final class Proposer {
 
   /** Cuts and proposes entries until there is nothing to cut or another thread is at it. */
   private void pump() {
-    pump(null);
-  }
-
-  /**
-   * @param awaited the round that this partition has waited for
-   */
-  private void pump(ProposalRounds.@Nullable Round awaited) {
-    ProposalRounds.Round round = awaited;
     while (true) {
       EntryProposal entry;
       RaftGroup target;
@@ -272,23 +272,12 @@ final class Proposer {
       try {
         target = group;
         entryTerm = term;
-        awaitsRound &= round == null;
-        if (cutting || target == null || (awaitsRound && !isLarge()) || !dueNow()) {
-          break;
-        }
-        if (round == null) {
-          round =
-              isLarge() || pressure.get().level() != Pressure.Level.NONE
-                  ? ProposalRounds.NONE
-                  : rounds.join(this::pump);
-          if (round == null) {
-            awaitsRound = true;
-            break;
-          }
+        if (cutting || target == null || !dueNow()) {
+          return;
         }
         cutting = true;
-        entry = cut(round);
-        round = null;
+        entry = cut();
+
       } finally {
         lock.unlock();
       }
@@ -307,9 +296,6 @@ final class Proposer {
         }
       }
     }
-    if (round != null) {
-      round.leave();
-    }
   }
 
   /** Whether enough waits to be worth an entry at once. Called with the lock held. */
@@ -323,7 +309,7 @@ final class Proposer {
       return false;
     }
     if (inFlight.isEmpty()) {
-      return !pauseUnderPressure();
+      return (waitingUrgent > 0 || isLarge() || gate.isOpen()) && !pauseUnderPressure();
     }
     return inFlight.size() < PIPELINE_DEPTH
         && isLarge()
@@ -361,10 +347,11 @@ final class Proposer {
   }
 
   /** Called with the lock held and something waiting. */
-  private EntryProposal cut(ProposalRounds.Round round) {
+  private EntryProposal cut() {
     List<PendingWrite<?>> taken = new ArrayList<>();
     int commands = 0;
     long bytes = 0;
+    int urgent = 0;
     while (!waiting.isEmpty()) {
       PendingWrite<?> next = waiting.getFirst();
       commands += next.weight();
@@ -375,13 +362,17 @@ final class Proposer {
       taken.add(waiting.removeFirst());
       waitingCommands -= next.weight();
       waitingBytes -= next.bytes();
+      urgent += next.mayWait() ? 0 : 1;
+    }
+    waitingUrgent -= urgent;
+    if (urgent < taken.size()) {
+      gate.pass();
     }
     long timeMillis = Math.max(0, clock.millis());
     // Read later, it is behind only if the clock has stepped.
     long lagMillis = Math.max(0, timeMillis - Math.max(0, passed.millis()));
     Seed seed = mayWriteReceipt(taken) && takesSeeds.getAsBoolean() ? seeds.next(timeMillis) : null;
-    EntryProposal entry =
-        new EntryProposal(taken, timeMillis, lagMillis, seed, it -> ended(it, round));
+    EntryProposal entry = new EntryProposal(taken, timeMillis, lagMillis, seed, this::ended);
     inFlight.add(entry);
     return entry;
   }
@@ -399,7 +390,7 @@ final class Proposer {
     return false;
   }
 
-  private void ended(EntryProposal entry, ProposalRounds.Round round) {
+  private void ended(EntryProposal entry) {
     lock.lock();
     try {
       inFlight.remove(entry);
@@ -415,7 +406,6 @@ final class Proposer {
       answers.execute(() -> answer(entry));
     }
     pump();
-    round.leave();
   }
 
   private void answer(EntryProposal entry) {
@@ -428,6 +418,8 @@ final class Proposer {
     waiting.addAll(held.takeAll());
     List<PendingWrite<?>> taken = List.copyOf(waiting);
     waiting.clear();
+    gate.retire();
+    waitingUrgent = 0;
     waitingCommands = 0;
     waitingBytes = 0;
     return taken;

@@ -2,7 +2,7 @@ package io.tideline.server.replica;
 
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.metrics.WrittenEntries;
-import io.tideline.server.round.ProposalRounds;
+import io.tideline.server.pacing.DeliveryIntervals;
 import io.tideline.server.transfer.SnapshotTransfers;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;
@@ -30,7 +30,7 @@ public record ReplicaContext(
     RaftGroups groups,
     Admission admission,
     ApplyShares applyShares,
-    ProposalRounds rounds,
+    DeliveryIntervals intervals,
     SnapshotTransfers transfers,
     InstantSource clock,
     InstantSource passed,

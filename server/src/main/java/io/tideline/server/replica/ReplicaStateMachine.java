@@ -63,6 +63,10 @@ final class ReplicaStateMachine implements ReplicatedState {
   private final PartitionLoad load;
   private final Wakefulness wakefulness;
   private final AppliedWaiters waiters;
+
+  /** Whether the last entry had ordinary writes. All members should hear of a split at once. */
+  private volatile boolean wasOfClients;
+
   private final CompletableFuture<RaftGroup> joined;
 
   private volatile long term;
@@ -217,6 +221,8 @@ final class ReplicaStateMachine implements ReplicatedState {
     }
     waiters.applied(position.index(), context.answers());
     context.changes().applied(partitionId, batch.commands());
+    wasOfClients =
+        !batch.commands().isEmpty() && batch.commands().getLast() instanceof Command.Write;
     if (CommandTraits.mayFreeSpace(batch.commands())) {
       lastRemovalIndex = position.index();
     }
@@ -404,5 +410,10 @@ final class ReplicaStateMachine implements ReplicatedState {
 
   long lastRemovalIndex() {
     return lastRemovalIndex;
+  }
+
+  @Override
+  public boolean awaitsCommits() {
+    return !wasOfClients || waiters.wasUsed() || context.changes().isWatching(partitionId);
   }
 }

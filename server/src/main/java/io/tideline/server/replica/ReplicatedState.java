@@ -100,4 +100,9 @@ public interface ReplicatedState {
 
   /** The replica cannot go on. Any thread. */
   void failed(Throwable cause);
+
+  /** Whether commits should reach this replica, or its followers, at once. Any thread. */
+  default boolean awaitsCommits() {
+    return true;
+  }
 }

@@ -218,6 +218,13 @@ public final class TimelineWatchers implements ChangeListener {
     return watch;
   }
 
+  @Override
+  public boolean isWatching(long partitionId) {
+    return watchedByPartition.containsKey(partitionId)
+        || predecessors.getOrDefault(partitionId, Set.of()).stream()
+            .anyMatch(watchedByPartition::containsKey);
+  }
+
   /** Watches that have not ended. */
   public int count() {
     return count.get();

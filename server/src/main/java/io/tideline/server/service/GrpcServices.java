@@ -1,10 +1,13 @@
 package io.tideline.server.service;
 
 import io.grpc.ServerServiceDefinition;
+import io.tideline.proto.internal.v1.PeerStreamServiceGrpc;
+import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.repair.Repairer;
 import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.rpc.ServiceTable;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -20,6 +23,8 @@ public final class GrpcServices {
   private final SearchServices search;
   private final StoreServices stores;
   private final Multiplexer multiplexer;
+  private final Multiplexer peerStreams;
+  private final PeerCalls peerCalls;
   private final Repairer repairer;
   private final List<ServerServiceDefinition> definitions;
 
@@ -31,13 +36,10 @@ public final class GrpcServices {
     streams = new ChangeServices(node, shared);
     search = new SearchServices(node, shared);
     stores = new StoreServices(node, shared, search.descriptions);
-    multiplexer =
-        new Multiplexer(
-            node.runner(),
-            node.door(),
-            node.tailThreads().workers(),
-            node.callsPerConnection(),
-            node.monotonic());
+    multiplexer = newMultiplexer(node);
+    peerStreams = newMultiplexer(node);
+    peerCalls = node.calls();
+
     repairer =
         new Repairer(
             node.catalog(),
@@ -61,10 +63,25 @@ public final class GrpcServices {
                 streams.definitions(),
                 search.definitions(),
                 stores.definitions(),
+                List.of(
+                    new ServiceTable(
+                            PeerStreamServiceGrpc.getServiceDescriptor(), node.runner(), false)
+                        .onDuplex(PeerStreamServiceGrpc.getCarryMethod(), peerStreams::open)
+                        .build()),
                 new AdminServices(node, shared, warnings).definitions())
             .flatMap(List::stream)
             .toList();
     multiplexer.carry(definitions);
+    peerStreams.carryForPeers(definitions, node.replicaWrites(), node.catalog());
+  }
+
+  private static Multiplexer newMultiplexer(NodeParts node) {
+    return new Multiplexer(
+        node.runner(),
+        node.door(),
+        node.tailThreads().workers(),
+        node.callsPerConnection(),
+        node.monotonic());
   }
 
   public VersionGate versions() {
@@ -87,6 +104,14 @@ public final class GrpcServices {
         search.lateRefusals::waiting);
     timelines.batchReads.bindTo(metrics);
     multiplexer.bindTo(metrics);
+    metrics.counter(
+        "tideline.peer.calls.sent",
+        "Calls and writes that were passed on to other nodes",
+        peerCalls::count);
+    metrics.counter(
+        "tideline.peer.calls.streamed",
+        "Calls and writes that came from other nodes on a stream",
+        peerStreams::calls);
     streams.consumerLags.bindTo(metrics);
     metrics.counter(
         "tideline.user.membership.reads",
@@ -111,6 +136,7 @@ public final class GrpcServices {
     messenger.cleanups.stop();
     search.lateRefusals.close();
     multiplexer.stop();
+    peerStreams.stop();
     tails.stop();
   }
 }

@@ -16,6 +16,7 @@ import io.tideline.server.service.admin.ErasureCalls;
 import io.tideline.server.service.backlog.BacklogCalls;
 import io.tideline.server.service.backlog.DeliveryWaits;
 import io.tideline.server.service.conversation.Feeds;
+import io.tideline.server.service.conversation.Previews;
 import io.tideline.server.service.conversation.UserIndexes;
 import io.tideline.server.service.device.InboxCalls;
 import io.tideline.server.service.device.MemberReads;
@@ -172,6 +173,9 @@ final class MessengerServices {
             .build(),
         new ServiceTable(NodeInboxServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeInboxServiceGrpc.getReadUserIndexMethod(), indexes::readForNode)
+            .onRead(
+                NodeInboxServiceGrpc.getReadPreviewsMethod(),
+                new Previews(shared.stores, shared.forwarding, node.clock())::readForNode)
             .build(),
         new ServiceTable(NodeRepairServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeRepairServiceGrpc.getInspectMethod(), shared.inspections::inspect)

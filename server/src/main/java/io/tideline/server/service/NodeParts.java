@@ -12,6 +12,7 @@ import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.cluster.PeerCalls;
+import io.tideline.server.cluster.ReplicaWrites;
 import io.tideline.server.controller.Controller;
 import io.tideline.server.courier.Courier;
 import io.tideline.server.erasure.Eraser;
@@ -60,6 +61,7 @@ public record NodeParts(
     Members members,
     PeerAdmin peers,
     PeerCalls calls,
+    ReplicaWrites replicaWrites,
     Backups backups,
     BackupDuty backupDuty,
     BackupOverview backupOverview,

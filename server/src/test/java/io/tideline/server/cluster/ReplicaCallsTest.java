@@ -21,8 +21,10 @@ final class ReplicaCallsTest {
   private final ReplicaCalls calls =
       new ReplicaCalls(
           partition -> Optional.empty(),
-          SplitWatch.NONE::whenLed,
-          partition -> Optional.empty(),
+          new ReplicaWrites(
+              partition -> Optional.empty(),
+              SplitWatch.NONE::whenLed,
+              partition -> Optional.empty()),
           members,
           new ClusterClock(InstantSource.system(), MonotonicClock.SYSTEM, () -> false),
           request -> {

@@ -67,7 +67,7 @@ final class RoutedPartitionTest {
             Optional::empty,
             List.of("n2", "n3", "n4"),
             members,
-            new RemoteWrites(channels),
+            new RemoteWrites(new PeerStreams(channels, "self")),
             new SplitWatch() {
               @Override
               public void noteSplit(long partitionId) {}

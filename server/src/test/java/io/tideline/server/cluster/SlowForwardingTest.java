@@ -13,6 +13,7 @@ import io.tideline.proto.internal.v1.WriteRefused;
 import io.tideline.proto.internal.v1.WriteRequest;
 import io.tideline.proto.internal.v1.WriteResponse;
 import io.tideline.server.command.Command;
+import io.tideline.server.pacing.WriteClass;
 import io.tideline.server.raft.ThinLink;
 import io.tideline.server.replica.WriteOutcome;
 import java.net.InetSocketAddress;
@@ -67,13 +68,13 @@ final class SlowForwardingTest {
       Member other = new Member("n2", "", link.address());
       try (PeerChannels channels =
           new PeerChannels(new Members("cluster", self, List.of(self, other)))) {
-        RemoteWrites writes = new RemoteWrites(channels);
+        RemoteWrites writes = new RemoteWrites(new PeerStreams(channels, "self"));
         link.limit(BYTES_PER_SECOND);
         CompletableFuture<RemoteWrites.Answer> large =
-            writes.write(other, 1, append(1_000_000), false);
+            writes.write(other, 1, append(1_000_000), WriteClass.ORDINARY);
         await().atMost(PATIENCE).until(() -> link.carriedBytes() > BYTES_PER_SECOND);
 
-        assertThat(writes.write(other, 2, append(10), false))
+        assertThat(writes.write(other, 2, append(10), WriteClass.ORDINARY))
             .succeedsWithin(PATIENCE)
             .matches(RemoteWrites.Answer::isOfNode);
         assertThat(
@@ -98,20 +99,20 @@ final class SlowForwardingTest {
       Member other = new Member("n2", "", link.address());
       try (PeerChannels channels =
           new PeerChannels(new Members("cluster", self, List.of(self, other)))) {
-        RemoteWrites writes = new RemoteWrites(channels);
-        assertThat(writes.write(other, 1, append(100_000), false))
+        RemoteWrites writes = new RemoteWrites(new PeerStreams(channels, "self"));
+        assertThat(writes.write(other, 1, append(100_000), WriteClass.ORDINARY))
             .succeedsWithin(PATIENCE)
             .matches(RemoteWrites.Answer::isOfNode);
         link.delay(2 * PATIENCE.toMillis());
 
         // Its deadline and its connection's keep-alive would both end it after a minute.
-        assertThat(writes.write(other, 1, append(100_000), false))
+        assertThat(writes.write(other, 1, append(100_000), WriteClass.ORDINARY))
             .succeedsWithin(PATIENCE.minusSeconds(10))
             .matches(answer -> answer.outcome() instanceof WriteOutcome.Unknown);
 
         link.delay(0);
         link.drop();
-        assertThat(writes.write(other, 1, append(100_000), false))
+        assertThat(writes.write(other, 1, append(100_000), WriteClass.ORDINARY))
             .succeedsWithin(PATIENCE)
             .matches(RemoteWrites.Answer::isOfNode);
       }
@@ -129,7 +130,9 @@ final class SlowForwardingTest {
         link.delay(2 * PATIENCE.toMillis());
 
         // The node's kernel accepts the connection, which never gets ready and has no keep-alive.
-        assertThat(new RemoteWrites(channels).write(other, 1, append(100_000), false))
+        assertThat(
+                new RemoteWrites(new PeerStreams(channels, "self"))
+                    .write(other, 1, append(100_000), WriteClass.ORDINARY))
             .succeedsWithin(PATIENCE.minusSeconds(10))
             .matches(answer -> answer.outcome() instanceof WriteOutcome.Refused);
       }

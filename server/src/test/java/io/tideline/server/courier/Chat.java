@@ -33,6 +33,7 @@ import io.tideline.server.health.FailingWork;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.read.StoredEntry;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -74,6 +75,7 @@ final class Chat implements AutoCloseable {
         .getDeliveryBuilder()
         .setInboxStore("inboxes")
         .setMembershipStore("memberships")
+        .setSenderField("sender")
         .setFanOutMembersMax(fanOutMax)
         .setBacklogEntriesMax(BACKLOG_MAX);
     cluster.create(CONVERSATIONS, "chat", delivered, "conversation");
@@ -126,15 +128,29 @@ final class Chat implements AutoCloseable {
   }
 
   long send(String conversation, String text) {
+    return append(conversation, "text", text);
+  }
+
+  long sendAs(String conversation, String sender) {
+    return append(conversation, "sender", sender);
+  }
+
+  private long append(String conversation, String field, String value) {
     byte[] row =
         StoredEntry.ofMessage(
             Message.newBuilder()
-                .putFields("text", Value.newBuilder().setStringValue(text).build())
+                .putFields(field, Value.newBuilder().setStringValue(value).build())
                 .build());
     Command append =
         new Command.Append(
             key(conversation), new byte[0], OptionalLong.empty(), 0, StoredEntry.KIND_MESSAGE, row);
     return ((AppendResult.Appended) apply(append)).sequenceId();
+  }
+
+  void markRead(String conversation, String user, long id) {
+    byte[] reader = user.getBytes(StandardCharsets.UTF_8);
+    apply(
+        new Command.CommitCursors(List.of(new Command.CursorMove(key(conversation), reader, id))));
   }
 
   void edit(String conversation, long id, String text) {

@@ -87,39 +87,6 @@ final class CourierTest {
   }
 
   @Test
-  void aBusyMachinePausesDeliveryButNeverForLongerThanItsLimit() throws IOException {
-    try (Chat chat = new Chat()) {
-      chat.join("paced", "ana");
-      chat.join("awaited", "bob");
-      chat.settle();
-      chat.cluster.isBusy = true;
-      chat.send("paced", "hi");
-      chat.run();
-      assertThat(chat.inbox("ana")).hasSize(1);
-
-      useUpBudget(chat);
-      chat.cluster.scheduler.advance(Intake.WINDOW_MILLIS);
-      chat.send("paced", "hi");
-      chat.run();
-      assertThat(chat.inbox("ana")).hasSize(1);
-
-      useUpBudget(chat);
-      chat.cluster.scheduler.advance(Intake.PAUSE_MILLIS_MAX - Intake.WINDOW_MILLIS);
-      chat.step();
-      assertThat(chat.inbox("ana")).hasSize(2);
-    }
-  }
-
-  private static void useUpBudget(Chat chat) throws IOException {
-    for (int i = 0; i < 20 * Runtime.getRuntime().availableProcessors(); i++) {
-      chat.send("awaited", "hi");
-      CompletableFuture<Boolean> done = chat.await("awaited", false);
-      chat.run();
-      assertThat(done).isCompletedWithValue(true);
-    }
-  }
-
-  @Test
   void anEvictedConversationComesBackWithItsPresentMembers() throws IOException {
     try (Chat chat = new Chat(SEQUENCE_MODE_DENSE, 1_000, 1)) {
       chat.join("other", "kim");

@@ -58,7 +58,11 @@ final class FakeCluster implements Cluster, AutoCloseable {
 
   final ManualScheduler scheduler = new ManualScheduler();
   ChangeListener listener = ChangeListener.NONE;
-  boolean isBusy;
+
+  /** Of each write to a lane: whether it might have waited. */
+  final List<Boolean> mightWait = new ArrayList<>();
+
+  int releases;
   boolean isUnreadable;
   long reads;
   @Nullable Refusal refusal;
@@ -178,8 +182,8 @@ final class FakeCluster implements Cluster, AutoCloseable {
   }
 
   @Override
-  public boolean isBusy() {
-    return isBusy;
+  public void releaseDeliveries(long partitionId) {
+    releases++;
   }
 
   @Override
@@ -189,7 +193,8 @@ final class FakeCluster implements Cluster, AutoCloseable {
 
   @Override
   public CompletableFuture<WriteOutcome<List<DeliveryOutcome>>> deliver(
-      long partitionId, List<DeliveryWrite> writes) {
+      long partitionId, List<DeliveryWrite> writes, boolean mayWait) {
+    mightWait.add(mayWait);
     PartitionDescriptor partition =
         stores.values().stream()
             .flatMap(it -> it.partition(partitionId).stream())

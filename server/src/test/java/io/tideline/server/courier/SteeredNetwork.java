@@ -82,10 +82,9 @@ final class SteeredNetwork implements Cluster {
     return behind.view(partitionId);
   }
 
-  /** Never by the real machine, which would make a seed's run differ. */
   @Override
-  public boolean isBusy() {
-    return behind instanceof FakeCluster fake && fake.isBusy;
+  public void releaseDeliveries(long partitionId) {
+    behind.releaseDeliveries(partitionId);
   }
 
   @Override
@@ -95,7 +94,7 @@ final class SteeredNetwork implements Cluster {
 
   @Override
   public CompletableFuture<WriteOutcome<List<DeliveryOutcome>>> deliver(
-      long partitionId, List<DeliveryWrite> writes) {
+      long partitionId, List<DeliveryWrite> writes, boolean mayWait) {
     if (isDiskFull
         && !writes.stream()
             .map(Command.Deliver::new)
@@ -105,11 +104,16 @@ final class SteeredNetwork implements Cluster {
           new WriteOutcome.Refused<>(Refusal.of(Refusal.Reason.DISK_FULL, "the disk is full", 0)));
     }
     return hold(
-        partitionId, () -> apply(partitionId, writes), new WriteOutcome.Unknown<>("no answer"));
+        partitionId,
+        () -> apply(partitionId, writes, mayWait),
+        new WriteOutcome.Unknown<>("no answer"));
   }
 
-  private WriteOutcome<List<DeliveryOutcome>> apply(long partitionId, List<DeliveryWrite> writes) {
-    WriteOutcome<List<DeliveryOutcome>> outcome = behind.deliver(partitionId, writes).join();
+  /** A real leader would hold the write back in real time, for which no simulation should wait. */
+  private WriteOutcome<List<DeliveryOutcome>> apply(
+      long partitionId, List<DeliveryWrite> writes, boolean mayWait) {
+    WriteOutcome<List<DeliveryOutcome>> outcome =
+        behind.deliver(partitionId, writes, mayWait && behind instanceof FakeCluster).join();
     if (outcome instanceof WriteOutcome.Applied<List<DeliveryOutcome>> applied) {
       applied.result().forEach(outcomes);
     }

@@ -24,12 +24,12 @@ import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.command.PartitionOptions;
 import io.tideline.server.metrics.WrittenEntries;
+import io.tideline.server.pacing.DeliveryIntervals;
 import io.tideline.server.replica.Admission;
 import io.tideline.server.replica.ApplyShares;
 import io.tideline.server.replica.ChangeListener;
 import io.tideline.server.replica.ReadSettings;
 import io.tideline.server.replica.ReplicaContext;
-import io.tideline.server.round.ProposalRounds;
 import io.tideline.server.search.index.NodeIndexes;
 import io.tideline.server.transfer.ArrivedSnapshot;
 import io.tideline.server.transfer.FetchResult;
@@ -111,7 +111,7 @@ public final class PartitionFixture implements AutoCloseable {
                 groups,
                 new Admission(1 << 20, 0, 1L << 30),
                 new ApplyShares(() -> 20, 2, MonotonicClock.SYSTEM),
-                new ProposalRounds(() -> true, timer, answers, MonotonicClock.SYSTEM),
+                new DeliveryIntervals(2, timer, answers, MonotonicClock.SYSTEM),
                 transfers,
                 InstantSource.system(),
                 InstantSource.system(),

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.Pressure;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.ManualScheduler;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.result.CommandResult;
-import io.tideline.server.round.ProposalRounds;
+import io.tideline.server.pacing.DeliveryIntervals;
 import io.tideline.server.slowlog.CallWatch;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -28,11 +28,12 @@ final class ProposerTest {
   private final FakeGroup group = new FakeGroup();
   private final Admission admission = new Admission(NO_LIMIT, 0, NO_LIMIT);
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+  private final ManualScheduler clock = new ManualScheduler();
   private volatile Pressure pressure = Pressure.NONE;
   private final Proposer proposer =
       new Proposer(
           admission,
-          new ProposalRounds(() -> true, timer, Runnable::run, MonotonicClock.SYSTEM),
+          new DeliveryIntervals(2, timer, Runnable::run, clock),
           () -> pressure,
           () -> false,
           () -> Instant.ofEpochMilli(5_000),
@@ -73,6 +74,46 @@ final class ProposerTest {
     for (int i = 0; i < 10; i++) {
       assertThat(later.get(i)).isCompletedWithValue(new WriteOutcome.Applied<>("" + (i + 1), 11));
     }
+  }
+
+  @Test
+  void deliveriesStartOneEntryInEachInterval() {
+    proposer.lead(group, 1);
+    gather("first");
+    applyEntry(0);
+    gather("second");
+    gather("third");
+    assertThat(group.proposed()).hasSize(1);
+
+    clock.advance(20);
+
+    await().until(() -> group.proposed().size() == 2);
+    assertThat(texts(group.proposed().get(1))).containsExactly("second", "third");
+  }
+
+  @Test
+  void gatheredDeliveriesJoinAnEarlierEntryOrAreReleased() {
+    proposer.lead(group, 1);
+    gather("first");
+    applyEntry(0);
+    gather("second");
+
+    var _ = submit("urgent");
+    assertThat(texts(group.proposed().get(1))).containsExactly("second", "urgent");
+    applyEntry(1);
+    gather("third");
+    assertThat(group.proposed()).hasSize(2);
+
+    proposer.releaseDeliveries();
+    assertThat(texts(group.proposed().get(2))).containsExactly("third");
+  }
+
+  private void gather(String text) {
+    PendingWrite<String> write =
+        new PendingWrite<>(List.of(append(text)), _ -> text, CallWatch.OFF);
+    assertThat(admission.tryAcquire(write.bytes())).isNull();
+    write.allowWaiting();
+    proposer.submit(write);
   }
 
   @Test

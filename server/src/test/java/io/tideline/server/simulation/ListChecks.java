@@ -82,17 +82,28 @@ final class ListChecks {
             .setLimit(asDelivered ? run.random.nextInt(1, 3) : run.pageSize());
     Selection selection = Selection.draw(run);
     selection.filter().ifPresent(request::setMembershipFilter);
-    List<Row> rows = new ArrayList<>();
-    do {
-      ListConversationsResponse page =
-          UserServiceGrpc.newBlockingStub(run.node.as(user)).listUserConversations(request.build());
-      page.getConversationsList()
-          .forEach(row -> rows.add(shown(run.conversation(row.getTimeline()), row)));
-      request.setPageToken(page.getNextPageToken());
-    } while (!request.getPageToken().isEmpty());
+    List<Conversation> read = pages(run, user, request.clone());
+    List<Row> rows =
+        read.stream().map(row -> shown(run.conversation(row.getTimeline()), row)).toList();
+
     assertThat(rows)
         .as("%s in pages of %d", selection, request.getLimit())
         .containsExactlyElementsOf(expected(run, user).stream().filter(selection::has).toList());
+    if (asDelivered) {
+      assertThat(pages(run, user, request.setFromInbox(true))).as("from the inbox").isEqualTo(read);
+    }
+  }
+
+  private static List<Conversation> pages(
+      Simulation run, String user, ListUserConversationsRequest.Builder request) {
+    List<Conversation> rows = new ArrayList<>();
+    do {
+      ListConversationsResponse page =
+          UserServiceGrpc.newBlockingStub(run.node.as(user)).listUserConversations(request.build());
+      rows.addAll(page.getConversationsList());
+      request.setPageToken(page.getNextPageToken());
+    } while (!request.getPageToken().isEmpty());
+    return rows;
   }
 
   static void badge(Simulation run, String user, boolean asDelivered) {

@@ -51,6 +51,7 @@ public final class DeliveryWrites {
       bytes +=
           NOTICE_RECORDS
               * ((long) ROW_BYTES + notice.getUser().size() + write.getConversation().size());
+      bytes += notice.hasPreview() ? write.getNotify().getMeta().size() : 0;
     }
     return bytes + write.getPublish().getMembersCount() * recordBytes;
   }

@@ -1,11 +1,13 @@
 package io.tideline.server.command.delivery;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.InboxItem;
 import io.tideline.proto.internal.v1.InboxMark;
 import io.tideline.proto.internal.v1.IndexEntry;
 import io.tideline.proto.internal.v1.Notice;
+import io.tideline.proto.internal.v1.Preview;
 
 /**
  * What messages and notices make of a conversation's entry in a {@link UserIndex}. They may come in
@@ -14,8 +16,12 @@ import io.tideline.proto.internal.v1.Notice;
 public final class IndexEntries {
   private IndexEntries() {}
 
-  /** An inbox has got a message. Without an entry, the first notice covers it. */
-  public static void addMessage(InboxMark.Builder mark, ByteString user, InboxItem item) {
+  /**
+   * An inbox has got a message. Without an entry, the first notice covers it.
+   *
+   * @param row of the inbox; 0 before cluster version 0.7
+   */
+  public static void addMessage(InboxMark.Builder mark, ByteString user, InboxItem item, long row) {
     IndexEntry before = mark.getIndex();
     if (!before.getConversation().isEmpty()) {
       IndexEntry.Builder entry =
@@ -23,8 +29,51 @@ public final class IndexEntries {
       if (!item.getSender().equals(user)) {
         entry.setUnreadThrough(Math.max(before.getUnreadThrough(), item.getSequenceId()));
       }
-      mark.setIndex(entry);
+      if (before.hasPreview() && item.getSequenceId() > before.getPreview().getThrough()) {
+        addToPreview(entry, user, item);
+      }
+      mark.setIndex(entry.setLastRow(row));
     }
+  }
+
+  /** An item without a sender may stand for several messages, or for the user's own. */
+  private static void addToPreview(IndexEntry.Builder entry, ByteString user, InboxItem item) {
+    if (item.getSender().isEmpty()) {
+      entry.clearPreview();
+      return;
+    }
+    Preview before = entry.getPreview();
+    entry.setPreview(
+        before.toBuilder()
+            .setThrough(item.getSequenceId())
+            .setMessageId(item.getSequenceId())
+            .setUnreadCount(before.getUnreadCount() + (isUnread(before, user, item) ? 1 : 0))
+            .setOldestTimeMs(
+                before.getUnreadCount() == 0 ? item.getTimeMs() : before.getOldestTimeMs()));
+  }
+
+  private static boolean isUnread(Preview preview, ByteString user, InboxItem item) {
+    return item.getSequenceId() > preview.getCursor() && !item.getSender().equals(user);
+  }
+
+  /**
+   * An inbox has got changes, perhaps of the last message. Only a removal changes the count, and a
+   * notice follows that.
+   */
+  public static void addChanges(InboxMark.Builder mark, InboxItem item) {
+    IndexEntry before = mark.getIndex();
+    if (before.hasPreview() && item.getSequenceId() > before.getPreview().getThrough()) {
+      mark.setIndex(
+          before.toBuilder()
+              .setPreview(
+                  before.getPreview().toBuilder()
+                      .setThrough(item.getSequenceId())
+                      .clearMessageId()));
+    }
+  }
+
+  private static long metaHash(ByteString meta) {
+    return Hashing.murmur3_128().hashBytes(meta.asReadOnlyByteBuffer()).asLong() | 1;
   }
 
   /**
@@ -44,7 +93,14 @@ public final class IndexEntries {
     }
     long last = write.getNotify().getLastSequenceId();
     long laterMillis = isNew ? inboxMillis : before.getTimeMs();
+    // A notice that comes after later messages has not counted them.
+    if (notice.hasPreview() && mark.getThrough() <= last) {
+      entry
+          .setPreview(notice.getPreview())
+          .setMetaHash(write.getNotify().hasMeta() ? metaHash(write.getNotify().getMeta()) : 0);
+    }
     return entry
+        .setLastRow(before.getLastRow())
         .setConversation(write.getConversation())
         .setForgotten(notice.getForgotten())
         .setTimeMs(

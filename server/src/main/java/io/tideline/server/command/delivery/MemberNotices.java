@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
@@ -12,7 +13,10 @@ import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.Notice;
 import io.tideline.proto.internal.v1.Notices;
+import io.tideline.proto.internal.v1.Preview;
 import io.tideline.server.command.format.CursorRecord;
+import io.tideline.server.command.format.MetaRecord;
+import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.Sight;
@@ -22,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -36,10 +41,13 @@ public final class MemberNotices {
    */
   private static final int ROWS_MAX = 64;
 
+  /** Each notice carries the meta, and each member's index keeps it. */
+  private static final int PREVIEW_META_BYTES_MAX = 2 << 10;
+
   /**
-   * @param sender null if it is recalled
+   * @param sender null if it is recalled, and empty if it is not known
    */
-  private record Row(long id, long timeMillis, @Nullable ByteString sender) {}
+  private record Row(long id, long timeMillis, @Nullable ByteString sender, boolean isChanged) {}
 
   /** As {@link ReadView#scan}, without CHANGE entries. */
   public interface Messages {
@@ -55,11 +63,28 @@ public final class MemberNotices {
   private final long lastId;
   private final long epoch;
 
+  /** Null if there is none, or if no previews are made. */
+  private final byte @Nullable [] meta;
+
+  private final boolean makesPreviews;
+  private final long firstRetained;
+  private final long previewEpoch;
+
   /** The newest row through each id that was asked for. Most members ask for the same. */
   private final Map<Long, Optional<Row>> rows = new HashMap<>();
 
-  public MemberNotices(ReadView view, Messages messages, byte[] conversation, String senderField)
+  /**
+   * @param floorEpoch what the id floor of the partition adds to an epoch. Empty for no previews,
+   *     as before cluster version 0.7
+   */
+  public MemberNotices(
+      ReadView view,
+      Messages messages,
+      byte[] conversation,
+      String senderField,
+      OptionalLong floorEpoch)
       throws IOException {
+    boolean takesPreviews = floorEpoch.isPresent();
     this.view = view;
     this.messages = messages;
     this.conversation = conversation;
@@ -70,6 +95,19 @@ public final class MemberNotices {
     var head = view.head(conversation);
     this.lastId = head.map(it -> it.lastSequenceId()).orElse(0L);
     this.epoch = head.map(it -> it.epoch()).orElse(0L);
+    this.previewEpoch = floorEpoch.orElse(0) + epoch;
+    this.meta =
+        takesPreviews
+            ? view.record(RecordTables.META, conversation)
+                .map(it -> MetaRecord.decode(it).value())
+                .orElse(null)
+            : null;
+    this.makesPreviews =
+        takesPreviews
+            && state.getTtlMs() == 0
+            && (meta == null || meta.length <= PREVIEW_META_BYTES_MAX);
+    this.firstRetained =
+        makesPreviews ? view.firstRetainedSequenceId(conversation).orElse(lastId + 1) : 0;
   }
 
   /** Whether the member's devices read the conversation itself, because it is a large group. */
@@ -110,6 +148,9 @@ public final class MemberNotices {
       all.setTimeMs(Math.max(all.getTimeMs(), member.getState().getJoinTimeMs()))
           .addNotices(of(member.getUser(), member.getState()));
     }
+    if (meta != null && all.getNoticesList().stream().anyMatch(Notice::hasPreview)) {
+      all.setMeta(UnsafeByteOperations.unsafeWrap(meta));
+    }
     return all;
   }
 
@@ -130,9 +171,51 @@ public final class MemberNotices {
             sight.unread(),
             cursor == null ? 0 : cursor.sequenceId(),
             sender -> !sender.equals(user));
+    if (makesPreviews && sight.isMember()) {
+      preview(user, sight, cursor == null ? 0 : cursor.sequenceId(), last)
+          .ifPresent(notice::setPreview);
+    }
     return notice
         .setTimeMs(last == null ? Long.MIN_VALUE : last.timeMillis)
         .setReadThrough(unread == null ? lastId : 0);
+  }
+
+  /** Empty if unread messages are gone, too many to count, or of unknown senders. */
+  private Optional<Preview> preview(ByteString user, Sight sight, long cursor, @Nullable Row last)
+      throws IOException {
+    List<Sight.Range> unread = sight.unread().ranges();
+    if (Math.max(cursor, unread.getFirst().after()) + 1 < firstRetained) {
+      return Optional.empty();
+    }
+    Preview.Builder preview =
+        Preview.newBuilder()
+            .setThrough(lastId)
+            .setCursor(cursor)
+            .setEpoch(previewEpoch)
+            .setFirstRetained(sight.ceiling(firstRetained, lastId));
+    if (last != null && last.sender != null && sight.has(last.id) && !last.isChanged) {
+      preview.setMessageId(last.id).setOldestTimeMs(last.timeMillis);
+    }
+    int rowsLeft = ROWS_MAX;
+    for (Sight.Range range : unread.reversed()) {
+      long floor = Math.max(cursor, range.after());
+      long through = Math.min(lastId, range.through());
+      while (through > floor) {
+        Row row = rowThrough(through).orElse(null);
+        if (row == null || row.id <= floor) {
+          break;
+        }
+        if (--rowsLeft == 0 || (row.sender != null && row.sender.isEmpty())) {
+          return Optional.empty();
+        }
+        if (row.sender != null && !row.sender.equals(user)) {
+          preview.setUnreadCount(preview.getUnreadCount() + 1);
+        }
+        preview.setOldestTimeMs(row.timeMillis);
+        through = row.id - 1;
+      }
+    }
+    return Optional.of(preview.build());
   }
 
   /**
@@ -162,18 +245,19 @@ public final class MemberNotices {
     Optional<Row> known = rows.get(id);
     if (known == null) {
       try (RowCursor row = messages.scan(view, conversation, 1, id + 1, Direction.BACKWARD)) {
-        known =
-            row.next()
-                ? Optional.of(new Row(row.sequenceId(), row.timestampMillis(), senderOf(row)))
-                : Optional.empty();
+        known = row.next() ? Optional.of(rowOf(row)) : Optional.empty();
       }
       rows.put(id, known);
     }
     return known;
   }
 
-  private @Nullable ByteString senderOf(RowCursor row) throws IOException {
+  private Row rowOf(RowCursor row) throws IOException {
     byte[] value = row.value();
-    return Revision.isRecalled(value) ? null : InboxRows.senderOf(value, senderField);
+    return new Row(
+        row.sequenceId(),
+        row.timestampMillis(),
+        Revision.isRecalled(value) ? null : InboxRows.senderOf(value, senderField),
+        Revision.of(value) != 0 || Revision.hasReactions(value));
   }
 }

@@ -1,5 +1,6 @@
 package io.tideline.server.command.delivery;
 
+import com.google.common.hash.HashCode;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.lsm.ReadView;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The marks of inboxes, with what a log entry has written so far. It keeps each {@link UserIndex}
@@ -74,6 +76,16 @@ public final class PendingMarks {
     }
     if (now.getHot() && !was.getHot()) {
       addHot(inbox, index, key);
+    }
+  }
+
+  /** Replaces the copy of a conversation's meta, or with null deletes it. */
+  public void putMeta(byte[] inbox, HashCode conversation, @Nullable ByteString meta) {
+    byte[] key = new UserIndex(inbox).metaKey(conversation);
+    if (meta == null) {
+      out.deleteRecord(RecordTables.TAGGED, key);
+    } else {
+      out.putRecord(RecordTables.TAGGED, key, meta.toByteArray(), WriteBatch.NEVER);
     }
   }
 

@@ -10,17 +10,19 @@ import io.tideline.proto.internal.v1.ChangeLogHead;
 import io.tideline.proto.internal.v1.HotMarks;
 import io.tideline.proto.internal.v1.InboxMark;
 import io.tideline.proto.internal.v1.IndexEntry;
+import io.tideline.proto.internal.v1.Preview;
 import io.tideline.proto.internal.v1.UserIndexPage;
 import io.tideline.server.command.format.RecordTables;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A user's conversations, beside their inbox: by time, with something unread, and by their last
  * change of state. So a list, a badge and a device open only those that matter. It holds bounds;
- * the conversations decide.
+ * the conversations decide. Only a list that asks for it takes its rows from the {@link Preview}s.
  *
  * <pre>
  *   1                         HotMarks
@@ -28,6 +30,7 @@ import java.util.List;
  *   3  conversation           nothing: it may have unread messages
  *   4                         ChangeLogHead
  *   5  number i64             the conversation whose last change has this number
+ *   6  hash of the conversation  its meta, for a preview; from cluster version 0.7
  * </pre>
  *
  * <p>Keys follow {@link TaggedKeys#userIndex}. Moving the records 2 and 3 would double what a
@@ -40,6 +43,7 @@ public final class UserIndex {
   private static final byte UNREAD = 3;
   private static final byte LOG_HEAD = 4;
   private static final byte LOG = 5;
+  private static final byte META = 6;
 
   private static final int ANSWER_BYTES_MAX = 1 << 20;
 
@@ -59,6 +63,19 @@ public final class UserIndex {
 
   byte[] logKey(long number) {
     return key(LOG, Longs.toByteArray(number));
+  }
+
+  byte[] metaKey(HashCode conversation) {
+    return key(META, conversation.asBytes());
+  }
+
+  public InboxMark mark(ReadView view, HashCode conversation) throws IOException {
+    return InboxMark.parseFrom(value(view, TaggedKeys.mark(inbox, conversation)));
+  }
+
+  /** Of a conversation whose entry has a hash of its meta. */
+  public Optional<byte[]> meta(ReadView view, HashCode conversation) throws IOException {
+    return view.record(RecordTables.TAGGED, metaKey(conversation));
   }
 
   byte[] markKey(ByteString hash) {

@@ -23,7 +23,11 @@ import java.util.List;
  * answer  1002  for each question: a commit index, or -1 (8 bytes)
  * </pre>
  *
- * <p>Compatibility: a node before 0.6 ignores these fields, and answers without any.
+ * <p>The last question may be {@link #WHO_AWAITS}. Its answer is a set of bits instead: bit {@code
+ * i % 64} is set if the receiver awaits the commits of question {@code i}.
+ *
+ * <p>Compatibility: a node before 0.6 ignores these fields, and answers without any. A node of 0.6
+ * answers that last question with -1, so it awaits all.
  */
 final class BarrierFormat {
 
@@ -39,6 +43,9 @@ final class BarrierFormat {
       long receiverIncarnation,
       long term,
       long committedIndex) {}
+
+  /** Of no group. */
+  static final Question WHO_AWAITS = new Question("", 0, 0, 0, NONE);
 
   private BarrierFormat() {}
 

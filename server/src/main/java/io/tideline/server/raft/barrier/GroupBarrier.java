@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
 import io.tideline.lsm.LogPosition;
 import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.raft.barrier.BarrierFormat.Question;
@@ -14,6 +15,7 @@ import io.tideline.server.raft.jraft.Progress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,6 +44,11 @@ public final class GroupBarrier {
   private final Progress progress;
   private final LongSupplier ledTerm;
   private final BooleanSupplier withholdsVotes;
+  private final BooleanSupplier awaitsCommits;
+
+  /** By node, what its follower has last said. */
+  private final Map<Endpoint, Boolean> followersAwait = new ConcurrentHashMap<>();
+
   private final CommitNotices notices = new CommitNotices();
 
   /** Those that have not ended; mostly none or one. */
@@ -59,7 +66,9 @@ public final class GroupBarrier {
       ReadBarriers barriers,
       MemberNode node,
       LongSupplier ledTerm,
-      BooleanSupplier withholdsVotes) {
+      BooleanSupplier withholdsVotes,
+      BooleanSupplier awaitsCommits) {
+    this.awaitsCommits = awaitsCommits;
     this.barriers = barriers;
     this.node = node;
     this.self = node.getServerId();
@@ -123,6 +132,7 @@ public final class GroupBarrier {
   /** Leaves the reads to JRaft that have waited since the last tick. */
   void tick() {
     isShared = true;
+
     for (Read read : reads) {
       if (read.isOld) {
         read.giveUp();
@@ -137,6 +147,9 @@ public final class GroupBarrier {
         () -> {
           View view = viewUnderLock();
           if (view != null && leads(view)) {
+            followersAwait
+                .keySet()
+                .retainAll(node.members().stream().map(PeerId::getEndpoint).toList());
             isShared = view.members.size() + view.members.getLearners().size() > 1;
             for (PeerId member : node.members()) {
               if (!member.equals(self)) {
@@ -147,6 +160,14 @@ public final class GroupBarrier {
           return true;
         },
         false);
+  }
+
+  boolean awaitsCommits() {
+    return awaitsCommits.getAsBoolean();
+  }
+
+  void noteFollower(Endpoint follower, boolean awaits) {
+    followersAwait.put(follower, awaits);
   }
 
   /** The index that the sender's read must await, or {@link BarrierFormat#NONE}. */
@@ -223,7 +244,11 @@ public final class GroupBarrier {
 
   private void applied(long index) {
     if (isShared && node.getNodeState() == State.STATE_LEADER) {
-      barriers.committed(this);
+      if (followersAwait.isEmpty() || followersAwait.containsValue(true) || awaitsCommits()) {
+        barriers.committed(this);
+      } else {
+        barriers.committedQuietly(this);
+      }
     }
     if (!reads.isEmpty()) {
       for (Read read : reads) {

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -33,6 +34,7 @@ final class PeerBarrier {
 
   private final Link link;
   private final Executor threads;
+  private final BiConsumer<String, Boolean> awaits;
 
   // Guarded by this. By group, so that they stay few while the node is silent.
   private final Map<String, Waiting> waiting = new HashMap<>();
@@ -44,7 +46,11 @@ final class PeerBarrier {
   /** Since a message has failed, until the next tick: the node is away, or of an older release. */
   private boolean isAvoided;
 
-  PeerBarrier(Link link, Executor threads) {
+  /**
+   * @param awaits told for the group of each notice whether the node awaits its commits
+   */
+  PeerBarrier(Link link, Executor threads, BiConsumer<String, Boolean> awaits) {
+    this.awaits = awaits;
     this.link = link;
     this.threads = threads;
   }
@@ -122,13 +128,22 @@ final class PeerBarrier {
       if (!isBusy) {
         return;
       }
-      questions.addAll(notices.values());
+      if (!notices.isEmpty()) {
+        questions.addAll(notices.values());
+        questions.add(BarrierFormat.WHO_AWAITS);
+      }
       notices.clear();
       areNoticesDue = false;
     }
     link.send(
         questions,
-        indexes -> answered(asked, indexes.length == questions.size() ? indexes : new long[0]));
+        indexes -> {
+          boolean isAnswered = indexes.length == questions.size();
+          for (int i = asked.size(); isAnswered && i < indexes.length - 1; i++) {
+            awaits.accept(questions.get(i).groupId(), (indexes[indexes.length - 1] >>> i & 1) != 0);
+          }
+          answered(asked, isAnswered ? indexes : new long[0]);
+        });
   }
 
   private void answered(List<Waiting> asked, long[] indexes) {

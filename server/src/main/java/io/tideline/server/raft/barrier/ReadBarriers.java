@@ -14,7 +14,6 @@ import io.tideline.server.raft.election.MemberNode;
 import io.tideline.server.raft.jraft.JRaftProcess;
 import io.tideline.server.raft.transport.ChannelSecurity;
 import io.tideline.server.raft.transport.SharedClient;
-import io.tideline.server.round.ProcessorLoad;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * committed anything by then. No clock is involved, and no lease is renewed.
  *
  * <p>The same messages tell followers of commits, which JRaft does only with the next entry or
- * heartbeat. That lets their tails keep up in a quiet group.
+ * heartbeat. That lets their tails keep up in a quiet group. Each answer says whether the follower
+ * has any. If none has, the notices of that group wait for other messages.
  *
  * <p>Threading: safe for many threads.
  */
@@ -48,8 +48,8 @@ public final class ReadBarriers {
   /** The pause before further ones. */
   private static final long FLUSH_MILLIS = 8;
 
-  /** The same on a busy machine, where a first voter rarely answers within that. */
-  private static final long BUSY_FLUSH_MILLIS = 40;
+  /** How long a commit notice waits that no follower awaits. */
+  private static final long QUIET_FLUSH_MILLIS = 100;
 
   /** Then JRaft's read index takes over, which has a timeout of its own. */
   private static final long TIMEOUT_MILLIS = 1_000;
@@ -65,6 +65,7 @@ public final class ReadBarriers {
 
   private final AtomicBoolean isFlushing = new AtomicBoolean();
   private final AtomicBoolean isFlushWanted = new AtomicBoolean();
+  private final AtomicBoolean isQuietFlushDue = new AtomicBoolean();
 
   /** The node that has last been the first to confirm a leader here. It is asked first. */
   volatile String quickest = "";
@@ -83,9 +84,14 @@ public final class ReadBarriers {
    *
    * @param ledTerm the last term in which it has committed an entry as the leader
    * @param withholdsVotes whether it may have forgotten a term
+   * @param awaitsCommits as {@link io.tideline.server.replica.ReplicatedState#awaitsCommits}
    */
-  public GroupBarrier add(MemberNode node, LongSupplier ledTerm, BooleanSupplier withholdsVotes) {
-    GroupBarrier group = new GroupBarrier(this, node, ledTerm, withholdsVotes);
+  public GroupBarrier add(
+      MemberNode node,
+      LongSupplier ledTerm,
+      BooleanSupplier withholdsVotes,
+      BooleanSupplier awaitsCommits) {
+    GroupBarrier group = new GroupBarrier(this, node, ledTerm, withholdsVotes, awaitsCommits);
     groups.put(node.getGroupId(), group);
     return group;
   }
@@ -130,7 +136,34 @@ public final class ReadBarriers {
         member.getEndpoint(),
         node ->
             new PeerBarrier(
-                (questions, answer) -> send(node, questions, answer), JRaftProcess.executor()));
+                (questions, answer) -> send(node, questions, answer),
+                JRaftProcess.executor(),
+                (groupId, awaits) -> {
+                  GroupBarrier group = groups.get(groupId);
+                  if (group != null) {
+                    group.noteFollower(node, awaits);
+                  }
+                }));
+  }
+
+  /** The same as {@link #committed}, if no follower awaits that. */
+  void committedQuietly(GroupBarrier group) {
+    committed.add(group);
+    if (isQuietFlushDue.compareAndSet(false, true)) {
+      JRaftProcess.executor().execute(this::flushLater);
+    }
+  }
+
+  private void flushLater() {
+    try {
+      scheduler.sleep(QUIET_FLUSH_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    isQuietFlushDue.set(false);
+    if (!committed.isEmpty()) {
+      flushSoon();
+    }
   }
 
   /** A leader has committed entries. */
@@ -151,7 +184,7 @@ public final class ReadBarriers {
       scheduler.sleep(FIRST_FLUSH_MILLIS);
       while (isFlushWanted.getAndSet(false)) {
         flush();
-        scheduler.sleep(ProcessorLoad.MACHINE.isBusy() ? BUSY_FLUSH_MILLIS : FLUSH_MILLIS);
+        scheduler.sleep(FLUSH_MILLIS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -176,9 +209,15 @@ public final class ReadBarriers {
   private byte[] answer(String senderId, byte[] content) throws FormatException {
     List<Question> questions = BarrierFormat.questions(content);
     long[] indexes = new long[questions.size()];
+    long awaited = 0;
     for (int i = 0; i < indexes.length; i++) {
       GroupBarrier group = groups.get(questions.get(i).groupId());
       indexes[i] = group == null ? BarrierFormat.NONE : group.answer(senderId, questions.get(i));
+      if (questions.get(i).equals(BarrierFormat.WHO_AWAITS)) {
+        indexes[i] = awaited;
+      } else if (group == null || group.awaitsCommits()) {
+        awaited |= 1L << i;
+      }
     }
     return BarrierFormat.answer(indexes);
   }

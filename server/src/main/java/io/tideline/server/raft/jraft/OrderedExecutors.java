@@ -34,7 +34,12 @@ public final class OrderedExecutors<K> {
   }
 
   public Executor of(K key) {
-    return byKey.computeIfAbsent(key, k -> new Ordered());
+    return byKey.computeIfAbsent(key, k -> one(threads));
+  }
+
+  /** The executor of a single key. */
+  static Executor one(Executor threads) {
+    return new Ordered(threads);
   }
 
   /** Null unless {@link #of} has made it. */
@@ -47,11 +52,16 @@ public final class OrderedExecutors<K> {
     byKey.keySet().removeIf(which);
   }
 
-  private final class Ordered implements Executor {
+  private static final class Ordered implements Executor {
+    private final Executor threads;
 
     // Guarded by waiting.
     private final Queue<Runnable> waiting = new ArrayDeque<>();
     private boolean running;
+
+    Ordered(Executor threads) {
+      this.threads = threads;
+    }
 
     @Override
     public void execute(Runnable task) {

@@ -51,6 +51,7 @@ public final class ConversationCalls {
   private final Stores stores;
   private final Forwarding forwarding;
   private final Summaries summaries;
+  private final Previews previews;
   private final VersionGate versions;
   private final InstantSource clock;
 
@@ -63,6 +64,7 @@ public final class ConversationCalls {
     this.stores = stores;
     this.forwarding = forwarding;
     this.summaries = summaries;
+    this.previews = new Previews(stores, forwarding, clock);
     this.versions = versions;
     this.clock = clock;
   }
@@ -84,7 +86,12 @@ public final class ConversationCalls {
       byte[] member,
       CallContext context)
       throws Exception {
-    return page(request, member, store -> selection(request, store, sights, context), context);
+    return page(
+        request,
+        member,
+        store -> selection(request, store, sights, context),
+        summaries::read,
+        context);
   }
 
   /** Answers a valid request for the memberships in {@code records}, which needs no right. */
@@ -96,16 +103,28 @@ public final class ConversationCalls {
         new byte[0],
         store ->
             new MembershipSelection(stores, forwarding, store, records, request.getMemberships()),
+        summaries::read,
         context);
   }
 
-  /** The same for a user's memberships, as far as they are delivered. */
+  /**
+   * The same for a user's memberships, as far as they are delivered.
+   *
+   * @param isFromInbox whether rows may come from the inbox too; they have all fields and meta
+   */
   public Reply listDelivered(
       ListConversationsRequest request,
       DeliveryStores all,
       UserIndexes indexes,
+      boolean isFromInbox,
       CallContext context)
       throws Exception {
+    boolean takesPreviews =
+        isFromInbox
+            && !request.hasMessageFilter()
+            && request.getCountsCount() == 0
+            && all.conversations().facts().getClusterVersion() >= ClusterVersion.V0_7.number()
+            && indexes.areComplete(all.conversations(), context);
     int limit = request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT;
     return page(
         request,
@@ -117,6 +136,7 @@ public final class ConversationCalls {
                 new MembershipSelection(
                     stores, forwarding, store, all.memberships(), request.getMemberships()),
                 ReadUserIndexRequest.newBuilder().setNewest(true).setLimit(limit + 1)),
+        takesPreviews ? new InboxSummaries(previews, all, summaries::read) : summaries::read,
         context);
   }
 
@@ -124,6 +144,7 @@ public final class ConversationCalls {
       ListConversationsRequest request,
       byte[] member,
       Function<StoreDescriptor, Selection> selection,
+      Summaries.Reader reader,
       CallContext context)
       throws Exception {
     if (request.getCountsCount() > 0) {
@@ -140,7 +161,7 @@ public final class ConversationCalls {
       Selection selected = selection.apply(store);
       Query query =
           member.length == 0 ? Query.of(request, store) : Query.of(request, store, member);
-      Attempt attempt = new Attempt(query, context);
+      Attempt attempt = new Attempt(query, reader, context);
       attempt.select(selected);
       attempt.complete();
       Optional<Failure> momentary = attempt.page.momentaryFailure();
@@ -180,6 +201,7 @@ public final class ConversationCalls {
   /** Fills one page. Each batch is a part of the call, so that only the page keeps memory. */
   private final class Attempt {
     private final Query query;
+    private final Summaries.Reader reader;
     private final CallContext context;
     private final Page page;
     private final ReusedMemory pageMemory;
@@ -187,7 +209,8 @@ public final class ConversationCalls {
     /** With all that was seen so far, so that no later read is older. */
     private ReadOptions read;
 
-    Attempt(Query query, CallContext context) {
+    Attempt(Query query, Summaries.Reader reader, CallContext context) {
+      this.reader = reader;
       ListConversationsRequest request = query.request();
       this.query = query;
       this.context = context;
@@ -231,7 +254,7 @@ public final class ConversationCalls {
     }
 
     private void add(Summaries.Batch batch, CallContext work) throws Exception {
-      Summaries.Result result = summaries.read(query, batch, read, work);
+      Summaries.Result result = reader.read(query, batch, read, work);
       saw(result.sessionToken());
       page.add(batch.candidates(), result.summaries());
       pageMemory.fit(page.heapBytes());

@@ -55,6 +55,11 @@ public final class Summaries {
    */
   record Result(List<TimelineSummary> summaries, ByteString sessionToken) {}
 
+  /** As {@link Summaries#read}. It may give content that the batch does not ask for. */
+  interface Reader {
+    Result read(Query query, Batch batch, ReadOptions read, CallContext context) throws Exception;
+  }
+
   private final Stores stores;
   private final Forwarding forwarding;
   private final SenderColumns columns = new SenderColumns();

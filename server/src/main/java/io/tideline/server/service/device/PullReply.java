@@ -2,6 +2,7 @@ package io.tideline.server.service.device;
 
 import com.google.protobuf.CodedOutputStream;
 import io.tideline.proto.v1.SyncInboxResponse;
+import io.tideline.server.service.read.OriginalEntry;
 import java.io.IOException;
 import java.util.List;
 
@@ -17,7 +18,7 @@ record PullReply(List<Event> events, SyncInboxResponse rest) {
   int size() {
     int size = rest.getSerializedSize();
     for (Event event : events) {
-      size += CopyEvent.headerSize(EVENTS, event.size()) + event.size();
+      size += OriginalEntry.headerSize(EVENTS, event.size()) + event.size();
     }
     return size;
   }
@@ -26,7 +27,7 @@ record PullReply(List<Event> events, SyncInboxResponse rest) {
     byte[] bytes = new byte[size()];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     for (Event event : events) {
-      CopyEvent.writeHeader(EVENTS, event.size(), out);
+      OriginalEntry.writeHeader(EVENTS, event.size(), out);
       event.writeTo(out);
     }
     rest.writeTo(out);

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,13 +41,18 @@ record CarriedMethod(MethodRule rule, ServedMethod<?> served, @Nullable AtOnceOd
           UserServiceGrpc.SERVICE_NAME,
           SearchServiceGrpc.SERVICE_NAME);
 
+  static boolean isForClients(String service) {
+    return SERVICES.contains(service);
+  }
+
   /** By full name. Each is served by what serves its plain calls. */
-  static Map<String, CarriedMethod> allOf(List<ServerServiceDefinition> services) {
+  static Map<String, CarriedMethod> allOf(
+      List<ServerServiceDefinition> services, Predicate<String> isCarried) {
     Map<String, CarriedMethod> carried = new HashMap<>();
     for (ServerServiceDefinition service : services) {
       for (ServerMethodDefinition<?, ?> bound : service.getMethods()) {
         MethodDescriptor<?, ?> method = bound.getMethodDescriptor();
-        if (SERVICES.contains(method.getServiceName())
+        if (isCarried.test(method.getServiceName())
             && bound.getServerCallHandler() instanceof UnaryMethod plain) {
           AtOnceOdds odds = plain.isRead() ? new AtOnceOdds() : null;
           carried.put(
@@ -55,6 +61,6 @@ record CarriedMethod(MethodRule rule, ServedMethod<?> served, @Nullable AtOnceOd
         }
       }
     }
-    return Map.copyOf(carried);
+    return carried;
   }
 }

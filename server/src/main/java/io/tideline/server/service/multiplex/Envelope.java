@@ -5,10 +5,12 @@ import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
+import io.tideline.proto.internal.v1.PeerCall;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.MultiplexCall;
 import io.tideline.proto.v1.MultiplexRequest;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.service.call.WireDiagnosis;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
@@ -30,9 +32,19 @@ import org.jspecify.annotations.Nullable;
  * @param field that has the request; 0 if none has. The response gets the same number
  * @param method its full name
  * @param trace null if it names no valid one
+ * @param passedOn the fields that only a {@link PeerCall} has
  */
 record Envelope(
-    long id, long timeoutMillis, int field, String method, byte[] request, @Nullable Trace trace) {
+    long id,
+    long timeoutMillis,
+    int field,
+    String method,
+    byte[] request,
+    @Nullable Trace trace,
+    PassedOn passedOn) {
+
+  /** As the headers of {@link PeerCalls} say them. */
+  record PassedOn(int entryBytesMax, boolean isOnlyIfSmall, boolean isByLease) {}
 
   /** A {@link MultiplexRequest}. */
   record Batch(List<Envelope> calls, Set<Long> cancelledIds) {}
@@ -46,6 +58,11 @@ record Envelope(
 
   private static final int METHOD =
       MultiplexCall.METHOD_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
+  private static final int ENTRY_BYTES_MAX =
+      PeerCall.ENTRY_BYTES_MAX_FIELD_NUMBER << 3 | WIRETYPE_VARINT;
+  private static final int ONLY_IF_SMALL =
+      PeerCall.ONLY_IF_SMALL_FIELD_NUMBER << 3 | WIRETYPE_VARINT;
+  private static final int BY_LEASE = PeerCall.BY_LEASE_FIELD_NUMBER << 3 | WIRETYPE_VARINT;
   private static final int CANCELLED_ID =
       MultiplexRequest.CANCELLED_IDS_FIELD_NUMBER << 3 | WIRETYPE_VARINT;
   private static final int CANCELLED_IDS =
@@ -96,12 +113,18 @@ record Envelope(
     String named = "";
     byte[] request = NO_REQUEST;
     Trace trace = null;
+    int entryBytesMax = PeerCalls.NO_LIMIT;
+    boolean isOnlyIfSmall = false;
+    boolean isByLease = false;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case ID -> id = in.readUInt64();
         case TIMEOUT -> timeoutMillis = Integer.toUnsignedLong(in.readUInt32());
         case METHOD -> named = in.readString();
         case TRACEPARENT -> trace = Trace.parse(in.readString());
+        case ENTRY_BYTES_MAX -> entryBytesMax = in.readInt32();
+        case ONLY_IF_SMALL -> isOnlyIfSmall = in.readBool();
+        case BY_LEASE -> isByLease = in.readBool();
         default -> {
           if (isRequest(tag)) {
             field = WireFormat.getTagFieldNumber(tag);
@@ -113,7 +136,14 @@ record Envelope(
       }
     }
     in.popLimit(outer);
-    return new Envelope(id, timeoutMillis, field, methodOf(field, named), request, trace);
+    return new Envelope(
+        id,
+        timeoutMillis,
+        field,
+        methodOf(field, named),
+        request,
+        trace,
+        new PassedOn(entryBytesMax, isOnlyIfSmall, isByLease));
   }
 
   private static String methodOf(int field, String named) {

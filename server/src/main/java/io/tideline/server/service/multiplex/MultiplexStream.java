@@ -178,7 +178,7 @@ final class MultiplexStream implements DuplexStream.Listener {
             method,
             envelope,
             deadline,
-            node.runner.newContext(deadline, permit),
+            newContext(envelope, deadline, permit),
             node.runner,
             caller);
     try {
@@ -187,6 +187,21 @@ final class MultiplexStream implements DuplexStream.Listener {
     } catch (FailureException refused) {
       fail(call, refused.failure());
     }
+  }
+
+  private CallContext newContext(Envelope envelope, @Nullable Deadline deadline, Permit permit) {
+    if (!node.isForPeers) {
+      return node.runner.newContext(deadline, permit);
+    }
+    Envelope.PassedOn passedOn = envelope.passedOn();
+    CallContext context = node.runner.newContext(deadline, permit, true, passedOn.entryBytesMax());
+    if (passedOn.isOnlyIfSmall()) {
+      context.staySmall();
+    }
+    if (passedOn.isByLease()) {
+      context.allowLeases();
+    }
+    return context;
   }
 
   private void readOn() {

@@ -1,12 +1,17 @@
 package io.tideline.server.service.multiplex;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_IMPLEMENTED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerServiceDefinition;
+import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.access.Permit;
+import io.tideline.server.catalog.Catalog;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.cluster.ReplicaWrites;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
@@ -24,7 +29,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Multiplex streams of a node, and what they share.
+ * The streams of a node, and what they share. There is one for clients, and one for other nodes.
  *
  * <p>Threading: safe for many threads.
  */
@@ -44,6 +49,9 @@ public final class Multiplexer {
 
   /** By full name. Set before the port opens. */
   private volatile Map<String, CarriedMethod> methods = Map.of();
+
+  /** Whether other nodes are its callers. Likewise. */
+  volatile boolean isForPeers;
 
   /** By the caller's address. Guarded by this. */
   private final Map<@Nullable SocketAddress, Set<MultiplexStream>> streams = new HashMap<>();
@@ -67,7 +75,23 @@ public final class Multiplexer {
 
   /** Takes its methods from the node's services, of which it is a part itself. */
   public void carry(List<ServerServiceDefinition> services) {
-    methods = CarriedMethod.allOf(services);
+    methods = Map.copyOf(CarriedMethod.allOf(services, CarriedMethod::isForClients));
+  }
+
+  /** The same for other nodes, which may pass on any call, and their writes. */
+  public void carryForPeers(
+      List<ServerServiceDefinition> services, ReplicaWrites writes, Catalog catalog) {
+    Map<String, CarriedMethod> all = CarriedMethod.allOf(services, _ -> true);
+    all.put(
+        ReplicaServiceGrpc.getWriteMethod().getFullMethodName(),
+        new CarriedWrites(writes, catalog).method());
+    methods = Map.copyOf(all);
+    isForPeers = true;
+  }
+
+  /** How many calls have come on its streams. */
+  public long calls() {
+    return calls.sum();
   }
 
   /** Registers the counts of streams and of their calls. */
@@ -83,6 +107,13 @@ public final class Multiplexer {
   /** As {@link DuplexStream.Opener#open}. */
   public synchronized DuplexStream.Listener open(DuplexStream duplex) {
     runner.requireServing();
+    // While a cluster is being secured, only the guard of plain calls knows whom it lets pass.
+    if (isForPeers
+        && (!duplex.permit().isOfANode() || (duplex.permit() == Permit.OPEN && !door.isOpen()))) {
+      throw Failure.of(
+              ERROR_REASON_NOT_IMPLEMENTED, "a stream needs a node's certificate; make plain calls")
+          .toException();
+    }
     Set<MultiplexStream> ofConnection =
         streams.computeIfAbsent(caller(duplex), _ -> new HashSet<>());
     if (ofConnection.size() >= Limits.MULTIPLEX_STREAMS_MAX) {
@@ -121,7 +152,9 @@ public final class Multiplexer {
   /** Those with which a stream is accepted. */
   Metadata headers() {
     Metadata headers = new Metadata();
-    headers.put(METHODS, String.join(",", new TreeSet<>(methods.keySet())));
+    if (!isForPeers) {
+      headers.put(METHODS, String.join(",", new TreeSet<>(methods.keySet())));
+    }
     return headers;
   }
 }

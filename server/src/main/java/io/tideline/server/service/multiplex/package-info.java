@@ -2,6 +2,8 @@
  * TimelineService.Multiplex: many unary calls on one stream. This package runs the handlers of the
  * plain methods, and decides nothing about stores or timelines itself.
  *
+ * <p>Other nodes send their frequent calls in the same way, by PeerStreamService.Carry.
+ *
  * <p>Start reading at {@link io.tideline.server.service.multiplex.MultiplexStream}.
  *
  * <p>{@code MultiplexStream} runs the plain calls' handlers. The network thread attempts reads, and

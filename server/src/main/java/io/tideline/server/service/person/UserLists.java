@@ -49,8 +49,8 @@ public record UserLists(
     if (request.hasLimit()) {
       list.setLimit(request.getLimit());
     }
-    return request.getAsDelivered()
-        ? conversations.listDelivered(list.build(), all, indexes, context)
+    return request.getAsDelivered() || request.getFromInbox()
+        ? conversations.listDelivered(list.build(), all, indexes, request.getFromInbox(), context)
         : conversations.listMemberships(list.build(), all.memberships(), context);
   }
 

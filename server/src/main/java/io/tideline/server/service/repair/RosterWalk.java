@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -155,7 +156,8 @@ final class RosterWalk implements Walk {
                 view,
                 MessageRows::scan,
                 name.toByteArray(),
-                conversations.options().getDelivery().getSenderField());
+                conversations.options().getDelivery().getSenderField(),
+                OptionalLong.empty());
       }
       writes.add(
           DeliveryWrite.newBuilder()

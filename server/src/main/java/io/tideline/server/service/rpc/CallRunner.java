@@ -195,7 +195,8 @@ public final class CallRunner {
     return newContext(deadline, permit, false, PeerCalls.NO_LIMIT);
   }
 
-  CallContext newContext(
+  /** As {@link CallContext} takes them. */
+  public CallContext newContext(
       @Nullable Deadline deadline, Permit permit, boolean isForwarded, int entryBytesMax) {
     return new CallContext(
         deadline, waitMillisMax.getAsLong(), memory, permit, isForwarded, entryBytesMax);

@@ -11,6 +11,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
+import io.tideline.server.access.Permit;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
@@ -65,6 +66,7 @@ public final class DuplexStream {
   private final ServerCall<InputStream, InputStream> call;
   private final Metadata headers;
   private final Context context = Context.current();
+  private final Permit permit = AccessGuard.permit();
   private final InboundBudget.Arriving arriving =
       Objects.requireNonNull(InboundBudget.current(), "the server has no InboundBudget");
 
@@ -146,6 +148,11 @@ public final class DuplexStream {
   /** As the caller has sent them. */
   public Metadata headers() {
     return headers;
+  }
+
+  /** That of the stream itself, from when it began. */
+  public Permit permit() {
+    return permit;
   }
 
   /** The TLS session, if there is one, and the caller's address. */

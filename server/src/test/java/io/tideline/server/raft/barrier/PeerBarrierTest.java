@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.server.raft.barrier.BarrierFormat.Question;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -14,8 +16,10 @@ final class PeerBarrierTest {
 
   private final List<Sent> sent = new ArrayList<>();
   private final List<String> answers = new ArrayList<>();
+  private final Map<String, Boolean> awaits = new HashMap<>();
   private final PeerBarrier peer =
-      new PeerBarrier((questions, answer) -> sent.add(new Sent(questions, answer)), Runnable::run);
+      new PeerBarrier(
+          (questions, answer) -> sent.add(new Sent(questions, answer)), Runnable::run, awaits::put);
 
   @Test
   void aReadNeverUsesAMessageThatLeftBeforeIt() {
@@ -28,6 +32,19 @@ final class PeerBarrierTest {
     assertThat(sent).hasSize(2);
     sent.getLast().answer.accept(new long[] {6, 6});
     assertThat(answers).containsExactlyInAnyOrder("a 5", "a 6", "b 6");
+  }
+
+  @Test
+  void theAnswerToANoticeTellsWhetherItWasAwaited() {
+    for (long answer : new long[] {0, 1, 0, BarrierFormat.NONE}) {
+      peer.tell(new Question("a", 1, 1, 1, 5));
+      peer.flush();
+      assertThat(sent.getLast().questions).endsWith(BarrierFormat.WHO_AWAITS);
+
+      sent.getLast().answer.accept(new long[] {5, answer});
+
+      assertThat(awaits).isEqualTo(Map.of("a", answer != 0));
+    }
   }
 
   @Test

@@ -65,9 +65,8 @@ record Screen(List<Row> list, long badge, Map<String, Map<Long, Entry>> messages
     return new Screen(list, messenger.unread(user).messages(), messages);
   }
 
-  /** The same messages, with the list and the badge as delivered. */
-  Screen asDelivered(Messenger messenger, String user) {
-    ListOptions options = ListOptions.defaults().asDelivered();
+  /** The same messages, with the list and the badge that these options give. */
+  Screen with(ListOptions options, Messenger messenger, String user) {
     return new Screen(
         rows(messenger.conversations(user, options)),
         messenger.unread(user, options).messages(),

@@ -3,6 +3,7 @@ package io.tideline.lab.torture;
 import io.tideline.client.AppendItem;
 import io.tideline.client.AppendOutcome;
 import io.tideline.client.DeviceEvent;
+import io.tideline.client.ListOptions;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.TidelineClient;
@@ -199,10 +200,14 @@ final class StateWorld implements AutoCloseable {
           .filter(id -> writer.hasRemoved(user, talk, id))
           .forEach(id -> findings.add(user + " can read the removed id " + id + " of " + talk));
     }
-    server
-        .asDelivered(messenger, user)
-        .difference(server)
-        .ifPresent(what -> findings.add("as delivered, the list of " + user + " " + what));
+    for (ListOptions options :
+        List.of(ListOptions.defaults().asDelivered(), ListOptions.defaults().fromInbox())) {
+      server
+          .with(options, messenger, user)
+          .difference(server)
+          .ifPresent(
+              what -> findings.add("with " + options + ", the list of " + user + " " + what));
+    }
     List<StateDevice> owned = new ArrayList<>(devices);
     owned.removeIf(device -> !device.user().equals(user));
     owned.add(device(user, Habit.NEW));

@@ -1,0 +1,15 @@
+package io.tideline.server.pacing;
+
+/** How a leader treats a write. */
+public enum WriteClass {
+  ORDINARY,
+
+  /** An ordinary write that may wait for the end of one of the {@link DeliveryIntervals}. */
+  GATHERED,
+
+  /**
+   * Commands of the cluster itself: options, time and the catalog. They pass admission and
+   * pressure, so that what relieves a full node is not refused because it is full.
+   */
+  INTERNAL
+}

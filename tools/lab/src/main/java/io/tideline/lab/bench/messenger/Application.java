@@ -3,7 +3,9 @@ package io.tideline.lab.bench.messenger;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -25,6 +27,9 @@ final class Application {
   /** Rare, since it waits for delivery. A prime, so that it meets all kinds of operations. */
   private static final int TIMED_EVERY = 199;
 
+  /** At a fixed rate, one of so many users has a tail, and all their messages are timed. */
+  private static final int TAILS_EVERY = 10;
+
   /** After bare sends, reading all inboxes would take longer than the rounds. */
   private static final int AUDITED_USERS = 32;
 
@@ -40,6 +45,11 @@ final class Application {
   /** The last send of each audited user. Racing senders may leave either's. */
   private final @Nullable Line[] lastSent = new Line[AUDITED_USERS];
 
+  private final Arrivals arrivals;
+
+  /** Each closes one. */
+  private final Queue<Runnable> tails = new ConcurrentLinkedQueue<>();
+
   private int connectedDevices;
 
   Application(
@@ -49,6 +59,7 @@ final class Application {
     this.questions = questions;
     this.nanoClock = nanoClock;
     this.ledger = new Ledger(people);
+    this.arrivals = new Arrivals(nanoClock, toDeviceMicros);
     this.devices = new Device[people.users()];
     this.devicesBehind = new Device[people.users()];
   }
@@ -69,6 +80,13 @@ final class Application {
     connectedDevices =
         workloads.stream().anyMatch(Workload::isMix) ? people.users() : AUDITED_USERS;
     callers.forEach(connectedDevices, user -> devices[user] = new Device(backend, ledger, user));
+    if (workloads.stream().anyMatch(Workload::hasFixedRate)) {
+      callers.forEach(people.users() / TAILS_EVERY, i -> openTail(i * TAILS_EVERY));
+    }
+  }
+
+  private void openTail(int user) {
+    backend.tail(user, line -> arrivals.arrived(user, line)).ifPresent(tails::add);
   }
 
   void operate(Workload workload, long number) {
@@ -77,9 +95,11 @@ final class Application {
       case SEND_2 -> send(people.pair(random), random);
       case SEND_50 -> send(people.group(random), random);
       case PULL -> devicesBehind[(int) (number % people.users())].pullHistory();
-      case LIST -> ledger.checkList(random.nextInt(people.users()), backend::list);
+      case LIST -> ledger.checkList(random.nextInt(people.users()), backend::listDelivered);
+      case LIST_CURRENT -> ledger.checkList(random.nextInt(people.users()), backend::list);
       case SEARCH -> search(random);
-      case FIRST_MINUTE, MIXED, MIXED_256, MIXED_1, THREE_CALLS -> mix(number, random);
+      case FIRST_MINUTE, MIXED, MIXED_256, MIXED_1, MIXED_TENTH, MIXED_THIRD, THREE_CALLS ->
+          mix(workload, number, random);
     }
   }
 
@@ -105,7 +125,7 @@ final class Application {
   }
 
   /** The remainders differ, so that the dear parts fall into different operations. */
-  private void mix(long number, RandomGenerator random) {
+  private void mix(Workload workload, long number, RandomGenerator random) {
     long start = nanoClock.getAsLong();
     Line line =
         send(number % GROUP_EVERY == 1 ? people.group(random) : people.pair(random), random);
@@ -113,7 +133,12 @@ final class Application {
     do {
       reader = people.member(line.conversation(), random);
     } while (reader == line.sender());
-    if (number % TIMED_EVERY == 0) {
+    boolean isTimed =
+        workload.hasFixedRate() ? reader % TAILS_EVERY == 0 : number % TIMED_EVERY == 0;
+    if (isTimed && !tails.isEmpty()) {
+      arrivals.expect(reader, line, start);
+      devices[reader].pull();
+    } else if (isTimed) {
       devices[reader].receive(line);
       toDeviceMicros.recordValue(TimeUnit.NANOSECONDS.toMicros(nanoClock.getAsLong() - start));
     } else {
@@ -131,6 +156,7 @@ final class Application {
 
   void settle() throws InterruptedException {
     backend.settle();
+    arrivals.record();
   }
 
   /** The times from a send until a device had the message, since the last call of this. */
@@ -140,6 +166,8 @@ final class Application {
 
   /** An acknowledgement alone does not show that anything was delivered or indexed. */
   void audit(Callers callers) throws InterruptedException {
+    tails.forEach(Runnable::run);
+    tails.clear();
     ledger.checkDense();
     callers.forEach(connectedDevices, user -> devices[user].checkComplete());
     callers.forEach(

@@ -2,6 +2,8 @@ package io.tideline.lab.bench.messenger;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /** A messenger's storage, as its application calls it. Calls block, and come from many threads. */
 interface Backend {
@@ -43,6 +45,20 @@ interface Backend {
 
   /** Newest first. */
   List<Listed> list(int user);
+
+  /** The same, but it may lack what is still being delivered. */
+  default List<Listed> listDelivered(int user) {
+    return list(user);
+  }
+
+  /**
+   * Has the user's new messages pushed, until the result is run. Empty if the system cannot.
+   *
+   * @param arrived called on a thread of the backend
+   */
+  default Optional<Runnable> tail(int user, Consumer<Line> arrived) {
+    return Optional.empty();
+  }
 
   List<Line> search(int user, String word);
 

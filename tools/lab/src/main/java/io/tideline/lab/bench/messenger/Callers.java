@@ -7,14 +7,19 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.OptionalInt;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.HdrHistogram.Recorder;
 
 /** Platform threads that make numbered, blocking calls. */
 public final class Callers implements AutoCloseable {
@@ -69,6 +74,35 @@ public final class Callers implements AutoCloseable {
           "Run again with --directory, which keeps the servers' logs.",
           failed);
     }
+  }
+
+  /**
+   * Makes so many calls at random times, as independent users would. A call's latency counts from
+   * when it was due. The times are the same in every run.
+   */
+  Turn.Result atRate(int count, double perSecond, LongConsumer call) throws InterruptedException {
+    RandomGenerator random = new SplittableRandom(count);
+    long[] dueNanos = new long[count];
+    long due = nanoClock.getAsLong();
+    for (int i = 0; i < count; i++) {
+      due += Math.round(random.nextExponential() * 1e9 / perSecond);
+      dueNanos[i] = due;
+    }
+    Recorder latencyMicros = new Recorder(3);
+    Turn.Result all =
+        run(
+            count,
+            UNTIL_DONE,
+            number -> {
+              long start = dueNanos[(int) number];
+              while (nanoClock.getAsLong() - start < 0) {
+                LockSupport.parkNanos(start - nanoClock.getAsLong());
+              }
+              call.accept(number);
+              latencyMicros.recordValue(
+                  TimeUnit.NANOSECONDS.toMicros(nanoClock.getAsLong() - start));
+            });
+    return new Turn.Result(all.operations(), all.nanos(), latencyMicros.getIntervalHistogram());
   }
 
   void forEach(int count, IntConsumer call) throws InterruptedException {

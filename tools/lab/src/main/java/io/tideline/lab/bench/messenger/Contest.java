@@ -23,6 +23,7 @@ final class Contest {
 
   /**
    * @param turn of a single kind of call; a mix gets twice as long
+   * @param warmUp the most operations of each workload before its rounds
    * @param firstMinute counted from the start of the node's process
    */
   record Plan(
@@ -30,6 +31,7 @@ final class Contest {
       List<Question> questions,
       Set<Workload> workloads,
       int rounds,
+      int warmUp,
       Duration turn,
       Duration firstMinute) {}
 
@@ -44,6 +46,9 @@ final class Contest {
   private final LongSupplier nanoClock;
   private final Consumer<String> progress;
   private final List<Side> sides = new ArrayList<>();
+
+  /** Tideline's rate in the mix. */
+  private double peakPerSecond;
 
   Contest(
       Plan plan,
@@ -71,6 +76,7 @@ final class Contest {
     }
     measure(asked(workload -> !workload.isMix()));
     measure(asked(workload -> workload == Workload.MIXED || workload.callers().isPresent()));
+    measure(asked(Workload::hasFixedRate));
     load(servers, asked(Workload.THREE_CALLS::equals));
     measure(asked(Workload.THREE_CALLS::equals));
     node.stop();
@@ -134,7 +140,7 @@ final class Contest {
     node.halt();
     int rounds = 0;
     do {
-      round(Workload.FIRST_MINUTE, ++rounds);
+      round(Workload.FIRST_MINUTE, "round " + ++rounds);
     } while (nanoClock.getAsLong() - start < plan.firstMinute.toNanos());
     finish(List.of(Workload.FIRST_MINUTE), rounds);
   }
@@ -144,12 +150,21 @@ final class Contest {
       return;
     }
     connectDevices(workloads);
-    for (int round = 1; round <= plan.rounds; round++) {
-      for (Workload workload : workloads) {
-        round(workload, round);
+    for (Workload workload : workloads) {
+      while (!workload.hasFixedRate() && !sides.getFirst().isWarm(workload, plan.warmUp)) {
+        round(workload, "warm-up");
       }
     }
-    finish(workloads, Math.ceilDiv(plan.rounds, 2));
+    for (int round = 1; round <= plan.rounds; round++) {
+      for (Workload workload : workloads) {
+        round(workload, "round " + round);
+      }
+    }
+    int counted = Math.ceilDiv(plan.rounds, 2);
+    finish(workloads, counted);
+    if (workloads.contains(Workload.MIXED)) {
+      peakPerSecond = sides.getFirst().ofLastTurns(Workload.MIXED, counted).perSecond();
+    }
   }
 
   private void connectDevices(List<Workload> workloads) throws IOException, InterruptedException {
@@ -158,15 +173,21 @@ final class Contest {
     }
   }
 
-  private void round(Workload workload, int number) throws IOException, InterruptedException {
-    List<Side> slowestFirst = new ArrayList<>(sides);
-    slowestFirst.sort(Comparator.comparingLong(side -> -side.nanosOfLastTurn(workload)));
+  private void round(Workload workload, String name) throws IOException, InterruptedException {
     Duration length = plan.turn.multipliedBy(workload.isMix() ? 2 : 1);
-    long count = slowestFirst.removeFirst().takeTurn(workload, Long.MAX_VALUE, length);
-    for (Side side : slowestFirst) {
-      side.takeTurn(workload, count, Callers.UNTIL_DONE);
+    if (workload.hasFixedRate()) {
+      for (Side side : sides) {
+        side.takeTurnAtRate(workload, workload.shareOfPeak() * peakPerSecond, length);
+      }
+    } else {
+      List<Side> slowestFirst = new ArrayList<>(sides);
+      slowestFirst.sort(Comparator.comparingLong(side -> -side.nanosOfLastTurn(workload)));
+      long count = slowestFirst.removeFirst().takeTurn(workload, Long.MAX_VALUE, length);
+      for (Side side : slowestFirst) {
+        side.takeTurn(workload, count, Callers.UNTIL_DONE);
+      }
     }
-    progress.accept(workload + ", round " + number + ": " + Report.summary(figures(workload, 1)));
+    progress.accept(workload + ", " + name + ": " + Report.summary(figures(workload, 1)));
   }
 
   private void finish(List<Workload> workloads, int countedRounds)

@@ -48,12 +48,14 @@ final class Figures {
     return tally.perSecond();
   }
 
-  ObjectNode json() {
+  long compilingPercent() {
     ObjectNode json = tally.json();
     double cpu = json.path("server_cpu_us").asDouble();
-    json.put(
-        "compiling_percent",
-        cpu == 0 ? 0 : Math.round(100 * json.path("compiling_cpu_us").asDouble() / cpu));
+    return cpu == 0 ? 0 : Math.round(100 * json.path("compiling_cpu_us").asDouble() / cpu);
+  }
+
+  ObjectNode json() {
+    ObjectNode json = tally.json().put("compiling_percent", compilingPercent());
     if (toDeviceMicros.getTotalCount() > 0) {
       json.put("to_device_p50_ms", rounded(toDeviceMicros.getValueAtPercentile(50) / 1e3))
           .put("to_device_p99_ms", rounded(toDeviceMicros.getValueAtPercentile(99) / 1e3))

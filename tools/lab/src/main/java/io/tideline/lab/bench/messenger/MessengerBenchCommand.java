@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
       "Starts both systems on this machine and loads them alike. They take turns at the same",
       "operations from blocking callers. A failed call ends the run. A turn ends when all is",
       "delivered and indexed. Every answer is checked. A ratio is Tideline's rate divided by",
-      "PostgreSQL's. Takes seven minutes. Linux only.",
+      "PostgreSQL's. Takes a quarter of an hour. Linux only.",
       "With --costs, Tideline runs alone, and a small and a large case take turns of a quarter of",
       "--seconds. All --rounds count, after a warm-up. A --scale below 1 shrinks the cases.",
       "Only the cost 'feed' has a peer, if --peers names it.",
@@ -82,6 +82,7 @@ public final class MessengerBenchCommand extends BenchCommand {
           decimal("LOG ENTRIES", RaftWork.LOG_ENTRIES.field()),
           decimal("NODE MESSAGES", RaftWork.NODE_MESSAGES.field()),
           decimal("REQUEST WRITES", RaftWork.REQUEST_WRITES.field()),
+          decimal("PEER CALLS", RaftWork.PEER_CALLS.field()),
           decimal("READ BARRIERS", RaftWork.READ_BARRIERS.field()),
           decimal("READ FALLBACKS", RaftWork.READ_FALLBACKS.field()));
 
@@ -134,6 +135,15 @@ public final class MessengerBenchCommand extends BenchCommand {
       defaultValue = "8",
       description = "Turns for each workload; the later half counts (default: ${DEFAULT-VALUE}).")
   private int rounds;
+
+  @Option(
+      names = "--warm-up",
+      paramLabel = "N",
+      defaultValue = "100000",
+      description =
+          "Operations of each workload before its rounds; fewer once the JIT compilers take under"
+              + " 5%% (default: ${DEFAULT-VALUE}).")
+  private int warmUp;
 
   @Option(
       names = "--seconds",
@@ -240,6 +250,10 @@ public final class MessengerBenchCommand extends BenchCommand {
         "--peers " + peer + " is neither none nor postgres");
     require(!workloads.isEmpty(), "--workloads names none of " + List.of(Workload.values()));
     require(rounds >= 1, "--rounds " + rounds + " is below 1");
+    require(warmUp >= 0, "--warm-up " + warmUp + " is negative");
+    require(
+        workloads.contains(Workload.MIXED) || workloads.stream().noneMatch(Workload::hasFixedRate),
+        "--workloads has a fixed rate without mixed, which gives the peak");
     require(seconds > 0, "--seconds " + seconds + " is not above 0");
     require(firstMinuteSeconds >= 0, "--first-minute " + firstMinuteSeconds + " is negative");
     require(
@@ -358,6 +372,7 @@ public final class MessengerBenchCommand extends BenchCommand {
         questions,
         workloads,
         rounds,
+        warmUp,
         Duration.ofNanos(Math.round(seconds * 1e9)),
         Duration.ofSeconds(firstMinuteSeconds));
   }
@@ -378,6 +393,7 @@ public final class MessengerBenchCommand extends BenchCommand {
         .put("connections", connections)
         .put("seconds", seconds)
         .put("rounds", rounds)
+        .put("warm_up", warmUp)
         .put("first_minute_seconds", firstMinuteSeconds);
   }
 }

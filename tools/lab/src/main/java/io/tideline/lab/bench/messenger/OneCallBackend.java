@@ -9,6 +9,7 @@ import io.tideline.client.DeliverySettings;
 import io.tideline.client.DeviceEvent;
 import io.tideline.client.DevicePage;
 import io.tideline.client.DevicePosition;
+import io.tideline.client.DeviceTail;
 import io.tideline.client.ListOptions;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
@@ -19,6 +20,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Tideline through {@link Messenger}: the cluster delivers. */
 final class OneCallBackend implements Backend {
@@ -27,17 +30,30 @@ final class OneCallBackend implements Backend {
   static final DeliverySettings DELIVERY = DeliverySettings.of(INBOXES, PREFIX + "_memberships");
   static final ListOptions AS_DELIVERED = ListOptions.defaults().asDelivered();
 
+  private static final ListOptions FROM_INBOX = ListOptions.defaults().fromInbox();
+
   private static final Duration POLL = Duration.ofMillis(10);
   private static final Duration LAG_MAX = Duration.ofMinutes(5);
 
   private final Messenger messenger;
+  private final List<Messenger> ofServers;
   private final Conversations conversations;
   private final int partitions;
 
-  OneCallBackend(TidelineClient client, int partitions) {
+  /**
+   * @param clients one for each application server
+   */
+  OneCallBackend(List<TidelineClient> clients, int partitions) {
+    TidelineClient client = clients.getFirst();
+    this.ofServers = clients.stream().map(one -> one.messenger(PREFIX)).toList();
     this.partitions = partitions;
     this.messenger = client.messenger(PREFIX);
     this.conversations = new Conversations(client, messenger.store());
+  }
+
+  /** Each calling thread belongs to one application server. */
+  private Messenger messenger() {
+    return ofServers.get((int) (Thread.currentThread().threadId() % ofServers.size()));
   }
 
   static void createStores(TidelineClient client, Partitioning split, DeliverySettings delivery) {
@@ -73,46 +89,77 @@ final class OneCallBackend implements Backend {
 
   @Override
   public long send(int conversation, int sender, String text) {
-    return messenger
+    return messenger()
         .send(name(conversation), userName(sender), Message.of(Conversations.TEXT, text))
         .sequenceId();
   }
 
   @Override
   public Position endOfInbox(int user) {
-    DevicePage page = messenger.sync(userName(user), DevicePosition.NOW);
+    return at(userName(user), endPosition(user));
+  }
+
+  private DevicePosition endPosition(int user) {
+    DevicePage page = messenger().sync(userName(user), DevicePosition.NOW);
     while (page.hasMore()) {
-      page = messenger.sync(userName(user), page.position());
+      page = messenger().sync(userName(user), page.position());
     }
-    return at(userName(user), page.position());
+    return page.position();
   }
 
   private Position at(String user, DevicePosition position) {
     return () -> {
-      DevicePage page = messenger.sync(user, position, PAGE);
-      List<Line> lines = new ArrayList<>(page.events().size());
-      for (DeviceEvent event : page.events()) {
-        lines.add(
-            Conversations.line(
-                event.conversation(), event.sequenceId(), event.entry().orElseThrow().message()));
-      }
-      return new Pulled(lines, at(user, page.position()));
+      DevicePage page = messenger().sync(user, position, PAGE);
+      return new Pulled(linesOf(page), at(user, page.position()));
     };
+  }
+
+  private static List<Line> linesOf(DevicePage page) {
+    List<Line> lines = new ArrayList<>(page.events().size());
+    for (DeviceEvent event : page.events()) {
+      lines.add(
+          Conversations.line(
+              event.conversation(), event.sequenceId(), event.entry().orElseThrow().message()));
+    }
+    return lines;
   }
 
   @Override
   public long markRead(int conversation, int user, long id) {
-    return messenger.markRead(name(conversation), userName(user), id).sequenceId();
+    return messenger().markRead(name(conversation), userName(user), id).sequenceId();
   }
 
   @Override
   public List<Listed> list(int user) {
-    return Conversations.listed(messenger.conversations(userName(user), AS_DELIVERED));
+    return Conversations.listed(messenger().conversations(userName(user), AS_DELIVERED));
+  }
+
+  @Override
+  public List<Listed> listDelivered(int user) {
+    return Conversations.listed(messenger().conversations(userName(user), FROM_INBOX));
+  }
+
+  @Override
+  public Optional<Runnable> tail(int user, Consumer<Line> arrived) {
+    DevicePosition end = endPosition(user);
+    DeviceTail tail = messenger().tail(userName(user), end);
+    Thread.startVirtualThread(() -> follow(tail, arrived));
+    return Optional.of(tail::close);
+  }
+
+  private static void follow(DeviceTail tail, Consumer<Line> arrived) {
+    try {
+      while (!tail.isClosed()) {
+        tail.next(LAG_MAX).ifPresent(page -> linesOf(page).forEach(arrived));
+      }
+    } catch (InterruptedException e) {
+      throw new AssertionError("nobody knows this thread, but it was interrupted", e);
+    }
   }
 
   @Override
   public List<Line> search(int user, String word) {
-    return Conversations.lines(messenger.search(userName(user), word));
+    return Conversations.lines(messenger().search(userName(user), word));
   }
 
   @Override

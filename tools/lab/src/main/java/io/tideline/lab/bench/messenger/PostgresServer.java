@@ -150,8 +150,15 @@ final class PostgresServer implements Server {
     return database;
   }
 
+  /** Beside a cluster, which cannot be halted, it runs on too. So both are treated alike. */
   @Override
   public void halt() throws IOException {
+    if (standbys == 0) {
+      haltAll();
+    }
+  }
+
+  private void haltAll() throws IOException {
     for (PostgresProcess server : running) {
       server.reins().halt();
     }
@@ -188,9 +195,13 @@ final class PostgresServer implements Server {
 
   @Override
   public ProcessSample sample() throws IOException {
+    haltAll();
     ProcessSample sum = new ProcessSample(0, 0, 0, Map.of());
     for (PostgresProcess server : running) {
       sum = sum.plus(ProcessSample.withChildren(server.process().pid()));
+    }
+    if (standbys > 0) {
+      resume();
     }
     return sum;
   }

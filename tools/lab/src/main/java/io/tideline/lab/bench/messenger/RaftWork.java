@@ -12,6 +12,7 @@ enum RaftWork {
   LOG_ENTRIES("tideline_raft_entries_total"),
   NODE_MESSAGES("tideline_raft_requests_total"),
   REQUEST_WRITES("tideline_raft_request_writes_total"),
+  PEER_CALLS("tideline_peer_calls_sent_total"),
   READ_BARRIERS("tideline_raft_barriers_total"),
   READ_FALLBACKS("tideline_raft_read_fallbacks_total");
 
@@ -39,7 +40,7 @@ enum RaftWork {
     return switch (this) {
       case LOG_ENTRIES -> 1.0 / replicas;
       case NODE_MESSAGES -> 2;
-      case REQUEST_WRITES, READ_BARRIERS, READ_FALLBACKS -> 1;
+      case REQUEST_WRITES, PEER_CALLS, READ_BARRIERS, READ_FALLBACKS -> 1;
     };
   }
 

@@ -9,10 +9,17 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /** One system with its messenger and its turns so far. Its server is halted between these calls. */
 final class Side {
+  private static final int WARM_COMPILING_PERCENT = 5;
+
+  private interface Load {
+    Turn.Result run(LongConsumer call) throws InterruptedException;
+  }
+
   private final Server server;
   private final Application application;
   private final Callers callers;
@@ -40,18 +47,23 @@ final class Side {
   /** Makes the next operations until the count or the time is reached, and returns how many. */
   long takeTurn(Workload workload, long count, Duration length)
       throws IOException, InterruptedException {
+    return takeTurn(workload, call -> callers.run(workload.callers(), count, length, call));
+  }
+
+  void takeTurnAtRate(Workload workload, double perSecond, Duration length)
+      throws IOException, InterruptedException {
+    int count = (int) Math.ceil(perSecond * length.toNanos() / 1e9);
+    var _ = takeTurn(workload, call -> callers.atRate(count, perSecond, call));
+  }
+
+  private long takeTurn(Workload workload, Load load) throws IOException, InterruptedException {
     long first = operations;
     Map<RaftWork, Double> workBefore = raftWork(workload);
     ProcessSample before = server.sample();
     server.resume();
     long clientBefore = ProcessUse.ownCpuNanos();
     long start = nanoClock.getAsLong();
-    Turn.Result calls =
-        callers.run(
-            workload.callers(),
-            count,
-            length,
-            number -> application.operate(workload, first + number));
+    Turn.Result calls = load.run(number -> application.operate(workload, first + number));
     if (workload.writes()) {
       application.settle();
     }
@@ -84,6 +96,13 @@ final class Side {
     server.resume();
     application.audit(callers);
     server.halt();
+  }
+
+  /** Whether the JIT compilers have left the last turn alone, or so many operations were made. */
+  boolean isWarm(Workload workload, long operationsMax) {
+    List<Figures.Measured> all = turns(workload);
+    return all.stream().mapToLong(turn -> turn.calls().operations()).sum() >= operationsMax
+        || (!all.isEmpty() && ofLastTurns(workload, 1).compilingPercent() < WARM_COMPILING_PERCENT);
   }
 
   /** 0 before the first. */

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +29,12 @@ final class TidelineServer implements Server {
   /** The default of a store. */
   private static final int REPLICAS = 3;
 
+  /** Of a cluster. Each client prefers a node of its own choice, so several spread the reads. */
+  private static final int APPLICATION_SERVERS = 6;
+
   private final LocalCluster cluster;
   private final int partitions;
-  private @Nullable TidelineClient client;
+  private final List<TidelineClient> clients = new ArrayList<>();
   private @Nullable Reins reins;
 
   /** Takes over a cluster that has not started. Each store gets so many partitions. */
@@ -54,15 +56,15 @@ final class TidelineServer implements Server {
     return NAME;
   }
 
-  /** Also after {@link #stop}, with the same data and the same client. */
+  /** Also after {@link #stop}, with the same data and the same clients. */
   @Override
   public void start() throws IOException {
     cluster.startAll();
     reins = cluster.size() == 1 ? new Reins(cluster.pid(0)) : null;
-    if (client == null) {
-      client = cluster.connect(Turn.CALL_MAX);
+    while (clients.size() < (cluster.size() == 1 ? 1 : APPLICATION_SERVERS)) {
+      clients.add(cluster.connect(Turn.CALL_MAX));
     }
-    Leaders.spread(client);
+    Leaders.spread(client());
   }
 
   /** Lets each node end by itself, so that a profiler in it writes its file. */
@@ -114,14 +116,14 @@ final class TidelineServer implements Server {
   }
 
   TidelineClient client() {
-    return Objects.requireNonNull(client);
+    return clients.getFirst();
   }
 
   @Override
   public Backend backend(boolean byThreeCalls) {
     return byThreeCalls
         ? new ThreeCallsBackend(client(), partitions)
-        : new OneCallBackend(client(), partitions);
+        : new OneCallBackend(clients, partitions);
   }
 
   @Override
@@ -157,11 +159,9 @@ final class TidelineServer implements Server {
 
   @Override
   public void close() throws IOException {
-    try (var _ = client;
-        cluster) {
-      if (reins != null) {
-        reins.close();
-      }
+    try (cluster;
+        var _ = reins) {
+      clients.forEach(TidelineClient::close);
     }
   }
 }

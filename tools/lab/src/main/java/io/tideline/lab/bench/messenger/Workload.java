@@ -11,8 +11,10 @@ enum Workload {
   SEND_50,
   /** A device that is behind gets a full page. */
   PULL,
-  /** A user's conversations, with last messages and unread counts. */
+  /** A user's conversations, with last messages and unread counts, from their inbox. */
   LIST,
+  /** The same from the conversations, as the mix reads it. */
+  LIST_CURRENT,
   /** The newest messages with a word, in a user's conversations. */
   SEARCH,
   /** A send, then a recipient's pull and read mark; now and then a list or a search. */
@@ -21,11 +23,28 @@ enum Workload {
   MIXED_256,
   /** The mix, with a lone caller. */
   MIXED_1,
+  /** The mix at a tenth of Tideline's peak rate, while every tenth user has a tail. */
+  MIXED_TENTH,
+  /** The same at 30 %. */
+  MIXED_THIRD,
   /** The mix, by an application that fans out by itself. */
   THREE_CALLS;
 
   boolean isMix() {
-    return this == FIRST_MINUTE || this == MIXED || callers().isPresent() || this == THREE_CALLS;
+    return this == FIRST_MINUTE
+        || this == MIXED
+        || callers().isPresent()
+        || hasFixedRate()
+        || this == THREE_CALLS;
+  }
+
+  boolean hasFixedRate() {
+    return this == MIXED_TENTH || this == MIXED_THIRD;
+  }
+
+  /** Of one that {@link #hasFixedRate}. */
+  double shareOfPeak() {
+    return this == MIXED_TENTH ? 0.1 : 0.3;
   }
 
   /** Empty for as many as the run has. */

@@ -21,7 +21,7 @@ import picocli.CommandLine;
 class MessengerBenchCommandTest {
 
   private static final String TINY =
-      "--scale 0.05 --seconds 0.02 --rounds 1 --first-minute 0 --connections 2"
+      "--scale 0.05 --seconds 0.02 --rounds 1 --warm-up 1 --first-minute 0 --connections 2"
           + " --jvm-option=-XX:TieredStopAtLevel=1 --output json --workloads "
           + Stream.of(Workload.values()).map(Workload::toString).collect(Collectors.joining(","));
 

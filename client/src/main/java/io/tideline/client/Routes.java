@@ -133,7 +133,7 @@ final class Routes {
       return;
     }
     CompletableFuture<Void> unusedStage =
-        describe(store)
+        describe(store, null)
             .handle(
                 (response, failure) -> {
                   route.pauseNanos =
@@ -146,14 +146,19 @@ final class Routes {
                 });
   }
 
-  /** Asks one node, once. */
-  CompletableFuture<DescribeStoreResponse> describe(String store) {
+  /**
+   * Asks one node, once.
+   *
+   * @param node null for any
+   */
+  CompletableFuture<DescribeStoreResponse> describe(String store, @Nullable ServerAddress node) {
+    CallSettings once = CallSettings.of(REFRESH_DEADLINE_NANOS, RetryPolicy.never());
     return caller.call(
         StoreServiceGrpc.getDescribeStoreMethod(),
         DescribeStoreRequest.newBuilder().setName(store).setSelfOnly(true).build(),
         WriteKind.READ,
         store,
-        CallSettings.of(REFRESH_DEADLINE_NANOS, RetryPolicy.never()));
+        node == null ? once : once.preferring(node));
   }
 
   /** Of all stores. */

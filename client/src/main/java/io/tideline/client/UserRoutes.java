@@ -10,15 +10,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Sends a messenger's reads to a replica of the user's inbox or memberships.
  *
- * <p>Each client ranks the nodes at random, and takes the first connected replica. So its reads
- * meet on few nodes, where they share read barriers, while many clients use all nodes. Stores are
- * described in the background; until then, any node serves. A client with one address keeps to it.
+ * <p>The leader comes first. One message confirms the reads of all partitions that a node leads,
+ * and its tails need no notice of a commit. If it is unknown, or has failed lately, each client
+ * ranks the nodes at random, and takes the first connected replica. Stores are described in the
+ * background; until then, any node serves. A client with one address keeps to it.
  *
  * <p>Thread-safe.
  */
@@ -32,11 +34,17 @@ final class UserRoutes {
   private final Caller caller;
   private final Map<String, DeliveryOptions> deliveries = new ConcurrentHashMap<>();
 
-  /** Stores that were described lately, or whose partitions this client may not see. */
-  private final Set<String> asked = ConcurrentHashMap.newKeySet();
+  /** For a store's description, from one node or with null from any. */
+  private record Question(String store, @Nullable ServerAddress node) {}
+
+  /** What was answered lately, and the stores whose partitions this client may not see. */
+  private final Set<Question> asked = ConcurrentHashMap.newKeySet();
 
   /** The lowest is preferred. Below 1 until the node fails. */
   private final Map<ServerAddress, Double> ranks = new ConcurrentHashMap<>();
+
+  /** Nodes that have failed lately. */
+  private final Set<ServerAddress> failed = ConcurrentHashMap.newKeySet();
 
   private final AtomicLong demotions = new AtomicLong();
 
@@ -55,6 +63,9 @@ final class UserRoutes {
   /** Ranks a node last, because it has failed a read. */
   void demote(ServerAddress node) {
     ranks.put(node, (double) demotions.incrementAndGet());
+    if (failed.add(node)) {
+      caller.clock().schedule(REFRESH_NANOS, () -> failed.remove(node));
+    }
   }
 
   private StoreCalls to(Function<DeliveryOptions, String> storeOf, StoreCalls calls, String user) {
@@ -62,37 +73,60 @@ final class UserRoutes {
     if (!caller.channels().toSeveral() || user.isEmpty()) {
       return calls;
     }
-    refresh(calls.store());
+    refresh(new Question(calls.store(), null));
     DeliveryOptions delivery = deliveries.get(calls.store());
     if (delivery == null) {
       return calls;
     }
     String store = storeOf.apply(delivery);
-    refresh(store);
-    return caller.routes().replicasOf(store, Identifier.of(user)).stream()
-        .filter(node -> caller.channels().connected(node) != null)
-        .min(Comparator.comparingDouble(this::rank))
-        .map(node -> new StoreCalls(caller, calls.settings().preferring(node), calls.store()))
-        .orElse(calls);
+    refresh(new Question(store, null));
+    ServerAddress node = choose(new TimelineKey(store, Identifier.of(user)));
+    return node == null
+        ? calls
+        : new StoreCalls(caller, calls.settings().preferring(node), calls.store());
+  }
+
+  private @Nullable ServerAddress choose(TimelineKey timeline) {
+    ServerAddress leader = caller.routes().leaderOf(timeline);
+    if (leader != null && !failed.contains(leader) && isConnected(leader)) {
+      return leader;
+    }
+    ServerAddress replica =
+        caller.routes().replicasOf(timeline.store(), timeline.identifier()).stream()
+            .filter(this::isConnected)
+            .min(Comparator.comparingDouble(this::rank))
+            .orElse(null);
+    if (leader == null && replica != null) {
+      // A node knows the leaders of its own replicas only.
+      refresh(new Question(timeline.store(), replica));
+    }
+    return replica;
+  }
+
+  private boolean isConnected(ServerAddress node) {
+    return caller.channels().connected(node) != null;
   }
 
   private double rank(ServerAddress node) {
     return ranks.computeIfAbsent(node, unranked -> caller.clock().random());
   }
 
-  private void refresh(String store) {
-    if (asked.contains(store) || !asked.add(store)) {
+  private void refresh(Question question) {
+    if (asked.contains(question) || !asked.add(question)) {
       return;
     }
+    String store = question.store();
     var unused =
-        Futures.map(caller.routes().describe(store), described -> learn(store, described))
+        Futures.map(
+                caller.routes().describe(store, question.node()),
+                described -> learn(store, described))
             .whenComplete(
                 (hasPartitions, failure) -> {
                   if (failure != null) {
                     LOG.debug("cannot find the replicas of store {}", store, failure);
                   }
                   if (failure == null ? hasPartitions : !isDenied(failure)) {
-                    caller.clock().schedule(REFRESH_NANOS, () -> asked.remove(store));
+                    caller.clock().schedule(REFRESH_NANOS, () -> asked.remove(question));
                   }
                 });
   }

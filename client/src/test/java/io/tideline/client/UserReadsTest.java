@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status;
@@ -67,6 +68,35 @@ class UserReadsTest {
 
     assertThat(calls(unnamed, LIST)).isOne();
     assertThat(calls(unnamed, "SearchMessages")).isOne();
+  }
+
+  @Test
+  void readsGoToTheLeaderThatAReplicaNamesAndAvoidItForAWhileAfterAFailure() {
+    try (FakeServer follower = FakeServer.started()) {
+      place("in", follower, unnamed);
+      DescribeStoreResponse.Builder led = description(List.of(follower, unnamed)).toBuilder();
+      led.getPartitionsBuilder(0).setLeaderNodeId(unnamed.address());
+      List.of(follower, unnamed)
+          .forEach(it -> it.services().script("DescribeStore", request -> led.build()));
+      await().until(() -> syncsOn(unnamed) == 10);
+
+      unnamed.faults().always("SyncInbox", () -> Fault.refuse(Status.Code.UNAVAILABLE));
+      assertThatThrownBy(this::sync).matches(UserReadsTest::isUnavailable);
+      unnamed.faults().clear();
+      await().until(() -> syncsOn(follower) == 10);
+
+      clock.advance(REFRESH_NANOS);
+      await().until(() -> syncsOn(unnamed) == 10);
+    }
+  }
+
+  /** Of ten. */
+  private int syncsOn(FakeServer node) {
+    int before = calls(node, "SyncInbox");
+    for (int i = 0; i < 10; i++) {
+      sync();
+    }
+    return calls(node, "SyncInbox") - before;
   }
 
   @Test

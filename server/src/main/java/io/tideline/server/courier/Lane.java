@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * meanwhile forms the next. So batches grow with the load.
  *
  * <p>A write is as {@linkplain Urgency urgent} as the most urgent leg that waits. Legs of low
- * urgency join the next write, and start one only after {@link #QUIET_MILLIS} without any.
+ * urgency join the next write, or leave after {@link #RIDE_MILLIS}. A lane that has been quiet
+ * sends them at once.
  */
 final class Lane {
   // A batch ends with the command that reaches one of these.
@@ -28,7 +29,10 @@ final class Lane {
   private static final long WRITTEN_BYTES_MAX = 2L << 20;
   private static final long SENT_BYTES_MAX = 512L << 10;
 
-  static final long QUIET_MILLIS = 200;
+  static final long RIDE_MILLIS = 200;
+
+  /** After so long without a write, another is unlikely to come in time. */
+  static final long QUIET_MILLIS = 1_000;
 
   private static final long RETRY_MILLIS_MIN = 20;
   private static final long RETRY_MILLIS_MAX = 1_000;
@@ -80,6 +84,9 @@ final class Lane {
   /** No leg in the queue is more urgent. */
   private Urgency queued = Urgency.LOW;
 
+  /** When the queue leaves, even if all of it has low urgency. */
+  private long rideEndMillis;
+
   /** Why the last write has failed; null if it has not. */
   private @Nullable String failure;
 
@@ -99,6 +106,10 @@ final class Lane {
   void enqueue(Leg leg, Step step) {
     leg.isBusy = true;
     leg.queuedMillis = step.nowMillis;
+    if (queue.isEmpty()) {
+      boolean isQuiet = step.nowMillis >= sentMillis + QUIET_MILLIS;
+      rideEndMillis = step.nowMillis + (isQuiet ? 0 : RIDE_MILLIS);
+    }
     if (leg.outbox.isEmpty()) {
       queue.addLast(leg);
     } else {
@@ -146,7 +157,7 @@ final class Lane {
     if (inFlight != null || queue.isEmpty()) {
       return Long.MAX_VALUE;
     }
-    return queued == Urgency.LOW && failure == null ? sentMillis + QUIET_MILLIS : retryMillis;
+    return queued == Urgency.LOW && failure == null ? rideEndMillis : retryMillis;
   }
 
   long bytesInFlight() {

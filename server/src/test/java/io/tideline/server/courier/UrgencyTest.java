@@ -39,7 +39,7 @@ final class UrgencyTest {
     assertThat(chat.inbox("ana")).hasSize(3);
     assertThat(chat.inbox("zoe")).hasSize(2);
 
-    chat.cluster.scheduler.advance(Lane.QUIET_MILLIS);
+    chat.cluster.scheduler.advance(Lane.RIDE_MILLIS);
     chat.run();
     assertThat(chat.inbox("zoe")).hasSize(3);
     assertThat(chat.cluster.mightWait).hasSize(5).containsOnly(true);
@@ -54,7 +54,7 @@ final class UrgencyTest {
     chat.run();
     assertThat(chat.cluster.mightWait).isEmpty();
 
-    chat.cluster.scheduler.advance(Lane.QUIET_MILLIS);
+    chat.cluster.scheduler.advance(Lane.RIDE_MILLIS);
     chat.run();
     assertThat(chat.cluster.mightWait).containsExactly(true);
   }

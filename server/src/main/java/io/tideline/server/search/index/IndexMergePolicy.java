@@ -2,7 +2,9 @@ package io.tideline.server.search.index;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Which segments become one: tiers of similar size, as far as the disk has room. Hot and cold
- * segments have separate tiers.
+ * segments have separate tiers, and {@link SmallSegments} their own rule.
  *
  * <p>Threading: safe for many threads.
  */
@@ -51,6 +53,7 @@ final class IndexMergePolicy extends FilterMergePolicy {
   private volatile @Nullable Order order;
   private volatile boolean isRewriting;
   private volatile boolean isPaused;
+  private volatile boolean wantsOneSmall;
   private volatile boolean hasWrittenCold;
   private volatile boolean expungesCold;
 
@@ -107,11 +110,15 @@ final class IndexMergePolicy extends FilterMergePolicy {
     List<SegmentCommitInfo> ordered = new ArrayList<>();
     SegmentInfos hot = new SegmentInfos(segments.getIndexCreatedVersionMajor());
     SegmentInfos cold = new SegmentInfos(segments.getIndexCreatedVersionMajor());
+    Map<SegmentCommitInfo, Long> small = new LinkedHashMap<>();
     for (SegmentCommitInfo segment : segments) {
       if (asked != null && asked.segments.contains(segment.info.name)) {
         ordered.add(segment);
-      } else {
+      } else if (Segments.isCold(segment.info)
+          || segment.sizeInBytes() >= SmallSegments.BYTES_MAX) {
         (Segments.isCold(segment.info) ? cold : hot).add(segment);
+      } else if (!context.getMergingSegments().contains(segment)) {
+        small.put(segment, segment.sizeInBytes());
       }
     }
     MergePolicy.MergeSpecification merges = new MergePolicy.MergeSpecification();
@@ -127,10 +134,45 @@ final class IndexMergePolicy extends FilterMergePolicy {
           });
     }
     addFitting(in.findMerges(trigger, hot, context), false, merges);
+    addFitting(
+        mergeOf(
+            haveManyDeletions(small.keySet(), context)
+                ? List.copyOf(small.keySet())
+                : SmallSegments.toMerge(small, wantsOneSmall)),
+        false,
+        merges);
+    wantsOneSmall = false;
     if (cold.size() > 0) {
       addFitting(coldTiers.findMerges(trigger, cold, context), true, merges);
     }
     return merges.merges.isEmpty() ? null : merges;
+  }
+
+  /** More than a fifth, as Lucene's tiers allow. */
+  private static boolean haveManyDeletions(
+      Set<SegmentCommitInfo> segments, MergePolicy.MergeContext context) throws IOException {
+    long documents = 0;
+    long deleted = 0;
+    for (SegmentCommitInfo segment : segments) {
+      documents += segment.info.maxDoc();
+      deleted += context.numDeletesToMerge(segment);
+    }
+    return 5 * deleted > documents;
+  }
+
+  private static MergePolicy.@Nullable MergeSpecification mergeOf(
+      List<SegmentCommitInfo> segments) {
+    if (segments.isEmpty()) {
+      return null;
+    }
+    MergePolicy.MergeSpecification one = new MergePolicy.MergeSpecification();
+    one.add(new MergePolicy.OneMerge(segments));
+    return one;
+  }
+
+  /** Has all small segments become one, when the writer next asks. */
+  void mergeSmall() {
+    wantsOneSmall = true;
   }
 
   private void addFitting(

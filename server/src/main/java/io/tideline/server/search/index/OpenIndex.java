@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.lucene.analysis.Analyzer;
@@ -64,6 +65,9 @@ final class OpenIndex implements AutoCloseable {
 
   /** Some 30,000 timelines: deleting for them holds the indexer up as long as a full buffer. */
   private static final long TRIMS_BYTES_MAX = 4 << 20;
+
+  /** So many searches pay as much for small segments as their merge costs. */
+  private static final int SEARCHES_PER_MERGE = 500;
 
   private static final Logger LOG = LoggerFactory.getLogger(OpenIndex.class);
 
@@ -121,6 +125,11 @@ final class OpenIndex implements AutoCloseable {
   private final Tiering tiering;
   private final AtomicBoolean verifying = new AtomicBoolean();
   private final AtomicBoolean verifyingCold = new AtomicBoolean();
+
+  /** Since the last refresh. */
+  private final AtomicInteger searches = new AtomicInteger();
+
+  private boolean isMergingForSearches;
 
   /** The segments that {@link #addLinked} is adding. */
   private final Set<String> linked = new HashSet<>();
@@ -400,6 +409,8 @@ final class OpenIndex implements AutoCloseable {
 
   /** Lets searches see all that it has. Between two log entries, or half a batch would show. */
   Refreshed refresh() throws IOException {
+    searches.set(0);
+    isMergingForSearches = false;
     deleteTrimmed();
     Refreshed before = refreshed;
     DirectoryReader newer =
@@ -418,6 +429,29 @@ final class OpenIndex implements AutoCloseable {
       }
     }
     return now;
+  }
+
+  /** A search uses the reader of the last refresh. Any thread. */
+  void noteSearch() {
+    searches.incrementAndGet();
+  }
+
+  /**
+   * Merges the small segments of a reader that is searched far more often than it is refreshed.
+   * Returns true once that is done, and a refresh would show it.
+   */
+  boolean mergeForSearches() throws IOException {
+    Refreshed last = refreshed;
+    if (!isMergingForSearches
+        && last != null
+        && last.reader().leaves().size() > 1
+        && searches.get() >= SEARCHES_PER_MERGE) {
+      isMergingForSearches = true;
+      policy.mergeSmall();
+      writer.flush();
+      writer.maybeMerge();
+    }
+    return isMergingForSearches && last != null && merges.isIdle();
   }
 
   private static Stream<SegmentReader> coldSegments(DirectoryReader reader) {

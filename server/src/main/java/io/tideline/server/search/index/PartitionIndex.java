@@ -190,6 +190,7 @@ final class PartitionIndex {
       Optional<RecentChanges.Missing> missing =
           feed.missing(last.position(), rows.state().position().index(), timelines);
       if (missing.isPresent() && last.reader().tryIncRef()) {
+        index.noteSearch();
         return CompletableFuture.completedFuture(
             new IndexView(index, last, missing.get(), rows, rows::close));
       }
@@ -602,6 +603,9 @@ final class PartitionIndex {
       writeOut();
     }
     OpenIndex index = serving;
+    if (index != null && index.mergeForSearches()) {
+      feed.trackSince(index.refresh().position());
+    }
     long idleSince = node.nowMillis() - node.budget().idleMillis();
     if (index == null || searchedAtMillis > idleSince || expunging.isWanted()) {
       return;

@@ -211,8 +211,8 @@ public final class CompiledSearch {
         }
         HitSearch.Finder finder =
             isNewestFirst()
-                ? tiers.newest(searcher, part -> finder(part, timelines, visible), before)
-                : finder(searcher, timelines, visible);
+                ? tiers.newest(searcher, part -> finder(part, timelines, visible, before), before)
+                : finder(searcher, timelines, visible, before);
         hits.search(searcher, finder, index.rows(), ofUser, before, result);
       }
       return result.build();
@@ -260,10 +260,14 @@ public final class CompiledSearch {
   }
 
   private HitSearch.Finder finder(
-      TimedSearcher searcher, List<byte[]> timelines, List<SightQuery> visible) {
+      TimedSearcher searcher,
+      List<byte[]> timelines,
+      List<SightQuery> visible,
+      List<SortValue> before) {
     if (wantsNewest(timelines)) {
+      long fromMillis = before.isEmpty() ? Long.MIN_VALUE : (Long) order.after(before).fields[0];
       return (count, after) ->
-          new NewestHits(searcher, timelines, visible, count, after)
+          new NewestHits(searcher, timelines, visible, count, after, fromMillis)
               .find(isPlain() ? query : null, () -> scoped(timelines, List.of()));
     }
     SortField first = order.sort().getSort()[0];

@@ -63,6 +63,7 @@ final class NewestHits {
   private final List<SightQuery> sights;
   private final int count;
   private final @Nullable Hit after;
+  private final long fromMillis;
   private final FixedBitSet hashes = new FixedBitSet(Fields.TIMELINE_HASHES);
 
   // Both in order.
@@ -72,13 +73,16 @@ final class NewestHits {
   /**
    * @param sights each must show a hit
    * @param after the last hit of the page before
+   * @param fromMillis older hits are not wanted, because other partitions have filled the page
    */
   NewestHits(
       TimedSearcher searcher,
       List<byte[]> scope,
       List<SightQuery> sights,
       int count,
-      @Nullable FieldDoc after) {
+      @Nullable FieldDoc after,
+      long fromMillis) {
+    this.fromMillis = fromMillis;
     this.searcher = searcher;
     this.sights = sights;
     this.count = count;
@@ -104,7 +108,7 @@ final class NewestHits {
     Weight inScope = null;
     for (LeafReaderContext leaf : searcher.segments()) {
       searcher.requireTime();
-      if (hits.size() == count && isTooOld(leaf.reader())) {
+      if (oldestWantedMillis() != Long.MIN_VALUE && isTooOld(leaf.reader())) {
         continue;
       }
       Segment segment = new Segment(leaf);
@@ -123,7 +127,11 @@ final class NewestHits {
   }
 
   private boolean isTooOld(LeafReader segment) throws IOException {
-    return number(DocValues.getNumeric(segment, Fields.TIME), 0) < hits.getLast().timeMillis;
+    return number(DocValues.getNumeric(segment, Fields.TIME), 0) < oldestWantedMillis();
+  }
+
+  private long oldestWantedMillis() {
+    return hits.size() == count ? hits.getLast().timeMillis : fromMillis;
   }
 
   private static long number(NumericDocValues values, int document) throws IOException {
@@ -234,7 +242,7 @@ final class NewestHits {
     /** Returns false if the rest of the segment is too old. */
     boolean offer(int document) throws IOException {
       long timeMillis = number(times, document);
-      if (hits.size() == count && timeMillis < hits.getLast().timeMillis) {
+      if (timeMillis < oldestWantedMillis()) {
         return false;
       }
       int place = place(document);

@@ -110,7 +110,8 @@ final class NewestHitsTest {
     for (int from = 0; from <= all.size(); from += count) {
       FieldDoc after = from == 0 ? null : (FieldDoc) all.get(from - 1);
       FieldDoc[] page =
-          new NewestHits(searcher, scope, List.of(), count, after).find(words, () -> scoped);
+          new NewestHits(searcher, scope, List.of(), count, after, Long.MIN_VALUE)
+              .find(words, () -> scoped);
       assertThat(values(Stream.of(page))).isEqualTo(values(all.stream().skip(from).limit(count)));
     }
   }

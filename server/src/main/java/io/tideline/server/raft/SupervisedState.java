@@ -186,8 +186,8 @@ final class SupervisedState implements ReplicatedState {
   }
 
   @Override
-  public boolean awaitsCommits() {
-    return state.awaitsCommits();
+  public boolean awaitsCommits(boolean leads) {
+    return state.awaitsCommits(leads);
   }
 
   long leadingSinceMillis() {

@@ -413,7 +413,8 @@ final class ReplicaStateMachine implements ReplicatedState {
   }
 
   @Override
-  public boolean awaitsCommits() {
-    return !wasOfClients || waiters.wasUsed() || context.changes().isWatching(partitionId);
+  public boolean awaitsCommits(boolean leads) {
+    return !wasOfClients
+        || (!leads && (waiters.wasUsed() || context.changes().isWatching(partitionId)));
   }
 }

@@ -101,8 +101,12 @@ public interface ReplicatedState {
   /** The replica cannot go on. Any thread. */
   void failed(Throwable cause);
 
-  /** Whether commits should reach this replica, or its followers, at once. Any thread. */
-  default boolean awaitsCommits() {
+  /**
+   * Whether commits should be announced at once. Any thread.
+   *
+   * @param leads whether it is asked for its followers, and not for itself
+   */
+  default boolean awaitsCommits(boolean leads) {
     return true;
   }
 }

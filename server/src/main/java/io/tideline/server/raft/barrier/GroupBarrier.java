@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +45,7 @@ public final class GroupBarrier {
   private final Progress progress;
   private final LongSupplier ledTerm;
   private final BooleanSupplier withholdsVotes;
-  private final BooleanSupplier awaitsCommits;
+  private final Predicate<Boolean> awaitsCommits;
 
   /** By node, what its follower has last said. */
   private final Map<Endpoint, Boolean> followersAwait = new ConcurrentHashMap<>();
@@ -67,7 +68,7 @@ public final class GroupBarrier {
       MemberNode node,
       LongSupplier ledTerm,
       BooleanSupplier withholdsVotes,
-      BooleanSupplier awaitsCommits) {
+      Predicate<Boolean> awaitsCommits) {
     this.awaitsCommits = awaitsCommits;
     this.barriers = barriers;
     this.node = node;
@@ -112,7 +113,7 @@ public final class GroupBarrier {
         barriers.peer(member).ask(question(view, member), asker);
       } else {
         barriers.peer(member).askLater(question(view, member), asker);
-        barriers.flushSoon();
+        barriers.askOthersSoon();
       }
     }
   }
@@ -163,7 +164,7 @@ public final class GroupBarrier {
   }
 
   boolean awaitsCommits() {
-    return awaitsCommits.getAsBoolean();
+    return awaitsCommits.test(false);
   }
 
   void noteFollower(Endpoint follower, boolean awaits) {
@@ -244,7 +245,9 @@ public final class GroupBarrier {
 
   private void applied(long index) {
     if (isShared && node.getNodeState() == State.STATE_LEADER) {
-      if (followersAwait.isEmpty() || followersAwait.containsValue(true) || awaitsCommits()) {
+      if (followersAwait.isEmpty()
+          || followersAwait.containsValue(true)
+          || awaitsCommits.test(true)) {
         barriers.committed(this);
       } else {
         barriers.committedQuietly(this);

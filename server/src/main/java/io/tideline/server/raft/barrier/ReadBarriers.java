@@ -24,15 +24,16 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Confirms the reads of all groups with one message for each pair of nodes.
  *
  * <p>A leader notes its commit index, and asks another voter whether it is still in its term. It
- * asks the third after a few milliseconds. A follower asks its leader for the commit index. Either
- * way, two of at most three voters were in that term after the read arrived. So no later leader had
- * committed anything by then. No clock is involved, and no lease is renewed.
+ * asks the third within 20 ms. A follower asks its leader for the commit index. Either way, two of
+ * at most three voters were in that term after the read arrived. So no later leader had committed
+ * anything by then. No clock is involved, and no lease is renewed.
  *
  * <p>The same messages tell followers of commits, which JRaft does only with the next entry or
  * heartbeat. That lets their tails keep up in a quiet group. Each answer says whether the follower
@@ -42,14 +43,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadBarriers {
 
-  /** How long the first commit notice, or question to a second voter, waits for a message. */
+  /** How long a question to a second voter waits at most. The first mostly answers before. */
+  private static final long SECOND_VOTER_MILLIS = 20;
+
+  /** How long the first commit notice waits for a message. */
   private static final long FIRST_FLUSH_MILLIS = 2;
 
   /** The pause before further ones. */
   private static final long FLUSH_MILLIS = 8;
 
   /** How long a commit notice waits that no follower awaits. */
-  private static final long QUIET_FLUSH_MILLIS = 100;
+  private static final long QUIET_FLUSH_MILLIS = 200;
 
   /** Then JRaft's read index takes over, which has a timeout of its own. */
   private static final long TIMEOUT_MILLIS = 1_000;
@@ -65,7 +69,8 @@ public final class ReadBarriers {
 
   private final AtomicBoolean isFlushing = new AtomicBoolean();
   private final AtomicBoolean isFlushWanted = new AtomicBoolean();
-  private final AtomicBoolean isQuietFlushDue = new AtomicBoolean();
+  private final DelayedTask quietFlush;
+  private final DelayedTask secondVoters;
 
   /** The node that has last been the first to confirm a leader here. It is asked first. */
   volatile String quickest = "";
@@ -77,6 +82,10 @@ public final class ReadBarriers {
     this.nodeId = nodeId;
     this.client = client;
     this.scheduler = scheduler;
+    this.quietFlush = new DelayedTask(QUIET_FLUSH_MILLIS, scheduler, this::flush);
+    this.secondVoters =
+        new DelayedTask(
+            SECOND_VOTER_MILLIS, scheduler, () -> peers.values().forEach(PeerBarrier::flush));
   }
 
   /**
@@ -90,7 +99,7 @@ public final class ReadBarriers {
       MemberNode node,
       LongSupplier ledTerm,
       BooleanSupplier withholdsVotes,
-      BooleanSupplier awaitsCommits) {
+      Predicate<Boolean> awaitsCommits) {
     GroupBarrier group = new GroupBarrier(this, node, ledTerm, withholdsVotes, awaitsCommits);
     groups.put(node.getGroupId(), group);
     return group;
@@ -149,21 +158,12 @@ public final class ReadBarriers {
   /** The same as {@link #committed}, if no follower awaits that. */
   void committedQuietly(GroupBarrier group) {
     committed.add(group);
-    if (isQuietFlushDue.compareAndSet(false, true)) {
-      JRaftProcess.executor().execute(this::flushLater);
-    }
+    quietFlush.request();
   }
 
-  private void flushLater() {
-    try {
-      scheduler.sleep(QUIET_FLUSH_MILLIS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    isQuietFlushDue.set(false);
-    if (!committed.isEmpty()) {
-      flushSoon();
-    }
+  /** Sends the questions to second voters, unless the first has answered by then. */
+  void askOthersSoon() {
+    secondVoters.request();
   }
 
   /** A leader has committed entries. */
@@ -172,7 +172,7 @@ public final class ReadBarriers {
     flushSoon();
   }
 
-  void flushSoon() {
+  private void flushSoon() {
     isFlushWanted.set(true);
     if (isFlushing.compareAndSet(false, true)) {
       JRaftProcess.executor().execute(this::flushWhileWanted);

@@ -18,8 +18,7 @@ public final class MessengerMix {
       throws InterruptedException {
     Population people = new Population(MessengerBenchCommand.USERS, Population.PAIR_HISTORY, texts);
     this.application =
-        new Application(
-            new OneCallBackend(List.of(client), 1), people, Question.draw(people), nanoClock);
+        new Application(new OneCallBackend(client, 1), people, Question.draw(people), nanoClock);
     this.callers = callers;
     this.nanoClock = nanoClock;
     application.load(List.of(Workload.MIXED), callers);

@@ -36,24 +36,14 @@ final class OneCallBackend implements Backend {
   private static final Duration LAG_MAX = Duration.ofMinutes(5);
 
   private final Messenger messenger;
-  private final List<Messenger> ofServers;
+
   private final Conversations conversations;
   private final int partitions;
 
-  /**
-   * @param clients one for each application server
-   */
-  OneCallBackend(List<TidelineClient> clients, int partitions) {
-    TidelineClient client = clients.getFirst();
-    this.ofServers = clients.stream().map(one -> one.messenger(PREFIX)).toList();
+  OneCallBackend(TidelineClient client, int partitions) {
     this.partitions = partitions;
     this.messenger = client.messenger(PREFIX);
     this.conversations = new Conversations(client, messenger.store());
-  }
-
-  /** Each calling thread belongs to one application server. */
-  private Messenger messenger() {
-    return ofServers.get((int) (Thread.currentThread().threadId() % ofServers.size()));
   }
 
   static void createStores(TidelineClient client, Partitioning split, DeliverySettings delivery) {
@@ -89,7 +79,7 @@ final class OneCallBackend implements Backend {
 
   @Override
   public long send(int conversation, int sender, String text) {
-    return messenger()
+    return messenger
         .send(name(conversation), userName(sender), Message.of(Conversations.TEXT, text))
         .sequenceId();
   }
@@ -100,16 +90,16 @@ final class OneCallBackend implements Backend {
   }
 
   private DevicePosition endPosition(int user) {
-    DevicePage page = messenger().sync(userName(user), DevicePosition.NOW);
+    DevicePage page = messenger.sync(userName(user), DevicePosition.NOW);
     while (page.hasMore()) {
-      page = messenger().sync(userName(user), page.position());
+      page = messenger.sync(userName(user), page.position());
     }
     return page.position();
   }
 
   private Position at(String user, DevicePosition position) {
     return () -> {
-      DevicePage page = messenger().sync(user, position, PAGE);
+      DevicePage page = messenger.sync(user, position, PAGE);
       return new Pulled(linesOf(page), at(user, page.position()));
     };
   }
@@ -126,23 +116,23 @@ final class OneCallBackend implements Backend {
 
   @Override
   public long markRead(int conversation, int user, long id) {
-    return messenger().markRead(name(conversation), userName(user), id).sequenceId();
+    return messenger.markRead(name(conversation), userName(user), id).sequenceId();
   }
 
   @Override
   public List<Listed> list(int user) {
-    return Conversations.listed(messenger().conversations(userName(user), AS_DELIVERED));
+    return Conversations.listed(messenger.conversations(userName(user), AS_DELIVERED));
   }
 
   @Override
   public List<Listed> listDelivered(int user) {
-    return Conversations.listed(messenger().conversations(userName(user), FROM_INBOX));
+    return Conversations.listed(messenger.conversations(userName(user), FROM_INBOX));
   }
 
   @Override
   public Optional<Runnable> tail(int user, Consumer<Line> arrived) {
     DevicePosition end = endPosition(user);
-    DeviceTail tail = messenger().tail(userName(user), end);
+    DeviceTail tail = messenger.tail(userName(user), end);
     Thread.startVirtualThread(() -> follow(tail, arrived));
     return Optional.of(tail::close);
   }
@@ -159,7 +149,7 @@ final class OneCallBackend implements Backend {
 
   @Override
   public List<Line> search(int user, String word) {
-    return Conversations.lines(messenger().search(userName(user), word));
+    return Conversations.lines(messenger.search(userName(user), word));
   }
 
   @Override

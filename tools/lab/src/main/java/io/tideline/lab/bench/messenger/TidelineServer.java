@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,12 +30,9 @@ final class TidelineServer implements Server {
   /** The default of a store. */
   private static final int REPLICAS = 3;
 
-  /** Of a cluster. Each client prefers a node of its own choice, so several spread the reads. */
-  private static final int APPLICATION_SERVERS = 6;
-
   private final LocalCluster cluster;
   private final int partitions;
-  private final List<TidelineClient> clients = new ArrayList<>();
+  private @Nullable TidelineClient client;
   private @Nullable Reins reins;
 
   /** Takes over a cluster that has not started. Each store gets so many partitions. */
@@ -56,15 +54,15 @@ final class TidelineServer implements Server {
     return NAME;
   }
 
-  /** Also after {@link #stop}, with the same data and the same clients. */
+  /** Also after {@link #stop}, with the same data and the same client. */
   @Override
   public void start() throws IOException {
     cluster.startAll();
     reins = cluster.size() == 1 ? new Reins(cluster.pid(0)) : null;
-    while (clients.size() < (cluster.size() == 1 ? 1 : APPLICATION_SERVERS)) {
-      clients.add(cluster.connect(Turn.CALL_MAX));
+    if (client == null) {
+      client = cluster.connect(Turn.CALL_MAX);
     }
-    Leaders.spread(client());
+    Leaders.spread(client);
   }
 
   /** Lets each node end by itself, so that a profiler in it writes its file. */
@@ -116,14 +114,14 @@ final class TidelineServer implements Server {
   }
 
   TidelineClient client() {
-    return clients.getFirst();
+    return Objects.requireNonNull(client);
   }
 
   @Override
   public Backend backend(boolean byThreeCalls) {
     return byThreeCalls
         ? new ThreeCallsBackend(client(), partitions)
-        : new OneCallBackend(clients, partitions);
+        : new OneCallBackend(client(), partitions);
   }
 
   @Override
@@ -159,9 +157,11 @@ final class TidelineServer implements Server {
 
   @Override
   public void close() throws IOException {
-    try (cluster;
-        var _ = reins) {
-      clients.forEach(TidelineClient::close);
+    try (var _ = client;
+        cluster) {
+      if (reins != null) {
+        reins.close();
+      }
     }
   }
 }

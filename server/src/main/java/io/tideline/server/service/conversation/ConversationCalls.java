@@ -199,7 +199,7 @@ public final class ConversationCalls {
   }
 
   /** Fills one page. Each batch is a part of the call, so that only the page keeps memory. */
-  private final class Attempt {
+  private static final class Attempt {
     private final Query query;
     private final Summaries.Reader reader;
     private final CallContext context;

@@ -109,7 +109,8 @@ public final class Multiplexer {
     runner.requireServing();
     // While a cluster is being secured, only the guard of plain calls knows whom it lets pass.
     if (isForPeers
-        && (!duplex.permit().isOfANode() || (duplex.permit() == Permit.OPEN && !door.isOpen()))) {
+        && (!duplex.permit().isOfANode()
+            || (duplex.permit().equals(Permit.OPEN) && !door.isOpen()))) {
       throw Failure.of(
               ERROR_REASON_NOT_IMPLEMENTED, "a stream needs a node's certificate; make plain calls")
           .toException();

@@ -40,7 +40,7 @@ final class UserRoutes {
   /** What was answered lately, and the stores whose partitions this client may not see. */
   private final Set<Question> asked = ConcurrentHashMap.newKeySet();
 
-  /** The lowest is preferred. Below 1 until the node fails. */
+  /** The lowest is preferred. At most 1 until the node fails. */
   private final Map<ServerAddress, Double> ranks = new ConcurrentHashMap<>();
 
   /** Nodes that have failed lately. */
@@ -62,7 +62,7 @@ final class UserRoutes {
 
   /** Ranks a node last, because it has failed a read. */
   void demote(ServerAddress node) {
-    ranks.put(node, (double) demotions.incrementAndGet());
+    ranks.put(node, 1.0 + demotions.incrementAndGet());
     if (failed.add(node)) {
       caller.clock().schedule(REFRESH_NANOS, () -> failed.remove(node));
     }

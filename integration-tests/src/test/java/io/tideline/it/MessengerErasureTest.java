@@ -208,16 +208,18 @@ final class MessengerErasureTest {
     chat.join(talk, "bob", "tom");
     chat.join(silent, "bob");
     chat.join("lunch", "bob");
+    client.meta().put(chat.conversation(talk), Message.of("title", "xcopiedtitle"));
+    chat.awaitDelivery(talk);
     send(talk, "bob", "qclosedwords");
     send("lunch", "bob", "noon");
     chat.leave(talk, "tom");
     chat.awaitDelivery(talk);
-    assertInFiles("ERASEDTALK", "ONLYMEMBERS", "closedwords");
+    assertInFiles("ERASEDTALK", "ONLYMEMBERS", "closedwords", "copiedtitle");
     EraseRequest request = erasure(talk).addPrefixes(TestNode.timeline(silent)).build();
 
     complete(request, 1);
 
-    assertInNoFile("ERASEDTALK", "ONLYMEMBERS", "closedwords");
+    assertInNoFile("ERASEDTALK", "ONLYMEMBERS", "closedwords", "copiedtitle");
     assertThat(chat.conversations("bob")).hasSize(1);
     assertThat(chat.conversations("tom")).isEmpty();
 

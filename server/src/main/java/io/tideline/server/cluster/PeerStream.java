@@ -21,6 +21,7 @@ import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.MultiplexError;
 import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.proto.v1.MultiplexResponse;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.PeerCalls.PeerCallException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -58,7 +59,7 @@ final class PeerStream extends ClientCall.Listener<MultiplexResponse> {
   /** A look goes through all calls, so deadlines that follow closely share one. */
   private static final long LOOK_MILLIS_MIN = 5;
 
-  private static final Executor THREADS = Thread::startVirtualThread;
+  static final Executor THREADS = task -> Thread.ofVirtual().name("peer-stream").start(task);
 
   /** Refusals after which nothing is done, and a plain call may fare better. */
   private static final Set<ErrorReason> OF_THE_STREAM =
@@ -178,8 +179,20 @@ final class PeerStream extends ClientCall.Listener<MultiplexResponse> {
     if (look == null || end.offset(LOOK_MILLIS_MIN, MILLISECONDS).isBefore(look)) {
       look = end;
       long millis = Math.max(LOOK_MILLIS_MIN, end.timeRemaining(MILLISECONDS) + 1);
-      CompletableFuture.delayedExecutor(millis, MILLISECONDS, THREADS).execute(() -> look(end));
+      later(millis, () -> look(end));
     }
+  }
+
+  static void later(long millis, Runnable task) {
+    THREADS.execute(
+        () -> {
+          try {
+            Scheduler.REAL.sleep(millis);
+          } catch (InterruptedException e) {
+            throw new AssertionError("nobody knows this thread, but it was interrupted", e);
+          }
+          task.run();
+        });
   }
 
   private void look(Deadline due) {

@@ -125,8 +125,7 @@ final class PeerStreams {
           case UNIMPLEMENTED -> UNFIT_PAUSE_MILLIS;
           default -> PAUSE_MILLIS;
         };
-    CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS)
-        .execute(() -> streams.remove(channel));
+    PeerStream.later(millis, () -> streams.remove(channel));
   }
 
   private Metadata forwarded() {

@@ -25,7 +25,6 @@ import io.tideline.server.replica.WriteOutcome;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -57,8 +56,6 @@ final class RemoteWrites {
   /** With which a node refuses a call it has not looked at. */
   private static final Set<Status.Code> REFUSALS =
       Set.of(Status.Code.RESOURCE_EXHAUSTED, Status.Code.FAILED_PRECONDITION);
-
-  private static final Executor THREADS = Thread::startVirtualThread;
 
   private final PeerStreams streams;
 
@@ -110,7 +107,7 @@ final class RemoteWrites {
   private static CompletableFuture<Answer> offTheNetworkThread(Answer answer) {
     return answer.outcome() instanceof WriteOutcome.Refused
         ? CompletableFuture.supplyAsync(
-            () -> answer, Context.current().fixedContextExecutor(THREADS))
+            () -> answer, Context.current().fixedContextExecutor(PeerStream.THREADS))
         : CompletableFuture.completedFuture(answer);
   }
 

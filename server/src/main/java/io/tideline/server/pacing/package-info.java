@@ -1,6 +1,7 @@
 /**
- * What decides when a leader proposes a write: its class, the work that its apply may take, and the
- * intervals in which deliveries are gathered. Nothing here knows Raft, or the load of the machine.
+ * What decides when a replica takes or proposes a write: its class, the work that its apply may
+ * take, the entries that its log still lacks, and the intervals in which deliveries are gathered.
+ * Nothing here knows Raft, or the load of the machine.
  */
 @NullMarked
 package io.tideline.server.pacing;

@@ -1,5 +1,6 @@
 package io.tideline.server.replica;
 
+import io.tideline.server.pacing.UnstoredEntries;
 import io.tideline.server.reserve.ReserveUse;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;

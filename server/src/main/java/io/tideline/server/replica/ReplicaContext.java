@@ -2,6 +2,7 @@ package io.tideline.server.replica;
 
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.metrics.WrittenEntries;
+import io.tideline.server.pacing.ApplyShares;
 import io.tideline.server.pacing.DeliveryIntervals;
 import io.tideline.server.transfer.SnapshotTransfers;
 import java.time.InstantSource;

@@ -103,6 +103,12 @@ final class ArchivedMessenger {
         "store: 'chat' consumer: '?' owner: 'app' skip { kind: CHANGE_EVENT_KIND_APPENDED sequence_id: 1 timeline { fields { string_value: '?' } } }",
         conversation,
         conversation);
+    join(conversation + "-listed");
+    node.call(
+        "PutMeta",
+        AT + "fields { fields { key: 'title' value { string_value: 'copied' } } }",
+        conversation + "-listed");
+    send(conversation + "-listed", "previewed");
     restoreInPlace(conversation + "-restored", FREEZE, "CLEAR", "FINISH");
     restoreInPlace(conversation + "-frozen", FREEZE);
   }
@@ -138,6 +144,8 @@ final class ArchivedMessenger {
     node.call("ReadChanges", "store: 'chat' position: '?'", TextFormat.escapeBytes(streamPosition));
     node.call("ListMeta", "store: 'chat_of'");
     node.call("ListUserConversations", "store: 'chat' user { string_value: 'bob' }");
+    node.call(
+        "ListUserConversations", "store: 'chat' user { string_value: 'bob' } from_inbox: true");
     for (String user : List.of("ana", "cy")) {
       node.call(
           "ListUserConversations",

@@ -2,6 +2,7 @@ package io.tideline.server.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.server.pacing.UnstoredEntries;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 

@@ -8,6 +8,7 @@ import io.grpc.Context;
 import io.tideline.server.clock.ManualScheduler;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.result.CommandResult;
+import io.tideline.server.pacing.ApplyShares;
 import io.tideline.server.slowlog.CallWatch;
 import java.util.ArrayList;
 import java.util.Collections;

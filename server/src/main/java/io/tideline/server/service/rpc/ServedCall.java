@@ -253,7 +253,9 @@ public final class ServedCall<Q> {
 
   /** Counts the call in the metrics. */
   void finish() {
-    measured.finish(code.name(), requestBytes, replyBytes);
+    if (method.isMeasured()) {
+      measured.finish(code.name(), requestBytes, replyBytes);
+    }
   }
 
   /** As {@link #finish}, of a call whose end the interceptor {@link TracedCalls} does not see. */

@@ -39,6 +39,11 @@ public record ServedMethod<Q>(
         name, CallKind.of(method), reader, handler, isRepeatable, refusalDelay);
   }
 
+  /** The RPC metrics leave out forwarded writes, whether or not they come on a stream. */
+  boolean isMeasured() {
+    return !name.startsWith("ReplicaService/");
+  }
+
   /** Whether its calls can be {@linkplain ServedCall#propose proposed}. */
   public boolean isWrite() {
     return handler instanceof WriteHandler;

@@ -51,6 +51,7 @@ final class Application {
   private final Queue<Runnable> tails = new ConcurrentLinkedQueue<>();
 
   private int connectedDevices;
+  private int expiredDays;
 
   Application(
       Backend backend, Population people, List<Question> questions, LongSupplier nanoClock) {
@@ -70,7 +71,11 @@ final class Application {
       callers.forEach(
           people.users(), user -> devicesBehind[user] = new Device(backend, ledger, user));
     }
-    backend.load(people);
+    if (workloads.contains(Workload.MIXED_EXPIRING)) {
+      backend.loadByDay(people);
+    } else {
+      backend.load(people);
+    }
     people.history().forEach(ledger::acknowledge);
     backend.settle();
   }
@@ -89,6 +94,12 @@ final class Application {
     backend.tail(user, line -> arrivals.arrived(user, line)).ifPresent(tails::add);
   }
 
+  void beginTurn(Workload workload) {
+    if (workload == Workload.MIXED_EXPIRING) {
+      backend.expire(expiredDays++);
+    }
+  }
+
   void operate(Workload workload, long number) {
     RandomGenerator random = new SplittableRandom(number);
     switch (workload) {
@@ -98,7 +109,14 @@ final class Application {
       case LIST -> ledger.checkList(random.nextInt(people.users()), backend::listDelivered);
       case LIST_CURRENT -> ledger.checkList(random.nextInt(people.users()), backend::list);
       case SEARCH -> search(random);
-      case FIRST_MINUTE, MIXED, MIXED_256, MIXED_1, MIXED_TENTH, MIXED_THIRD, THREE_CALLS ->
+      case FIRST_MINUTE,
+          MIXED,
+          MIXED_256,
+          MIXED_1,
+          MIXED_TENTH,
+          MIXED_THIRD,
+          MIXED_EXPIRING,
+          THREE_CALLS ->
           mix(workload, number, random);
     }
   }

@@ -14,6 +14,8 @@ interface Backend {
   /** Where the count of a conversation's unread messages stops. */
   int UNREAD_MAX = 1_000;
 
+  int DAYS = 14;
+
   /** A place in a user's inbox. Immutable. */
   interface Position {
     Pulled pull();
@@ -29,6 +31,16 @@ interface Backend {
 
   /** Loads the history in bulk. */
   void load(Population people);
+
+  /** The same, but inboxes get it as {@link #DAYS} days that can expire. */
+  default void loadByDay(Population people) throws InterruptedException {
+    throw new UnsupportedOperationException("its inboxes do not expire");
+  }
+
+  /** Removes a day of the history from all inboxes. The oldest is 0. */
+  default void expire(int day) {
+    throw new UnsupportedOperationException("its inboxes do not expire");
+  }
 
   /** Returns the message's id once it is durable. */
   long send(int conversation, int sender, String text);

@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -77,6 +79,9 @@ final class Contest {
     measure(asked(workload -> !workload.isMix()));
     measure(asked(workload -> workload == Workload.MIXED || workload.callers().isPresent()));
     measure(asked(Workload::hasFixedRate));
+    if (plan.workloads.contains(Workload.MIXED_EXPIRING)) {
+      measureExpiry();
+    }
     load(servers, asked(Workload.THREE_CALLS::equals));
     measure(asked(Workload.THREE_CALLS::equals));
     node.stop();
@@ -145,13 +150,24 @@ final class Contest {
     finish(List.of(Workload.FIRST_MINUTE), rounds);
   }
 
+  private void measureExpiry() throws IOException, InterruptedException {
+    Map<Side, Long> bytesBefore = new HashMap<>();
+    for (Side side : sides) {
+      bytesBefore.put(side, side.diskBytes());
+    }
+    measure(List.of(Workload.MIXED_EXPIRING));
+    for (Side side : sides) {
+      report.expired(side.name(), Objects.requireNonNull(bytesBefore.get(side)), side.diskBytes());
+    }
+  }
+
   private void measure(List<Workload> workloads) throws IOException, InterruptedException {
     if (workloads.isEmpty()) {
       return;
     }
     connectDevices(workloads);
     for (Workload workload : workloads) {
-      while (!workload.hasFixedRate() && !sides.getFirst().isWarm(workload, plan.warmUp)) {
+      while (workload.warmsUp() && !sides.getFirst().isWarm(workload, plan.warmUp)) {
         round(workload, "warm-up");
       }
     }

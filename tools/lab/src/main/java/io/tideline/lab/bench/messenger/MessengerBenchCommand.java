@@ -47,10 +47,17 @@ import picocli.CommandLine.Option;
       "  tideline bench messenger --nodes 3 --partitions 16 --callers 256",
       "  tideline bench messenger --costs --nodes 3 --partitions 16",
       "  tideline bench messenger --scale 10 --output json",
+      "  tideline bench messenger --large --history 4",
       "  tideline bench messenger --peers none --workloads mixed --jvm-option=-XX:+UseParallelGC",
     })
 public final class MessengerBenchCommand extends BenchCommand {
   static final int USERS = 1_000;
+
+  private static final int LARGE_USERS = 1_000_000;
+  private static final int LARGE_CACHE_MIB = 256;
+  private static final Set<Workload> LARGE_WORKLOADS =
+      EnumSet.of(
+          Workload.SEND_2, Workload.LIST, Workload.SEARCH, Workload.MIXED, Workload.MIXED_EXPIRING);
 
   /** The users of one group. */
   private static final double SCALE_MIN = 0.05;
@@ -58,10 +65,13 @@ public final class MessengerBenchCommand extends BenchCommand {
   /** The history is in the client's heap. */
   private static final int SCALE_MAX = 100;
 
+  private static final int LARGE_SCALE_MAX = 3;
+
   /** PostgreSQL takes 100 by default. */
   private static final int CONNECTIONS_MAX = 96;
 
   private static final int GENERATED_TEXTS_PER_USER = 100;
+  private static final int GENERATED_TEXTS_MAX = 2_000_000;
 
   private static final List<Column> RESULTS =
       List.of(
@@ -74,6 +84,7 @@ public final class MessengerBenchCommand extends BenchCommand {
           Column.number("JIT %", "compiling_percent"),
           decimal("CLIENT CPU US", "client_cpu_us"),
           decimal("TO DEVICE P50 MS", "to_device_p50_ms"),
+          Column.number("WRITTEN BYTES", "written_bytes_per_operation"),
           Column.number("RSS MIB", "rss_mib"));
 
   private static final List<Column> RAFT_WORK =
@@ -91,6 +102,12 @@ public final class MessengerBenchCommand extends BenchCommand {
           Column.text("SYSTEM", "system"),
           Column.number("MESSAGES LOADED", "messages"),
           Column.number("DISK BYTES EACH", "disk_bytes_per_message"));
+
+  private static final List<Column> EXPIRED =
+      List.of(
+          Column.text("SYSTEM", "system"),
+          Column.number("MIB BEFORE EXPIRY", "disk_mib_before"),
+          Column.number("MIB AFTER", "disk_mib_after"));
 
   private static final List<Column> COSTS =
       List.of(
@@ -115,9 +132,11 @@ public final class MessengerBenchCommand extends BenchCommand {
       names = "--workloads",
       paramLabel = "NAME",
       split = ",",
-      description = "Some of ${COMPLETION-CANDIDATES} (default: all but mixed-256 and mixed-1).")
+      description =
+          "Some of ${COMPLETION-CANDIDATES} (default: all but mixed-256, mixed-1 and mixed-expiring).")
   private Set<Workload> workloads =
-      EnumSet.complementOf(EnumSet.of(Workload.MIXED_256, Workload.MIXED_1));
+      EnumSet.complementOf(
+          EnumSet.of(Workload.MIXED_256, Workload.MIXED_1, Workload.MIXED_EXPIRING));
 
   @Option(
       names = "--costs",
@@ -165,6 +184,13 @@ public final class MessengerBenchCommand extends BenchCommand {
       defaultValue = "1",
       description = "Times 1,000 users and 60,000 messages of history (default: ${DEFAULT-VALUE}).")
   private double scale;
+
+  @Option(
+      names = "--large",
+      description =
+          "A million users times --scale, each in one pair and one group, with 256 MiB of cache for"
+              + " either system. Other default workloads, of which one expires the inboxes.")
+  private boolean isLarge;
 
   @Option(
       names = "--history",
@@ -239,6 +265,10 @@ public final class MessengerBenchCommand extends BenchCommand {
           "");
       output.gap();
       output.list(LOADED, Json.objects(json, "loaded"), "");
+      if (json.has("expired")) {
+        output.gap();
+        output.list(EXPIRED, Json.objects(json, "expired"), "");
+      }
     }
     return ExitCode.OK;
   }
@@ -248,6 +278,12 @@ public final class MessengerBenchCommand extends BenchCommand {
     require(
         peer.equals("none") || peer.equals(PostgresServer.NAME),
         "--peers " + peer + " is neither none nor postgres");
+    if (isLarge && !given("--workloads")) {
+      workloads = LARGE_WORKLOADS;
+    }
+    require(
+        !workloads.contains(Workload.MIXED_EXPIRING) || rounds <= Backend.DAYS,
+        "--rounds " + rounds + " is above " + Backend.DAYS + ", the days that can expire");
     require(!workloads.isEmpty(), "--workloads names none of " + List.of(Workload.values()));
     require(rounds >= 1, "--rounds " + rounds + " is below 1");
     require(warmUp >= 0, "--warm-up " + warmUp + " is negative");
@@ -257,8 +293,11 @@ public final class MessengerBenchCommand extends BenchCommand {
     require(seconds > 0, "--seconds " + seconds + " is not above 0");
     require(firstMinuteSeconds >= 0, "--first-minute " + firstMinuteSeconds + " is negative");
     require(
-        scale >= SCALE_MIN && scale <= SCALE_MAX,
-        "--scale " + scale + " is outside " + SCALE_MIN + ".." + SCALE_MAX);
+        scale * usersPerScale() >= SCALE_MIN * USERS
+            && scale <= (isLarge ? LARGE_SCALE_MAX : SCALE_MAX),
+        "--scale %s is outside %s..%d"
+            .formatted(
+                scale, SCALE_MIN * USERS / usersPerScale(), isLarge ? LARGE_SCALE_MAX : SCALE_MAX));
     requireInRange("--connections", connections, 1, CONNECTIONS_MAX);
     requireInRange("--history", history, 1, Population.PAIR_HISTORY);
     require(nodes >= 1, "--nodes " + nodes + " is below 1");
@@ -266,7 +305,7 @@ public final class MessengerBenchCommand extends BenchCommand {
     requireInRange("--partitions", partitions, 1, users());
     if (given("--costs")) {
       require(scale <= 1, "--scale " + scale + " is above 1, the most for --costs");
-      for (String option : List.of("--workloads", "--callers", "--history")) {
+      for (String option : List.of("--workloads", "--callers", "--history", "--large")) {
         require(!given(option), option + " does not go with --costs");
       }
       require(
@@ -318,22 +357,33 @@ public final class MessengerBenchCommand extends BenchCommand {
         new Report(asked().put("postgres_version", programs == null ? null : programs.version()));
     try (Callers callers = new Callers(callerCount, context.nanoClock());
         TidelineServer node = new TidelineServer(cluster(where), partitions);
-        Server postgres =
-            programs == null
-                ? null
-                : new PostgresServer(programs, where, connections, node.replicas() - 1)) {
+        Server postgres = programs == null ? null : postgres(programs, where, node)) {
       new Contest(plan, callers, report, context.nanoClock(), this::tell).run(node, postgres);
     }
     return report;
   }
 
+  private Server postgres(PostgresPrograms programs, Path where, TidelineServer node)
+      throws IOException {
+    PostgresServer server = new PostgresServer(programs, where, connections, node.replicas() - 1);
+    return isLarge ? server.withCache(LARGE_CACHE_MIB) : server;
+  }
+
   private LocalCluster cluster(Path where) throws IOException {
+    List<String> settings = new ArrayList<>();
+    if (isLarge) {
+      // Memtables serve reads too, so they count as cache.
+      long half = (long) LARGE_CACHE_MIB << 19;
+      settings.add("memory.block_cache_bytes=" + half);
+      settings.add("memory.memtable_pool_bytes=" + half);
+    }
+    settings.addAll(givenSettings());
     return new LocalCluster(
         NodeLaunch.of(classPath(), /* withCache= */ jars == null, jvmOptions),
         where,
         LocalCluster.Hosts.loopback(nodes),
         NodePorts.free(nodes),
-        givenSettings(),
+        settings,
         context.nanoClock());
   }
 
@@ -359,11 +409,20 @@ public final class MessengerBenchCommand extends BenchCommand {
   private Contest.Plan plan() throws IOException {
     Population people =
         new Population(
+            isLarge ? Population.Shape.SPARSE : Population.Shape.BUSY,
             users(),
             history,
             textsOption.read(
                 context,
-                (long) GENERATED_TEXTS_PER_USER * users() * history / Population.PAIR_HISTORY));
+                Math.min(
+                    GENERATED_TEXTS_MAX,
+                    (long) GENERATED_TEXTS_PER_USER
+                        * users()
+                        * history
+                        / Population.PAIR_HISTORY)));
+    require(
+        !workloads.contains(Workload.PULL) || people.inboxHistory() >= Backend.PAGE,
+        "--history " + history + " leaves no full page for the workload pull");
     List<Question> questions = Question.draw(people);
     require(
         !questions.isEmpty(), "the chat logs have no word of 4 to 20 letters a-z to search for");
@@ -378,7 +437,12 @@ public final class MessengerBenchCommand extends BenchCommand {
   }
 
   private int users() {
-    return (int) Math.round(scale * USERS / Population.GROUP_SIZE) * Population.GROUP_SIZE;
+    return (int) Math.round(scale * usersPerScale() / Population.GROUP_SIZE)
+        * Population.GROUP_SIZE;
+  }
+
+  private int usersPerScale() {
+    return isLarge ? LARGE_USERS : USERS;
   }
 
   private ObjectNode asked() {

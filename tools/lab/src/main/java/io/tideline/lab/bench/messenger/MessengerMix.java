@@ -16,7 +16,9 @@ public final class MessengerMix {
   public MessengerMix(
       TidelineClient client, List<String> texts, Callers callers, LongSupplier nanoClock)
       throws InterruptedException {
-    Population people = new Population(MessengerBenchCommand.USERS, Population.PAIR_HISTORY, texts);
+    Population people =
+        new Population(
+            Population.Shape.BUSY, MessengerBenchCommand.USERS, Population.PAIR_HISTORY, texts);
     this.application =
         new Application(new OneCallBackend(client, 1), people, Question.draw(people), nanoClock);
     this.callers = callers;

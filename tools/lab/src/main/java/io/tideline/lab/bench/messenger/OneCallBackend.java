@@ -5,18 +5,25 @@ import static io.tideline.lab.bench.messenger.Conversations.userName;
 import static io.tideline.lab.bench.messenger.Partitioning.CONVERSATION;
 import static io.tideline.lab.bench.messenger.Partitioning.USER;
 
+import com.google.common.collect.Lists;
 import io.tideline.client.DeliverySettings;
 import io.tideline.client.DeviceEvent;
 import io.tideline.client.DevicePage;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.DeviceTail;
+import io.tideline.client.Entry;
 import io.tideline.client.ListOptions;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.PartitionBacklog;
+import io.tideline.client.ScanSpec;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreClient;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -39,6 +46,8 @@ final class OneCallBackend implements Backend {
 
   private final Conversations conversations;
   private final int partitions;
+  private final InstantSource clock = InstantSource.system();
+  private final List<Instant> dayEnds = new ArrayList<>();
 
   OneCallBackend(TidelineClient client, int partitions) {
     this.partitions = partitions;
@@ -75,6 +84,45 @@ final class OneCallBackend implements Backend {
   @Override
   public void load(Population people) {
     conversations.load(people.history());
+  }
+
+  @Override
+  public void loadByDay(Population people) throws InterruptedException {
+    List<Line> history = people.history();
+    for (List<Line> day : Lists.partition(history, Math.ceilDiv(history.size(), DAYS))) {
+      conversations.load(day);
+      awaitDelivery(messenger);
+      dayEnds.add(lastEntryOf(day.getLast().conversation(), people));
+    }
+  }
+
+  /** When the last copy reached the inbox of one of a conversation's members. */
+  private Instant lastEntryOf(int conversation, Population people) {
+    TimelineKey inbox = TimelineKey.of(INBOXES, userName(people.members(conversation)[0]));
+    Instant last = Instant.MIN;
+    for (Entry entry : conversations.client().scan(ScanSpec.of(inbox))) {
+      last = entry.appendTime();
+    }
+    return last;
+  }
+
+  /** The TTL is shortened for a moment, or the wall clock would expire more than the peer does. */
+  @Override
+  public void expire(int day) {
+    Duration age = Duration.between(dayEnds.get(day), clock.instant());
+    for (Duration ttl : List.of(age, Conversations.INBOX_TTL)) {
+      var _ =
+          conversations
+              .client()
+              .stores()
+              .alter(INBOXES, StoreAlteration.builder().ttl(ttl).build());
+    }
+    for (Entry kept :
+        conversations.client().scan(ScanSpec.of(TimelineKey.of(INBOXES, userName(0))))) {
+      if (kept.appendTime().isBefore(dayEnds.get(day))) {
+        throw new WrongAnswerException("%s has outlived day %d", kept, day);
+      }
+    }
   }
 
   @Override

@@ -9,20 +9,28 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * Users, their conversations and the history, the same in every run. Each user is in ten pairs and
- * five groups. Pairs have the lower numbers.
+ * Users, their conversations and the history, the same in every run. Pairs have the lower numbers.
  *
  * <p>Threading: immutable; callers leave the arrays as they are.
  */
 final class Population {
   static final int GROUP_SIZE = 50;
 
-  private static final int PAIRS_EACH = 10;
-  private static final int GROUPS_EACH = 5;
   static final int PAIR_HISTORY = 10;
 
-  /** A group has so many times the history of a pair. */
-  private static final int GROUP_FACTOR = 10;
+  /**
+   * Each user is in so many pairs and groups.
+   *
+   * @param groupFactor a group has so many times the history of a pair
+   */
+  record Shape(int pairsEach, int groupsEach, int groupFactor) {
+    static final Shape BUSY = new Shape(10, 5, 10);
+
+    /** A million such users can be loaded in minutes. */
+    static final Shape SPARSE = new Shape(1, 1, 1);
+  }
+
+  private final Shape shape;
 
   private final List<String> texts;
   private final int pairHistory;
@@ -33,16 +41,17 @@ final class Population {
   /**
    * @param users a multiple of {@link #GROUP_SIZE}
    */
-  Population(int users, int pairHistory, List<String> texts) {
+  Population(Shape shape, int users, int pairHistory, List<String> texts) {
+    this.shape = shape;
     this.pairHistory = pairHistory;
     this.texts = texts;
-    this.conversationsOf = new int[users][PAIRS_EACH + GROUPS_EACH];
+    this.conversationsOf = new int[users][shape.pairsEach + shape.groupsEach];
     RandomGenerator random = new SplittableRandom(1);
-    divide(PAIRS_EACH, 2, 0, random);
-    divide(GROUPS_EACH, GROUP_SIZE, PAIRS_EACH, random);
-    for (int step = 0; step < GROUP_FACTOR * pairHistory; step++) {
+    divide(shape.pairsEach, 2, 0, random);
+    divide(shape.groupsEach, GROUP_SIZE, shape.pairsEach, random);
+    for (int step = 0; step < shape.groupFactor * pairHistory; step++) {
       for (int conversation = 0; conversation < conversations(); conversation++) {
-        int period = conversation < pairs() ? GROUP_FACTOR : 1;
+        int period = conversation < pairs() ? shape.groupFactor : 1;
         if (step % period == conversation % period) {
           history.add(
               new Line(
@@ -69,7 +78,7 @@ final class Population {
 
   /** The messages that the history leaves in each inbox. */
   int inboxHistory() {
-    return (PAIRS_EACH + GROUPS_EACH * GROUP_FACTOR) * pairHistory;
+    return (shape.pairsEach + shape.groupsEach * shape.groupFactor) * pairHistory;
   }
 
   int users() {
@@ -81,7 +90,7 @@ final class Population {
   }
 
   private int pairs() {
-    return users() * PAIRS_EACH / 2;
+    return users() * shape.pairsEach / 2;
   }
 
   int[] members(int conversation) {

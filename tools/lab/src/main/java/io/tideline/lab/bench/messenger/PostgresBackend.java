@@ -3,10 +3,12 @@ package io.tideline.lab.bench.messenger;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.OffsetDateTime;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 
 /** The messenger of {@code messenger.sql}. A send delivers in its own transaction. */
 final class PostgresBackend implements Backend {
@@ -16,6 +18,7 @@ final class PostgresBackend implements Backend {
 
   private final Database database;
   private final AtomicLong keys = new AtomicLong();
+  private volatile String pull = "pull";
 
   PostgresBackend(Database database) {
     this.database = database;
@@ -24,8 +27,33 @@ final class PostgresBackend implements Backend {
   @Override
   public void create(Population people, Callers callers) throws InterruptedException {
     database.execute("schema");
-    callers.forEach(
-        people.users(), user -> database.execute("load-user", user, people.conversationsOf(user)));
+    IntStream.range(0, people.users())
+        .boxed()
+        .gather(Gatherers.windowFixed(LOAD_BATCH))
+        .forEach(users -> loadMembers(users, people));
+    database.execute("after-members");
+  }
+
+  private void loadMembers(List<Integer> users, Population people) {
+    database.execute(
+        "load-members",
+        users.stream()
+            .flatMapToInt(user -> Arrays.stream(people.conversationsOf(user)).map(_ -> user))
+            .toArray(),
+        users.stream().flatMapToInt(user -> Arrays.stream(people.conversationsOf(user))).toArray());
+  }
+
+  @Override
+  public void loadByDay(Population people) {
+    load(people);
+    database.execute("inbox-by-day");
+    database.execute("vacuum");
+    pull = "pull-today";
+  }
+
+  @Override
+  public void expire(int day) {
+    database.execute("drop-day", day);
   }
 
   @Override
@@ -63,7 +91,7 @@ final class PostgresBackend implements Backend {
   private Position at(int user, long position) {
     return () -> {
       List<InboxRow> rows =
-          database.query("pull", row -> new InboxRow(line(row), row.getLong(6)), user, position);
+          database.query(pull, row -> new InboxRow(line(row), row.getLong(6)), user, position);
       return new Pulled(
           rows.stream().map(InboxRow::line).toList(),
           at(user, rows.isEmpty() ? position : rows.getLast().position()));

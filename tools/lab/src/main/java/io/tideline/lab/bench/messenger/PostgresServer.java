@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
 import io.tideline.lab.bench.ProcessSample;
+import io.tideline.lab.bench.ProcessUse;
 import io.tideline.lab.bench.Shell;
 import io.tideline.tools.node.NodeProcess;
 import java.io.IOException;
@@ -33,6 +34,7 @@ final class PostgresServer implements Server {
   private final String password = UUID.randomUUID().toString();
   private final Database database;
   private final int standbys;
+  private String moreSettings = "";
 
   /** The primary is the first. */
   private final List<PostgresProcess> running = new ArrayList<>();
@@ -125,7 +127,8 @@ final class PostgresServer implements Server {
     Files.writeString(
         data.resolve("postgresql.conf"),
         Database.resource("postgresql.conf")
-            + (standbys == 0 ? "" : Database.resource("standbys.conf")),
+            + (standbys == 0 ? "" : Database.resource("standbys.conf"))
+            + moreSettings,
         StandardOpenOption.APPEND);
     return data;
   }
@@ -191,6 +194,30 @@ final class PostgresServer implements Server {
   @Override
   public long diskBytes() {
     return database.number("size");
+  }
+
+  /** A child that has ended counts for its parent. */
+  @Override
+  public long writtenBytes() throws IOException {
+    haltAll();
+    long sum = 0;
+    for (PostgresProcess server : running) {
+      long pid = server.process().pid();
+      sum += ProcessUse.of(pid).writtenBytes();
+      for (ProcessHandle child : ProcessHandle.of(pid).orElseThrow().children().toList()) {
+        sum += ProcessUse.of(child.pid()).writtenBytes();
+      }
+    }
+    if (standbys > 0) {
+      resume();
+    }
+    return sum;
+  }
+
+  /** Before the start. */
+  PostgresServer withCache(int mebibytes) {
+    moreSettings = "shared_buffers = " + mebibytes + "MB\n";
+    return this;
   }
 
   @Override

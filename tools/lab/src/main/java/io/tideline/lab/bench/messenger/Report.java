@@ -36,6 +36,15 @@ final class Report {
         .put("disk_bytes_per_message", diskBytes / messages);
   }
 
+  /** How much a system holds after its inboxes have expired, beside what it held before. */
+  void expired(String system, long bytesBefore, long bytesAfter) {
+    json.withArrayProperty("expired")
+        .addObject()
+        .put("system", system)
+        .put("disk_mib_before", bytesBefore >> 20)
+        .put("disk_mib_after", bytesAfter >> 20);
+  }
+
   void add(Workload workload, Map<String, Figures> bySystem) {
     bySystem.forEach(
         (system, figures) -> {

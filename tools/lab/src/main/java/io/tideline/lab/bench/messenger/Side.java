@@ -59,10 +59,12 @@ final class Side {
   private long takeTurn(Workload workload, Load load) throws IOException, InterruptedException {
     long first = operations;
     Map<RaftWork, Double> workBefore = raftWork(workload);
+    long writtenBefore = server.writtenBytes();
     ProcessSample before = server.sample();
     server.resume();
     long clientBefore = ProcessUse.ownCpuNanos();
     long start = nanoClock.getAsLong();
+    application.beginTurn(workload);
     Turn.Result calls = load.run(number -> application.operate(workload, first + number));
     if (workload.writes()) {
       application.settle();
@@ -78,6 +80,7 @@ final class Side {
                 before,
                 server.sample(),
                 clientNanos,
+                server.writtenBytes() - writtenBefore,
                 application.messages(),
                 application.takeToDeviceMicros(),
                 workBefore,
@@ -90,6 +93,13 @@ final class Side {
   private Map<RaftWork, Double> raftWork(Workload workload)
       throws IOException, InterruptedException {
     return workload == Workload.FIRST_MINUTE ? Map.of() : server.raftWork();
+  }
+
+  long diskBytes() throws IOException {
+    server.resume();
+    long bytes = server.diskBytes();
+    server.halt();
+    return bytes;
   }
 
   void audit() throws IOException, InterruptedException {

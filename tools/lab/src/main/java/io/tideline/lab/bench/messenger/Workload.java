@@ -27,6 +27,8 @@ enum Workload {
   MIXED_TENTH,
   /** The same at 30 %. */
   MIXED_THIRD,
+  /** The mix, while each turn begins with the expiry of a day of the loaded inboxes. */
+  MIXED_EXPIRING,
   /** The mix, by an application that fans out by itself. */
   THREE_CALLS;
 
@@ -35,7 +37,13 @@ enum Workload {
         || this == MIXED
         || callers().isPresent()
         || hasFixedRate()
+        || this == MIXED_EXPIRING
         || this == THREE_CALLS;
+  }
+
+  /** Those that do not follow the mix, which has warmed the same code. */
+  boolean warmsUp() {
+    return !hasFixedRate() && this != MIXED_EXPIRING;
   }
 
   boolean hasFixedRate() {

@@ -75,9 +75,11 @@ BEGIN
   RETURN new_id;
 END $$;
 
--- name: load-user
-WITH added AS (INSERT INTO users (id) VALUES (?) RETURNING id)
-INSERT INTO members (member, conversation) SELECT id, unnest(?) FROM added
+-- name: load-members
+INSERT INTO members (member, conversation) SELECT * FROM unnest(?, ?)
+
+-- name: after-members
+INSERT INTO users (id) SELECT DISTINCT member FROM members ORDER BY 1
 
 -- name: load-messages
 INSERT INTO messages (conversation, id, sender, message_key, body)
@@ -93,6 +95,33 @@ CREATE EXTENSION IF NOT EXISTS btree_gin;
 -- Every search reads the whole pending list, so that is kept short.
 CREATE INDEX messages_words ON messages USING gin (conversation, words) WITH (gin_pending_list_limit = 64);
 
+-- name: inbox-by-day
+-- Expiry then drops a table, and leaves nothing to vacuum. The history fills the days 0 to 13, and 14 is today.
+ALTER TABLE inbox RENAME TO whole_inbox;
+CREATE TABLE inbox (
+  member       integer,
+  conversation integer NOT NULL,
+  position     bigint,
+  id           bigint NOT NULL,
+  day          smallint DEFAULT 14
+) PARTITION BY LIST (day);
+DO $$ BEGIN
+  FOR day IN 0..14 LOOP
+    EXECUTE format('CREATE TABLE inbox_%s PARTITION OF inbox FOR VALUES IN (%s)', day, day);
+  END LOOP;
+END $$;
+INSERT INTO inbox
+SELECT member, conversation, position, id, day
+FROM whole_inbox
+JOIN (SELECT conversation, id, ntile(14) OVER (ORDER BY message_key) - 1 AS day FROM messages) dated USING (conversation, id);
+DROP TABLE whole_inbox;
+ALTER TABLE inbox ADD PRIMARY KEY (member, position, day);
+CREATE FUNCTION drop_day(day integer) RETURNS void
+LANGUAGE plpgsql AS $$ BEGIN EXECUTE format('DROP TABLE inbox_%s', day); END $$;
+
+-- name: drop-day
+SELECT drop_day(?)
+
 -- name: vacuum
 VACUUM ANALYZE users, conversations, members, messages, inbox
 
@@ -105,6 +134,13 @@ SELECT last_position FROM users WHERE id = ?
 -- name: pull
 SELECT conversation, id, sender, body, sent_at, position
 FROM (SELECT * FROM inbox WHERE member = ? AND position > ? ORDER BY position LIMIT 20) page
+JOIN messages USING (conversation, id)
+ORDER BY position
+
+-- name: pull-today
+-- A device's position would name its day, so that older tables are not searched.
+SELECT conversation, id, sender, body, sent_at, position
+FROM (SELECT * FROM inbox WHERE member = ? AND position > ? AND day >= 14 ORDER BY position LIMIT 20) page
 JOIN messages USING (conversation, id)
 ORDER BY position
 

@@ -1,4 +1,4 @@
-package io.tideline.server.replica;
+package io.tideline.server.pacing;
 
 import io.tideline.server.clock.MonotonicClock;
 import java.util.HashMap;
@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.function.IntSupplier;
 
 /**
- * The part of its time that a partition gives to {@link CostlyWrites}. One per node: when more
- * partitions have slow writes than half the processors, they divide what so many would get. The
- * other half is for the partitions that this node follows, whose leaders do the same.
+ * The part of its time that a partition gives to costly writes. One per node: when more partitions
+ * have slow writes than half the processors, they divide what so many would get. The other half is
+ * for the partitions that this node follows, whose leaders do the same.
  *
  * <p>Threading: safe for many threads.
  */
@@ -33,20 +33,20 @@ public final class ApplyShares {
     this.monotonic = monotonic;
   }
 
-  int percent() {
+  public int percent() {
     return percent.getAsInt();
   }
 
-  boolean isUnlimited() {
+  public boolean isUnlimited() {
     return percent() == 100;
   }
 
-  synchronized void noteSlow(long partitionId) {
+  public synchronized void noteSlow(long partitionId) {
     slowMillis.put(partitionId, monotonic.millis());
   }
 
   /** The time in which a partition earns so much work. */
-  synchronized long nanosToEarn(long workNanos) {
+  public synchronized long nanosToEarn(long workNanos) {
     long oldest = monotonic.millis() - COUNTED_MILLIS;
     slowMillis.values().removeIf(millis -> millis < oldest);
     return workNanos * 100 * Math.max(fullShares, slowMillis.size()) / fullShares / percent();

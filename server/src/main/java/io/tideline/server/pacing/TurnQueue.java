@@ -1,4 +1,4 @@
-package io.tideline.server.replica;
+package io.tideline.server.pacing;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  *
  * <p>Threading: guarded by its owner.
  */
-final class TurnQueue<K, E> {
+public final class TurnQueue<K, E> {
 
   private final ToIntFunction<E> size;
 
@@ -31,35 +31,35 @@ final class TurnQueue<K, E> {
   /**
    * @param size of an element in bytes
    */
-  TurnQueue(ToIntFunction<E> size) {
+  public TurnQueue(ToIntFunction<E> size) {
     this.size = size;
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return count == 0;
   }
 
-  int count() {
+  public int count() {
     return count;
   }
 
-  long bytes() {
+  public long bytes() {
     return bytes;
   }
 
-  void add(K key, E element) {
+  public void add(K key, E element) {
     queues.computeIfAbsent(key, _ -> new ArrayDeque<>()).add(element);
     count++;
     bytes += size.applyAsInt(element);
   }
 
   /** The element whose turn it is. The queue must not be empty. */
-  E next() {
+  public E next() {
     return queues.firstEntry().getValue().getFirst();
   }
 
   /** Removes {@link #next}, and sends its key to the back. */
-  E removeNext() {
+  public E removeNext() {
     Map.Entry<K, ArrayDeque<E>> first = queues.pollFirstEntry();
     E element = first.getValue().removeFirst();
     if (!first.getValue().isEmpty()) {
@@ -69,7 +69,7 @@ final class TurnQueue<K, E> {
   }
 
   /** Removes the newest element of the key that has most; among equals, of the last in turn. */
-  E removeFromLongest() {
+  public E removeFromLongest() {
     ArrayDeque<E> longest =
         Collections.max(
             queues.sequencedValues().reversed(), Comparator.comparingInt(ArrayDeque::size));
@@ -79,12 +79,12 @@ final class TurnQueue<K, E> {
   }
 
   /** The oldest element of each key. */
-  Stream<E> oldest() {
+  public Stream<E> oldest() {
     return queues.values().stream().map(ArrayDeque::getFirst);
   }
 
   /** Removes the elements that pass a test, and returns them in a list of the caller's own. */
-  List<E> removeIf(Predicate<E> test) {
+  public List<E> removeIf(Predicate<E> test) {
     List<E> elements = new ArrayList<>();
     for (ArrayDeque<E> queue : queues.values()) {
       for (Iterator<E> each = queue.iterator(); each.hasNext(); ) {

@@ -1,4 +1,4 @@
-package io.tideline.server.replica;
+package io.tideline.server.pacing;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -54,17 +54,17 @@ public final class UnstoredEntries {
   }
 
   /** Whether it was found full at any time since the last call. */
-  boolean sample() {
+  public boolean sample() {
     boolean isFull = isFull();
     return wasFull.getAndSet(false) || isFull;
   }
 
   /** Bytes that were not stored when it was last looked at. */
-  long bytes() {
+  public long bytes() {
     return bytes.get();
   }
 
-  long bytesMax() {
+  public long bytesMax() {
     return bytesMax;
   }
 

@@ -54,6 +54,12 @@ final class PeerStream extends ClientCall.Listener<MultiplexResponse> {
    */
   static final int MESSAGE_BYTES_MAX = 30 << 10;
 
+  /**
+   * Every node reads a stream with so many open calls. A further write could lie unread until its
+   * caller has given up, and then undo the caller's next one.
+   */
+  static final int CALLS_MAX = 500;
+
   private static final long IDLE_MILLIS = 30_000;
 
   /** A look goes through all calls, so deadlines that follow closely share one. */
@@ -125,7 +131,7 @@ final class PeerStream extends ClientCall.Listener<MultiplexResponse> {
     Call call = new Call(envelope, millis);
     synchronized (this) {
       // What waited here for a slow link could no longer be taken back.
-      if (state != State.OPEN || !stream.isReady()) {
+      if (state != State.OPEN || !stream.isReady() || waiting.size() >= CALLS_MAX) {
         return null;
       }
       envelope.setId(++lastId);

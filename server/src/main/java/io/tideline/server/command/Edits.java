@@ -69,6 +69,9 @@ final class Edits {
     if (changes) {
       byte[] stored =
           replace.announceOnce() ? value : DeliveredEdits.edited(context, value, changeId);
+      if (!replace.announceOnce()) {
+        OwedNotices.edited(context, timeline, replace.sequenceId(), value);
+      }
       // The time stays that of the append: an edit does not put off expiry.
       context.out.put(
           timeline, replace.sequenceId(), row.timestampMillis(), replace.kind(), stored);
@@ -118,6 +121,7 @@ final class Edits {
             : context.append(context.timeline(timeline), announcement.kind(), announcement.value());
     byte[] value = updated.value();
     byte[] stored = isReaction ? value : DeliveredEdits.edited(context, value, changeId);
+    OwedNotices.edited(context, timeline, sequenceId, value);
     context.out.put(timeline, sequenceId, updated.timestampMillis(), updated.kind(), stored);
     return changeId;
   }

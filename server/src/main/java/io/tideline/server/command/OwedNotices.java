@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationState;
@@ -10,9 +11,11 @@ import io.tideline.proto.internal.v1.MovedCursor;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberNotices;
 import io.tideline.server.command.delivery.PendingRecords;
+import io.tideline.server.command.format.ByteKey;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.failpoint.SeededBug;
@@ -65,9 +68,41 @@ final class OwedNotices {
           if (MessageRows.isChange(out.tag(i))) {
             changed(context, out.key(i), out.value(i));
           }
+          loaded(context, out.key(i));
         }
-        case PUT, DELETE, ERASE -> {}
+        case PUT, DELETE -> loaded(context, out.key(i));
+        case ERASE -> {}
       }
+    }
+  }
+
+  /** A load changes rows without a CHANGE entry, so the previews of members would outlive them. */
+  private static void loaded(ApplyContext context, byte[] timeline) throws IOException {
+    if (context.hasLoaded()
+        && context.isLoaded(new ByteKey(timeline))
+        && context.isActive(ClusterVersion.V0_7)) {
+      toMembers(context, timeline, PRESENT);
+    }
+  }
+
+  /** Before an edit writes a row. A message is unread for all but its sender. */
+  static void edited(ApplyContext context, byte[] timeline, long sequenceId, byte[] value)
+      throws IOException {
+    if (!context.isActive(ClusterVersion.V0_7) || !context.conversations().isTracked(timeline)) {
+      return;
+    }
+    ApplyContext.Row before = context.row(timeline, sequenceId);
+    String field = context.conversations().options().getSenderField();
+    if (before != null && !sender(before.value(), field).equals(sender(value, field))) {
+      toMembers(context, timeline, PRESENT);
+    }
+  }
+
+  private static ByteString sender(byte[] row, String field) throws IOException {
+    try {
+      return InboxRows.senderOf(row, field);
+    } catch (InvalidProtocolBufferException _) {
+      return ByteString.EMPTY; // It must not stop every replica. The row's readers report it.
     }
   }
 

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * refused, and clients send it again. All other writes pass them, also those of the same timeline.
  *
  * <p>This happens on the leader, before admission and the log. So results do not depend on it,
- * followers are relieved as much, and what waits takes no memory from other writes.
+ * followers are relieved as much, and what waits takes none of the memory for log entries.
  *
  * <p>Threading: safe for many threads. No lock is held while a write starts or is answered. A
  * thread of its own runs for as long as writes wait.

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -136,6 +137,19 @@ final class PeerStreamsTest {
             .toByteString();
 
     assertThat(call(PeerCall.newBuilder().setRequest(large), 60_000))
+        .succeedsWithin(PATIENCE)
+        .isEqualTo(PLAIN.toByteArray());
+  }
+
+  @Test
+  void aCallThatTheNodeMightLeaveUnreadIsAPlainCall() throws Exception {
+    startWithStream(); // Leaves one call open.
+    for (int open = 1; open < PeerStream.CALLS_MAX; open++) {
+      var _ = call(PeerCall.newBuilder(), 60_000);
+      assertThat(arrived.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isNotNull();
+    }
+
+    assertThat(call(PeerCall.newBuilder(), 60_000))
         .succeedsWithin(PATIENCE)
         .isEqualTo(PLAIN.toByteArray());
   }

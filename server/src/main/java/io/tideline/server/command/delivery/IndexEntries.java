@@ -57,8 +57,8 @@ public final class IndexEntries {
   }
 
   /**
-   * An inbox has got changes, perhaps of the last message. Only a removal changes the count, and a
-   * notice follows that.
+   * An inbox has got changes, perhaps of the last message. Only a removal or a new sender changes
+   * the count, and a notice follows that.
    */
   public static void addChanges(InboxMark.Builder mark, InboxItem item) {
     IndexEntry before = mark.getIndex();

@@ -107,15 +107,12 @@ public final class GroupBarrier {
     }
     PeerId first =
         asked.getLast().getIp().equals(barriers.quickest) ? asked.getLast() : asked.getFirst();
-    for (PeerId member : asked) {
-      PeerBarrier.Asker asker = read.of(member);
-      if (member.equals(first)) {
-        barriers.peer(member).ask(question(view, member), asker);
-      } else {
-        barriers.peer(member).askLater(question(view, member), asker);
-        barriers.askOthersSoon();
-      }
+    asked.remove(first);
+    for (PeerId other : asked) {
+      barriers.peer(other).askLater(question(view, other), read.of(other, List.of()));
+      barriers.askOthersSoon();
     }
+    barriers.peer(first).ask(question(view, first), read.of(first, asked));
   }
 
   /** The log has got entries up to here, durably. */
@@ -192,6 +189,7 @@ public final class GroupBarrier {
     if (leads(view) && view.members.size() <= VOTERS_MAX) {
       for (PeerId voter : view.members) {
         if (isSender(voter, senderId, question)) {
+          noteFollower(voter.getEndpoint(), true); // A tail begins with such a read.
           return view.committedIndex;
         }
       }
@@ -283,7 +281,10 @@ public final class GroupBarrier {
       this.fallback = fallback;
     }
 
-    PeerBarrier.Asker of(PeerId member) {
+    /**
+     * @param others asked at once if the member confirms nothing
+     */
+    PeerBarrier.Asker of(PeerId member, List<PeerId> others) {
       return new PeerBarrier.Asker() {
         @Override
         public boolean needsAnswer() {
@@ -298,6 +299,9 @@ public final class GroupBarrier {
             barriers.quickest = member.getIp();
           }
           take(question, committedIndex);
+          if (needsAnswer()) {
+            others.forEach(other -> barriers.peer(other).flush());
+          }
         }
       };
     }

@@ -16,7 +16,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.services.s3.model.Part;
 
 /**
  * Those of a user's conversations that their index allows to be on a page, or to have something

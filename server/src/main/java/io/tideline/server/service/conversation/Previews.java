@@ -102,7 +102,7 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
     try (ReadView view =
         new Reads(ReadOptions.getDefaultInstance(), context)
             .view(stores.route(all.inboxes(), user))) {
-      Inbox inbox = new Inbox(all.conversations(), user, view, clock.millis());
+      Inbox inbox = new Inbox(all, user, view, clock.millis());
       SmallReservations memory = new SmallReservations(context);
       List<TimelineSummary> summaries = new ArrayList<>(conversations.size());
       int bytes = 0;
@@ -124,18 +124,25 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
     private final InboxRows rows;
     private final byte[][] addedFields;
 
-    /** The store's TTL removes older messages without a notice. */
+    /**
+     * The store's TTL, or an earlier one, may have removed older messages without a notice. The TTL
+     * of inboxes is never longer.
+     */
     private final long retainedFromMillis;
 
-    Inbox(StoreDescriptor conversations, byte[] user, ReadView view, long nowMillis) {
-      long ttlMillis = conversations.options().getTtlMs();
+    Inbox(DeliveryStores all, byte[] user, ReadView view, long nowMillis) {
+      StoreDescriptor conversations = all.conversations();
+      long ttlMillis = all.inboxes().options().getTtlMs();
       this.user = user;
       this.view = view;
       this.index = new UserIndex(user);
       this.deliveryId = conversations.options().getDeliveryId();
       this.rows = new InboxRows(Lists.transform(conversations.schema(), IdentifierField::getName));
       this.addedFields = rows.addedFields();
-      this.retainedFromMillis = ttlMillis > 0 ? nowMillis - ttlMillis : Long.MIN_VALUE;
+      this.retainedFromMillis =
+          Math.max(
+              view.state().expireBeforeMillis(),
+              ttlMillis > 0 ? nowMillis - ttlMillis : Long.MIN_VALUE);
     }
 
     TimelineSummary summary(byte[] conversation) throws IOException {

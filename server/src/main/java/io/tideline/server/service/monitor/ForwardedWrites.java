@@ -116,7 +116,8 @@ public final class ForwardedWrites implements ServerInterceptor {
     }
   }
 
-  private static Status.Code code(WriteResponse response) {
+  /** What the slow log calls the outcome of a forwarded write. */
+  public static Status.Code code(WriteResponse response) {
     return switch (response.getOutcomeCase()) {
       case APPLIED -> Status.Code.OK;
       case REFUSED -> Status.Code.UNAVAILABLE;

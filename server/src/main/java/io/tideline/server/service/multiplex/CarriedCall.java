@@ -2,6 +2,7 @@ package io.tideline.server.service.multiplex;
 
 import io.grpc.Context;
 import io.grpc.Deadline;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.CallMemory;
@@ -9,6 +10,7 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.rpc.CallRunner;
 import io.tideline.server.service.rpc.ServedCall;
+import io.tideline.server.slowlog.CallKind;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.trace.Trace;
 import java.net.SocketAddress;
@@ -20,6 +22,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time has it.
  */
 final class CarriedCall {
+
+  /**
+   * A reply cannot be taken back from a stream. On a thin link, a larger one would hold up the
+   * reads of all callers of the other node.
+   */
+  private static final int PEER_REPLY_BYTES_MAX = 256 << 10;
 
   final CarriedMethod method;
   final ServedCall<?> served;
@@ -79,6 +87,17 @@ final class CarriedCall {
     MultiplexReply routing = context.passedOn();
     served.succeed(reply);
     served.finishWithTrace();
+    if (context.isForwarded()
+        && method.served().kind() == CallKind.READ
+        && reply.size() > PEER_REPLY_BYTES_MAX) {
+      context.releaseAll();
+      return refusal(
+          Failure.of(
+              ErrorReason.ERROR_REASON_NOT_IMPLEMENTED,
+              "the stream does not carry a reply of "
+                  + reply.size()
+                  + " bytes; make a plain call"));
+    }
     context.keepOnly(Math.max(CallMemory.CALL_BYTES_MIN, reply.bytes().length));
     return Answer.of(id, routing, field, reply, context);
   }

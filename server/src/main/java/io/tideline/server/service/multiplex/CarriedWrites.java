@@ -1,5 +1,7 @@
 package io.tideline.server.service.multiplex;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.Status;
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.proto.internal.v1.WriteRequest;
@@ -14,6 +16,7 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.RequestReader;
 import io.tideline.server.service.call.Write;
 import io.tideline.server.service.call.WriteHandler;
+import io.tideline.server.service.monitor.ForwardedWrites;
 import io.tideline.server.service.rpc.ServedMethod;
 import java.util.List;
 import java.util.Objects;
@@ -43,6 +46,7 @@ record CarriedWrites(ReplicaWrites writes, Catalog catalog) implements WriteHand
         .storeOf(partitionId)
         .ifPresent(it -> context.watch().usesStore(it.storeId(), it.name()));
     context.watch().usesPartition(partitionId);
+    context.giveUpRightOfWay(); // Deliveries may wait for a whole interval.
     return new Write<>() {
       private @Nullable CompletableFuture<WriteResponse> response;
 
@@ -58,5 +62,14 @@ record CarriedWrites(ReplicaWrites writes, Catalog catalog) implements WriteHand
         return Reply.of(context.awaitWrite(Objects.requireNonNull(response)));
       }
     };
+  }
+
+  @Override
+  public Status.Code slowLogStatus(Reply reply) {
+    try {
+      return ForwardedWrites.code(WriteResponse.parser().parseFrom(reply.bytes(), 0, reply.size()));
+    } catch (InvalidProtocolBufferException e) {
+      throw new AssertionError("this node has encoded the reply", e);
+    }
   }
 }

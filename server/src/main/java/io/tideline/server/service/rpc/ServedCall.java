@@ -210,7 +210,7 @@ public final class ServedCall<Q> {
   public void succeed(Reply reply) {
     endWork();
     context.permit().replies(reply.bytes(), reply.size());
-    record(Status.Code.OK, reply.size());
+    record(Status.Code.OK, reply);
   }
 
   /** Records a failure likewise, and gives back all memory. Returns what the caller is told. */
@@ -218,27 +218,30 @@ public final class ServedCall<Q> {
     release();
     Failure told = UserErrors.told(context.withWhatWasSeen(failure), context.permit());
     measured.fail(told.reason());
-    record(ErrorMapper.code(told.reason()), 0);
+    record(ErrorMapper.code(told.reason()), null);
     return told;
   }
 
-  private void record(Status.Code result, int bytes) {
+  private void record(Status.Code result, @Nullable Reply reply) {
+    int bytes = reply == null ? 0 : reply.size();
     // First, because it may refuse the reply.
     context.permit().answered(result.name(), bytes);
     code = result;
     replyBytes = bytes;
     SlowLog slowLog = runner.slowLog();
     if (slowLog.isSlow(method.kind(), context.watch())) {
-      slowLog.add(context.watch(), describe());
+      slowLog.add(
+          context.watch(),
+          describe(reply == null ? result : method.handler().slowLogStatus(reply)));
     }
   }
 
-  private SlowCall describe() {
+  private SlowCall describe(Status.Code status) {
     return SlowCall.newBuilder()
         .setMethod(method.name())
         // The name of an end user is personal data.
         .setAccount(context.permit().shareName())
-        .setStatus(code.name())
+        .setStatus(status.name())
         .setTraceId(context.traceId())
         .setRequestBytes(requestBytes)
         .setReplyBytes(replyBytes)

@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -25,10 +26,15 @@ public final class TracedCalls implements ServerInterceptor {
   private static final String MULTIPLEX =
       TimelineServiceGrpc.getMultiplexMethod().getFullMethodName();
 
-  /** Logs the end of a traced call, so that a trace shows the nodes that it has passed. */
+  /**
+   * Logs the end of a traced call, so that a trace shows the nodes that it has passed.
+   *
+   * @param method with its service
+   */
   static void ended(Trace trace, String method, Status.Code code) {
     if (LOG.isDebugEnabled()) {
-      trace.addedTo(Context.current()).run(() -> LOG.debug("{} has ended with {}", method, code));
+      String name = MethodDescriptor.extractBareMethodName(method);
+      trace.addedTo(Context.current()).run(() -> LOG.debug("{} has ended with {}", name, code));
     }
   }
 
@@ -45,8 +51,7 @@ public final class TracedCalls implements ServerInterceptor {
           @Override
           public void close(Status status, Metadata trailers) {
             ErrorMapper.addTraceId(trailers, trace.id());
-            ended(
-                trace, String.valueOf(getMethodDescriptor().getBareMethodName()), status.getCode());
+            ended(trace, getMethodDescriptor().getFullMethodName(), status.getCode());
             super.close(status, trailers);
           }
         };

@@ -3,16 +3,25 @@ package io.tideline.server.service.device;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.Conversation;
+import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListUserConversationsRequest;
+import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.PutMetaRequest;
+import io.tideline.proto.v1.StoreOptions;
+import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.proto.v1.UserServiceGrpc;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +72,74 @@ final class ListFromInboxTest {
       assertThat(list(asked, fromInbox)).isEqualTo(rows);
       assertThat(list(asked, LIST)).anyMatch(Conversation::hasError);
     }
+  }
+
+  @Test
+  void aNewSenderOrALoadChangesTheRow(@TempDir Path directory) throws Exception {
+    try (TestNode node = TestNode.start(directory)) {
+      Chat chat = new Chat(node, "chat", 10);
+      chat.join("a", "ana", "bob");
+      chat.awaitDelivery("a");
+      send(node, "a", "bob");
+      var _ =
+          node.timelines()
+              .update(
+                  UpdateRequest.newBuilder()
+                      .setStore("chat")
+                      .setTimeline(TestNode.timeline("a"))
+                      .setSequenceId(1)
+                      .putSetFields("sender", Value.newBuilder().setStringValue("ana").build())
+                      .build());
+      chat.awaitDelivery("a");
+      send(node, "a", "bob");
+      chat.awaitDelivery("a");
+      assertUnread(node, 1);
+
+      LoadTimelinesRequest.Builder load = LoadTimelinesRequest.newBuilder().setStore("chat");
+      load.addPiecesBuilder().setTimeline(TestNode.timeline("a")).addDeletedSequenceIds(3);
+      var _ = HistoryServiceGrpc.newBlockingStub(node.channel()).loadTimelines(load.build());
+      chat.awaitDelivery("a");
+      assertUnread(node, 0);
+    }
+  }
+
+  @Test
+  void whatAnEarlierTtlHasRemovedIsNotCounted(@TempDir Path directory) throws Exception {
+    AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
+    try (TestNode node = TestNode.start(TestNode.config(directory), now::get)) {
+      Chat chat = new Chat(node, "chat", 10);
+      chat.join("a", "ana", "bob");
+      chat.awaitDelivery("a");
+      for (int day = 0; day < 2; day++) {
+        now.updateAndGet(time -> time.plus(Duration.ofDays(1)));
+        send(node, "a", "bob");
+        chat.awaitDelivery("a");
+      }
+      assertUnread(node, 2);
+
+      List.of(chat.inboxes(), "chat").forEach(store -> setTtl(node, store, Duration.ofHours(12)));
+      List.of("chat", chat.inboxes()).forEach(store -> setTtl(node, store, Duration.ZERO));
+
+      assertUnread(node, 1);
+    }
+  }
+
+  private static void assertUnread(TestNode node, int count) {
+    assertThat(list(node, LIST.toBuilder().setFromInbox(true).build()))
+        .isEqualTo(list(node, LIST))
+        .map(Conversation::getUnreadCount)
+        .containsExactly(count);
+  }
+
+  private static void setTtl(TestNode node, String store, Duration ttl) {
+    var _ =
+        node.stores()
+            .alterStore(
+                AlterStoreRequest.newBuilder()
+                    .setName(store)
+                    .setOptions(StoreOptions.newBuilder().setTtlMs(ttl.toMillis()))
+                    .addUpdateFields("ttl_ms")
+                    .build());
   }
 
   private static List<Conversation> list(TestNode node, ListUserConversationsRequest request) {

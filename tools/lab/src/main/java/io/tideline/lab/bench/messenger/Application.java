@@ -106,8 +106,9 @@ final class Application {
       case SEND_2 -> send(people.pair(random), random);
       case SEND_50 -> send(people.group(random), random);
       case PULL -> devicesBehind[(int) (number % people.users())].pullHistory();
-      case LIST -> ledger.checkList(random.nextInt(people.users()), backend::listDelivered);
-      case LIST_CURRENT -> ledger.checkList(random.nextInt(people.users()), backend::list);
+      case LIST -> ledger.checkList(random.nextInt(people.users()), backend::list);
+      case LIST_FROM_INBOX ->
+          ledger.checkList(random.nextInt(people.users()), backend::listFromInbox);
       case SEARCH -> search(random);
       case FIRST_MINUTE,
           MIXED,

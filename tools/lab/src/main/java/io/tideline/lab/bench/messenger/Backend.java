@@ -59,7 +59,7 @@ interface Backend {
   List<Listed> list(int user);
 
   /** The same, but it may lack what is still being delivered. */
-  default List<Listed> listDelivered(int user) {
+  default List<Listed> listFromInbox(int user) {
     return list(user);
   }
 

@@ -4,11 +4,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -77,11 +75,10 @@ final class Contest {
       measureFirstMinute(node);
     }
     measure(asked(workload -> !workload.isMix()));
-    measure(asked(workload -> workload == Workload.MIXED || workload.callers().isPresent()));
+    measureWithDisk(
+        asked(workload -> workload == Workload.MIXED || workload.callers().isPresent()));
     measure(asked(Workload::hasFixedRate));
-    if (plan.workloads.contains(Workload.MIXED_EXPIRING)) {
-      measureExpiry();
-    }
+    measureWithDisk(asked(Workload.MIXED_EXPIRING::equals));
     load(servers, asked(Workload.THREE_CALLS::equals));
     measure(asked(Workload.THREE_CALLS::equals));
     node.stop();
@@ -150,14 +147,20 @@ final class Contest {
     finish(List.of(Workload.FIRST_MINUTE), rounds);
   }
 
-  private void measureExpiry() throws IOException, InterruptedException {
-    Map<Side, Long> bytesBefore = new HashMap<>();
-    for (Side side : sides) {
-      bytesBefore.put(side, side.diskBytes());
+  /** Only beside expiry, because the pages that follow a checkpoint cost PostgreSQL more log. */
+  private void measureWithDisk(List<Workload> workloads) throws IOException, InterruptedException {
+    if (workloads.isEmpty() || !plan.workloads.contains(Workload.MIXED_EXPIRING)) {
+      measure(workloads);
+      return;
     }
-    measure(List.of(Workload.MIXED_EXPIRING));
+    List<Side.Disk> before = new ArrayList<>();
     for (Side side : sides) {
-      report.expired(side.name(), Objects.requireNonNull(bytesBefore.get(side)), side.diskBytes());
+      before.add(side.settleOnDisk(progress));
+    }
+    measure(workloads);
+    for (int i = 0; i < sides.size(); i++) {
+      Side side = sides.get(i);
+      report.disk(workloads.getFirst(), side.name(), before.get(i), side.settleOnDisk(progress));
     }
   }
 

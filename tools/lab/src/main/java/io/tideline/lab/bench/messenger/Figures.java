@@ -25,7 +25,6 @@ final class Figures {
       ProcessSample before,
       ProcessSample after,
       long clientNanos,
-      long writtenBytes,
       long messages,
       Histogram toDeviceMicros,
       Map<RaftWork, Double> workBefore,
@@ -35,10 +34,7 @@ final class Figures {
   private final Histogram toDeviceMicros = new Histogram(3);
   private final Map<RaftWork, Double> work = new EnumMap<>(RaftWork.class);
 
-  private final long writtenBytes;
-
   Figures(List<Measured> turns) {
-    writtenBytes = turns.stream().mapToLong(Measured::writtenBytes).sum();
     for (Measured turn : turns) {
       tally.add(turn.calls, turn.before, turn.after, turn.clientNanos, turn.messages);
       toDeviceMicros.add(turn.toDeviceMicros);
@@ -66,7 +62,6 @@ final class Figures {
           .put("to_device_samples", toDeviceMicros.getTotalCount());
     }
     long operations = json.path("operations").asLong();
-    json.put("written_bytes_per_operation", writtenBytes / operations);
     work.forEach((kind, total) -> json.put(kind.field(), rounded(total / operations)));
     return json.set("thread_cpu_us", tally.threadsJson());
   }

@@ -57,7 +57,11 @@ public final class MessengerBenchCommand extends BenchCommand {
   private static final int LARGE_CACHE_MIB = 256;
   private static final Set<Workload> LARGE_WORKLOADS =
       EnumSet.of(
-          Workload.SEND_2, Workload.LIST, Workload.SEARCH, Workload.MIXED, Workload.MIXED_EXPIRING);
+          Workload.SEND_2,
+          Workload.LIST_FROM_INBOX,
+          Workload.SEARCH,
+          Workload.MIXED,
+          Workload.MIXED_EXPIRING);
 
   /** The users of one group. */
   private static final double SCALE_MIN = 0.05;
@@ -84,7 +88,6 @@ public final class MessengerBenchCommand extends BenchCommand {
           Column.number("JIT %", "compiling_percent"),
           decimal("CLIENT CPU US", "client_cpu_us"),
           decimal("TO DEVICE P50 MS", "to_device_p50_ms"),
-          Column.number("WRITTEN BYTES", "written_bytes_per_operation"),
           Column.number("RSS MIB", "rss_mib"));
 
   private static final List<Column> RAFT_WORK =
@@ -103,10 +106,12 @@ public final class MessengerBenchCommand extends BenchCommand {
           Column.number("MESSAGES LOADED", "messages"),
           Column.number("DISK BYTES EACH", "disk_bytes_per_message"));
 
-  private static final List<Column> EXPIRED =
+  private static final List<Column> DISK =
       List.of(
+          Column.text("WORKLOAD", "workload"),
           Column.text("SYSTEM", "system"),
-          Column.number("MIB BEFORE EXPIRY", "disk_mib_before"),
+          Column.number("BYTES WRITTEN EACH", "written_bytes_per_message"),
+          Column.number("MIB BEFORE", "disk_mib_before"),
           Column.number("MIB AFTER", "disk_mib_after"));
 
   private static final List<Column> COSTS =
@@ -265,9 +270,9 @@ public final class MessengerBenchCommand extends BenchCommand {
           "");
       output.gap();
       output.list(LOADED, Json.objects(json, "loaded"), "");
-      if (json.has("expired")) {
+      if (json.has("disk")) {
         output.gap();
-        output.list(EXPIRED, Json.objects(json, "expired"), "");
+        output.list(DISK, Json.objects(json, "disk"), "");
       }
     }
     return ExitCode.OK;
@@ -284,6 +289,9 @@ public final class MessengerBenchCommand extends BenchCommand {
     require(
         !workloads.contains(Workload.MIXED_EXPIRING) || rounds <= Backend.DAYS,
         "--rounds " + rounds + " is above " + Backend.DAYS + ", the days that can expire");
+    require(
+        !workloads.containsAll(Set.of(Workload.PULL, Workload.MIXED_EXPIRING)),
+        "--workloads has pull with mixed-expiring, whose history is on earlier days");
     require(!workloads.isEmpty(), "--workloads names none of " + List.of(Workload.values()));
     require(rounds >= 1, "--rounds " + rounds + " is below 1");
     require(warmUp >= 0, "--warm-up " + warmUp + " is negative");

@@ -173,7 +173,7 @@ final class OneCallBackend implements Backend {
   }
 
   @Override
-  public List<Listed> listDelivered(int user) {
+  public List<Listed> listFromInbox(int user) {
     return Conversations.listed(messenger.conversations(userName(user), FROM_INBOX));
   }
 

@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.StringJoiner;
 
-/** The result as one JSON object. A ratio that was not measured is null. */
+/**
+ * The result as one JSON object. A ratio that was not measured is null, as is that of a fixed rate.
+ */
 final class Report {
   private final ObjectNode json = Json.object();
   private final ArrayNode loaded;
@@ -36,13 +38,17 @@ final class Report {
         .put("disk_bytes_per_message", diskBytes / messages);
   }
 
-  /** How much a system holds after its inboxes have expired, beside what it held before. */
-  void expired(String system, long bytesBefore, long bytesAfter) {
-    json.withArrayProperty("expired")
+  /** What a workload has done to the disk, with its warm-up. */
+  void disk(Workload workload, String system, Side.Disk before, Side.Disk after) {
+    json.withArrayProperty("disk")
         .addObject()
+        .put("workload", workload.toString())
         .put("system", system)
-        .put("disk_mib_before", bytesBefore >> 20)
-        .put("disk_mib_after", bytesAfter >> 20);
+        .put(
+            "written_bytes_per_message",
+            (after.writtenBytes() - before.writtenBytes()) / (after.messages() - before.messages()))
+        .put("disk_mib_before", before.storedBytes() >> 20)
+        .put("disk_mib_after", after.storedBytes() >> 20);
   }
 
   void add(Workload workload, Map<String, Figures> bySystem) {
@@ -51,7 +57,7 @@ final class Report {
           ObjectNode row =
               results.addObject().put("workload", workload.toString()).put("system", system);
           row.setAll(figures.json());
-          if (system.equals(PostgresServer.NAME)) {
+          if (system.equals(PostgresServer.NAME) && !workload.hasFixedRate()) {
             row.put("ratio", ratio(bySystem, figures));
             json.put(ratio(workload), ratio(bySystem, figures));
           }

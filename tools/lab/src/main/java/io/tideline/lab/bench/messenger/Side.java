@@ -9,12 +9,16 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /** One system with its messenger and its turns so far. Its server is halted between these calls. */
 final class Side {
   private static final int WARM_COMPILING_PERCENT = 5;
+
+  /** What a system holds, and has written since its start. */
+  record Disk(long messages, long storedBytes, long writtenBytes) {}
 
   private interface Load {
     Turn.Result run(LongConsumer call) throws InterruptedException;
@@ -59,7 +63,6 @@ final class Side {
   private long takeTurn(Workload workload, Load load) throws IOException, InterruptedException {
     long first = operations;
     Map<RaftWork, Double> workBefore = raftWork(workload);
-    long writtenBefore = server.writtenBytes();
     ProcessSample before = server.sample();
     server.resume();
     long clientBefore = ProcessUse.ownCpuNanos();
@@ -80,7 +83,6 @@ final class Side {
                 before,
                 server.sample(),
                 clientNanos,
-                server.writtenBytes() - writtenBefore,
                 application.messages(),
                 application.takeToDeviceMicros(),
                 workBefore,
@@ -95,11 +97,14 @@ final class Side {
     return workload == Workload.FIRST_MINUTE ? Map.of() : server.raftWork();
   }
 
-  long diskBytes() throws IOException {
+  /** Flushes, and waits for the compactions that follow. */
+  Disk settleOnDisk(Consumer<String> progress) throws IOException, InterruptedException {
     server.resume();
-    long bytes = server.diskBytes();
+    server.flush();
+    Contest.awaitRest(server, progress);
+    long stored = server.diskBytes();
     server.halt();
-    return bytes;
+    return new Disk(application.messages(), stored, server.writtenBytes());
   }
 
   void audit() throws IOException, InterruptedException {

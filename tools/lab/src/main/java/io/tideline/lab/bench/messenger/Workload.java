@@ -11,10 +11,10 @@ enum Workload {
   SEND_50,
   /** A device that is behind gets a full page. */
   PULL,
-  /** A user's conversations, with last messages and unread counts, from their inbox. */
+  /** A user's conversations, with last messages and unread counts. */
   LIST,
-  /** The same from the conversations, as the mix reads it. */
-  LIST_CURRENT,
+  /** The same from the user's inbox. */
+  LIST_FROM_INBOX,
   /** The newest messages with a word, in a user's conversations. */
   SEARCH,
   /** A send, then a recipient's pull and read mark; now and then a list or a search. */

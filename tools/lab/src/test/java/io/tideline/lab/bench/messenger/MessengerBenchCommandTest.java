@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
@@ -22,8 +23,7 @@ class MessengerBenchCommandTest {
 
   private static final String TINY =
       "--scale 0.05 --seconds 0.02 --rounds 1 --warm-up 1 --first-minute 0 --connections 2"
-          + " --jvm-option=-XX:TieredStopAtLevel=1 --output json --workloads "
-          + Stream.of(Workload.values()).map(Workload::toString).collect(Collectors.joining(","));
+          + " --jvm-option=-XX:TieredStopAtLevel=1 --output json";
 
   @ParameterizedTest
   @ValueSource(strings = {"", " --nodes 3 --partitions 4 --peers postgres"})
@@ -50,8 +50,14 @@ class MessengerBenchCommandTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", " --nodes 3 --partitions 4 --callers 8"})
-  void bothSystemsDoTheSameWorkAndAnswerRightly(String cluster) {
+  @CsvSource({
+    "MIXED_EXPIRING,''",
+    "MIXED_EXPIRING,' --nodes 3 --partitions 4 --callers 8'",
+    "PULL,''"
+  })
+  void bothSystemsDoTheSameWorkAndAnswerRightly(Workload leftOut, String cluster) {
+    List<Workload> workloads = Stream.of(Workload.values()).filter(one -> one != leftOut).toList();
+    String named = workloads.stream().map(Workload::toString).collect(Collectors.joining(","));
     String path = System.getenv("PATH");
     assumeTrue(PostgresPrograms.find(path).isPresent(), "no postgres; " + PostgresPrograms.INSTALL);
     TestSurroundings surroundings = new TestSurroundings(false, Map.of("PATH", path));
@@ -61,22 +67,26 @@ class MessengerBenchCommandTest {
         new CommandLine(new MessengerBenchCommand(surroundings.contextWithRunningClock()))
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setErr(surroundings.context().err())
-            .execute((TINY + cluster).split(" "));
+            .execute((TINY + " --workloads " + named + cluster).split(" "));
 
     assertThat(exitCode).as(surroundings.err()).isEqualTo(ExitCode.OK);
     assertThat(ProcessHandle.current().children().toList()).isSubsetOf(before);
     ObjectNode report = Json.parseObject(surroundings.out());
-    for (Workload workload : Workload.values()) {
-      JsonNode ours = report.path("results").path(2 * workload.ordinal());
-      JsonNode theirs = report.path("results").path(2 * workload.ordinal() + 1);
+    for (Workload workload : workloads) {
+      JsonNode ours = report.path("results").path(2 * workloads.indexOf(workload));
+      JsonNode theirs = report.path("results").path(2 * workloads.indexOf(workload) + 1);
       for (String figure : List.of("operations", "entries_at_end")) {
         assertThat(ours.path(figure).asLong())
             .as("%s of %s", figure, workload)
             .isPositive()
             .isEqualTo(theirs.path(figure).asLong());
       }
-      assertThat(report.path(workload.field() + "_ratio_postgres").isNumber()).isTrue();
+      assertThat(report.path(workload.field() + "_ratio_postgres").isNumber())
+          .isNotEqualTo(workload.hasFixedRate());
     }
+    assertThat(Json.objects(report, "disk"))
+        .hasSize(leftOut == Workload.PULL ? 4 : 0)
+        .allMatch(system -> system.path("written_bytes_per_message").asLong() > 0);
     assertThat(Json.objects(report, "loaded"))
         .hasSize(2)
         .allMatch(system -> system.path("disk_bytes_per_message").asLong() > 0);

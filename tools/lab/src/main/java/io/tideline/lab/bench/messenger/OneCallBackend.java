@@ -5,7 +5,6 @@ import static io.tideline.lab.bench.messenger.Conversations.userName;
 import static io.tideline.lab.bench.messenger.Partitioning.CONVERSATION;
 import static io.tideline.lab.bench.messenger.Partitioning.USER;
 
-import com.google.common.collect.Lists;
 import io.tideline.client.DeliverySettings;
 import io.tideline.client.DeviceEvent;
 import io.tideline.client.DevicePage;
@@ -29,6 +28,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Gatherers;
 
 /** Tideline through {@link Messenger}: the cluster delivers. */
 final class OneCallBackend implements Backend {
@@ -89,7 +89,8 @@ final class OneCallBackend implements Backend {
   @Override
   public void loadByDay(Population people) throws InterruptedException {
     List<Line> history = people.history();
-    for (List<Line> day : Lists.partition(history, Math.ceilDiv(history.size(), DAYS))) {
+    int perDay = Math.ceilDiv(history.size(), DAYS);
+    for (List<Line> day : history.stream().gather(Gatherers.windowFixed(perDay)).toList()) {
       conversations.load(day);
       awaitDelivery(messenger);
       dayEnds.add(lastEntryOf(day.getLast().conversation(), people));

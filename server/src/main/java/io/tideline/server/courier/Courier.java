@@ -57,14 +57,16 @@ public class Courier implements AutoCloseable {
         new NodeCluster(catalog, router, replicas, passed),
         failing,
         scheduler,
-        Residents.WEIGHT_MAX);
+        Residents.WEIGHT_MAX,
+        Runtime.getRuntime().availableProcessors());
   }
 
-  Courier(Cluster cluster, FailingWork failing, Scheduler scheduler, int weightMax) {
+  Courier(
+      Cluster cluster, FailingWork failing, Scheduler scheduler, int weightMax, int processors) {
     this.failing = failing;
     this.cluster = cluster;
     this.scheduler = scheduler;
-    this.dispatcher = new Dispatcher(cluster, failing, scheduler, weightMax);
+    this.dispatcher = new Dispatcher(cluster, failing, scheduler, weightMax, processors);
   }
 
   /** Must hear of what this node's replicas apply, from before {@link #start}. */

@@ -44,7 +44,7 @@ final class Dispatcher implements ChangeListener {
   private final FailingWork failing;
   private final Scheduler scheduler;
   private final Residents residents;
-  private final Intake intake = new Intake();
+  private final Intake intake;
   private final Map<Long, Source> sources = new ConcurrentHashMap<>();
   private final Map<Long, FieldRelay> relays = new ConcurrentHashMap<>();
   private final Map<String, LongAdder> sentRows = new ConcurrentHashMap<>();
@@ -57,7 +57,9 @@ final class Dispatcher implements ChangeListener {
 
   private long tickMillis = Long.MIN_VALUE;
 
-  Dispatcher(Cluster cluster, FailingWork failing, Scheduler scheduler, int weightMax) {
+  Dispatcher(
+      Cluster cluster, FailingWork failing, Scheduler scheduler, int weightMax, int processors) {
+    this.intake = new Intake(processors);
     this.failing = failing;
     this.cluster = cluster;
     this.scheduler = scheduler;
@@ -194,6 +196,11 @@ final class Dispatcher implements ChangeListener {
     }
     routes = found;
     lanes.retain(found.values());
+    intake.setInboxPartitions(
+        found.values().stream()
+            .filter(Route::isOpen)
+            .mapToLong(route -> route.inboxStore().partitions().size())
+            .sum());
     sentRows.keySet().retainAll(found.values().stream().map(it -> it.store().name()).toList());
     return true;
   }

@@ -3,19 +3,48 @@ package io.tideline.server.courier;
 import java.util.LinkedHashSet;
 
 /**
- * Decides when the {@link News} of sources is read: at once, unless much has just come. A write to
- * a lane costs a call and several wake-ups, however few messages it has.
+ * Decides when the {@link News} of sources is read: at once, unless much has just come. Then it is
+ * read once in a window, so that each lane gets one write for all of it. A write costs a call and
+ * several wake-ups, however few messages it has.
+ *
+ * <p>The rule follows from the traffic, the partitions and the number of processors, never from the
+ * load of the machine.
  */
 final class Intake {
+  /** Unshared, the news of so many conversations a second takes about half of a processor. */
+  private static final int PROMPT_PER_SECOND_AND_PROCESSOR = 250;
+
+  /** A window lets each processor send so many writes a second, within the bounds below. */
+  private static final int WRITES_PER_SECOND_AND_PROCESSOR = 100;
+
+  static final long WINDOW_MILLIS_MIN = 20;
+
   /** The longest that news waits. A {@link Waiter} does not wait for it. */
-  static final long WINDOW_MILLIS = 20;
+  private static final long WINDOW_MILLIS_MAX = 80;
 
-  /** After so many conversations, the rest wait for the next window: 500 a second. */
-  static final int PROMPT_CONVERSATIONS = 10;
-
+  private final int processors;
   private final LinkedHashSet<Source> waiting = new LinkedHashSet<>();
-  private long windowEndMillis = Long.MIN_VALUE;
-  private int conversations;
+  private long windowMillis = WINDOW_MILLIS_MIN;
+  private long startMillis;
+  private long endMillis = Long.MIN_VALUE;
+
+  /** Whose news has come in this window. */
+  private long conversations;
+
+  private boolean gathers;
+
+  Intake(int processors) {
+    this.processors = processors;
+  }
+
+  /** Of all stores with delivery. With more of them, fewer messages share a write. */
+  void setInboxPartitions(long count) {
+    windowMillis =
+        Math.clamp(
+            1_000 * count / ((long) WRITES_PER_SECOND_AND_PROCESSOR * processors),
+            WINDOW_MILLIS_MIN,
+            WINDOW_MILLIS_MAX);
+  }
 
   void add(Source source) {
     waiting.add(source);
@@ -30,15 +59,22 @@ final class Intake {
     if (waiting.isEmpty()) {
       return Long.MAX_VALUE;
     }
-    if (step.nowMillis >= windowEndMillis) {
-      windowEndMillis = step.nowMillis + WINDOW_MILLIS;
-      conversations = 0;
-    } else if (conversations >= PROMPT_CONVERSATIONS) {
-      return windowEndMillis;
+    if (gathers && step.nowMillis < endMillis) {
+      return endMillis;
     }
 
     while (!waiting.isEmpty()) {
       conversations += waiting.removeFirst().takeNews(step);
+    }
+    if (step.nowMillis >= endMillis) {
+      // A send and its read mark count once if they are gathered, and twice if not.
+      long promptPerSecond =
+          (long) PROMPT_PER_SECOND_AND_PROCESSOR * processors / (gathers ? 2 : 1);
+      long millis = Math.max(windowMillis, step.nowMillis - startMillis);
+      gathers = 1_000 * conversations > promptPerSecond * millis;
+      conversations = 0;
+      startMillis = step.nowMillis;
+      endMillis = startMillis + windowMillis;
     }
     return Long.MAX_VALUE;
   }

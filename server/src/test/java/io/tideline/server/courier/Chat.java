@@ -82,7 +82,7 @@ final class Chat implements AutoCloseable {
     cluster.create(MEMBERSHIPS, "memberships", options, "user", "conversation");
     cluster.divide(MEMBERSHIPS, List.of(name("m")));
     createInboxes();
-    courier = new Courier(network, failing, cluster.scheduler, weightMax);
+    courier = new Courier(network, failing, cluster.scheduler, weightMax, /* processors= */ 2);
     cluster.listener = courier.listener();
   }
 

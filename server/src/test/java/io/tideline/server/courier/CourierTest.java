@@ -68,7 +68,11 @@ final class CourierTest {
       chat.join("gathered", "ana");
       chat.join("awaited", "bob");
       chat.settle();
-      for (int i = 0; i < Intake.PROMPT_CONVERSATIONS + 3; i++) {
+      int prompt = 20;
+      for (int i = 0; i < prompt + 3; i++) {
+        if (i == prompt - 1) {
+          chat.cluster.scheduler.advance(Intake.WINDOW_MILLIS_MIN);
+        }
         chat.send("gathered", "hi");
         chat.run();
       }
@@ -78,11 +82,15 @@ final class CourierTest {
 
       assertThat(done).isCompletedWithValue(true);
       assertThat(chat.inbox("bob")).containsExactly("COPY 1");
-      assertThat(chat.inbox("ana")).hasSize(Intake.PROMPT_CONVERSATIONS);
-      assertThat(chat.courier.dispatcher().step()).isEqualTo(Intake.WINDOW_MILLIS);
-      chat.cluster.scheduler.advance(Intake.WINDOW_MILLIS);
+      assertThat(chat.inbox("ana")).hasSize(prompt);
+      assertThat(chat.courier.dispatcher().step()).isEqualTo(Intake.WINDOW_MILLIS_MIN);
+      chat.cluster.scheduler.advance(Intake.WINDOW_MILLIS_MIN);
       chat.step();
-      assertThat(chat.inbox("ana")).hasSize(Intake.PROMPT_CONVERSATIONS + 3);
+      assertThat(chat.inbox("ana")).hasSize(prompt + 3);
+
+      chat.send("gathered", "hi");
+      chat.run();
+      assertThat(chat.inbox("ana")).as("after a calm window").hasSize(prompt + 4);
     }
   }
 

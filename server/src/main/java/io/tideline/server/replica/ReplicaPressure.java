@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicaPressure {
 
+  /** Its multiples spread evenly over the unit interval. */
+  private static final double GOLDEN_RATIO = 0.618_033_988_749_895;
+
   private final long partitionId;
   private final EngineSlot engine;
   private final EngineHome home;
@@ -160,8 +163,19 @@ final class ReplicaPressure {
             && group.behindMillis() >= PartitionReplica.BEHIND_MILLIS
             && (logWaitsForGroup || unflushed >= flushLogBytes);
     // An engine without rows to flush does not ask; entries without a command hold the log as well.
-    logHeld = canFlush.getAsBoolean() && (unflushed >= flushLogBytes || group.isLogCutDue());
+    logHeld =
+        canFlush.getAsBoolean()
+            && (unflushed >= flushesAt(partitionId, flushLogBytes) || group.isLogCutDue());
     return isMemoryFull || logWaitsForGroup || logHeld;
+  }
+
+  /**
+   * How much log a partition holds back before it is flushed: from half of the limit to all of it.
+   * Busy partitions hold back about the same bytes. With one limit they would all be flushed at
+   * once, and all memtables would be full at the same time.
+   */
+  static long flushesAt(long partitionId, long limitBytes) {
+    return limitBytes - (long) (partitionId * GOLDEN_RATIO % 1 * limitBytes / 2);
   }
 
   /**

@@ -11,8 +11,8 @@ import java.util.LinkedHashSet;
  * load of the machine.
  */
 final class Intake {
-  /** Unshared, the news of so many conversations a second takes about half of a processor. */
-  private static final int PROMPT_PER_SECOND_AND_PROCESSOR = 250;
+  /** A {@link Leg} that shares its write with none takes about a millisecond, on all its nodes. */
+  private static final int PROMPT_LEGS_PER_SECOND_AND_PROCESSOR = 500;
 
   /** A window lets each processor send so many writes a second, within the bounds below. */
   private static final int WRITES_PER_SECOND_AND_PROCESSOR = 100;
@@ -27,9 +27,6 @@ final class Intake {
   private long windowMillis = WINDOW_MILLIS_MIN;
   private long startMillis;
   private long endMillis = Long.MIN_VALUE;
-
-  /** Whose news has come in this window. */
-  private long conversations;
 
   private boolean gathers;
 
@@ -64,15 +61,15 @@ final class Intake {
     }
 
     while (!waiting.isEmpty()) {
-      conversations += waiting.removeFirst().takeNews(step);
+      waiting.removeFirst().takeNews(step);
     }
     if (step.nowMillis >= endMillis) {
-      // A send and its read mark count once if they are gathered, and twice if not.
+      step.reviewChanged();
+      // A message and its read mark share a leg only if they are gathered.
       long promptPerSecond =
-          (long) PROMPT_PER_SECOND_AND_PROCESSOR * processors / (gathers ? 2 : 1);
+          (long) PROMPT_LEGS_PER_SECOND_AND_PROCESSOR * processors * (gathers ? 2 : 3) / 3;
       long millis = Math.max(windowMillis, step.nowMillis - startMillis);
-      gathers = 1_000 * conversations > promptPerSecond * millis;
-      conversations = 0;
+      gathers = 1_000 * step.lanes.takeEnqueuedCount() > promptPerSecond * millis;
       startMillis = step.nowMillis;
       endMillis = startMillis + windowMillis;
     }

@@ -22,6 +22,8 @@ final class Lanes {
   /** Those with work; the one that has sent last is last. */
   private final LinkedHashSet<Lane> active = new LinkedHashSet<>();
 
+  private long enqueuedCount;
+
   Lanes(Scheduler scheduler) {
     this.scheduler = scheduler;
   }
@@ -46,6 +48,14 @@ final class Lanes {
   void enqueue(Leg leg, Step step) {
     leg.lane.enqueue(leg, step);
     active.add(leg.lane);
+    enqueuedCount++;
+  }
+
+  /** How many legs have been enqueued since the last call. */
+  long takeEnqueuedCount() {
+    long count = enqueuedCount;
+    enqueuedCount = 0;
+    return count;
   }
 
   /** Has each lane that can send one batch. Returns when there will be more to send. */

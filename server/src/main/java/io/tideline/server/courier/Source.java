@@ -84,8 +84,7 @@ final class Source {
     return admissions;
   }
 
-  /** Returns how many conversations had any. */
-  int takeNews(Step step) {
+  void takeNews(Step step) {
     News.Taken taken = news.take();
     step.renewView(this);
     walk.noteNews(step);
@@ -99,7 +98,6 @@ final class Source {
           name -> look(name, null, step));
     }
     taken.conversations().forEach(name -> schedule(name, step));
-    return taken.conversations().size();
   }
 
   private void schedule(ByteString name, Step step) {

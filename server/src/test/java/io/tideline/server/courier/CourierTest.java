@@ -68,7 +68,7 @@ final class CourierTest {
       chat.join("gathered", "ana");
       chat.join("awaited", "bob");
       chat.settle();
-      int prompt = 20;
+      int prompt = 30;
       for (int i = 0; i < prompt + 3; i++) {
         if (i == prompt - 1) {
           chat.cluster.scheduler.advance(Intake.WINDOW_MILLIS_MIN);

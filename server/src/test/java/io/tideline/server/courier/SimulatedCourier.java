@@ -61,7 +61,8 @@ public final class SimulatedCourier extends Courier {
         network,
         new FailingWork(scheduler::millis),
         scheduler,
-        random.nextInt(3) == 0 ? 6 : Residents.WEIGHT_MAX);
+        random.nextInt(3) == 0 ? 6 : Residents.WEIGHT_MAX,
+        /* processors= */ 1);
     this.network = network;
     this.scheduler = scheduler;
     this.random = random;

@@ -1,6 +1,7 @@
 package io.tideline.server.cluster;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.Status;
 import io.tideline.proto.internal.v1.WriteApplied;
 import io.tideline.proto.internal.v1.WriteRefused;
 import io.tideline.proto.internal.v1.WriteRequest;
@@ -58,6 +59,15 @@ public final class ReplicaWrites {
     return request.getReleases()
         ? List.of()
         : CommandFormat.decode(request.getCommands().toByteArray()).commands();
+  }
+
+  /** What the slow log calls the outcome of a forwarded write. */
+  public static Status.Code statusOf(WriteResponse response) {
+    return switch (response.getOutcomeCase()) {
+      case APPLIED -> Status.Code.OK;
+      case REFUSED -> Status.Code.UNAVAILABLE;
+      case UNKNOWN, OUTCOME_NOT_SET -> Status.Code.UNKNOWN;
+    };
   }
 
   /** Whether an event loop may {@link #write} them: that neither blocks nor holds them for long. */

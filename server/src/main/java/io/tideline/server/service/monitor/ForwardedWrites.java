@@ -12,6 +12,7 @@ import io.tideline.proto.internal.v1.WriteRequest;
 import io.tideline.proto.internal.v1.WriteResponse;
 import io.tideline.proto.v1.SlowCall;
 import io.tideline.server.catalog.Catalog;
+import io.tideline.server.cluster.ReplicaWrites;
 import io.tideline.server.slowlog.CallKind;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.slowlog.Phase;
@@ -87,7 +88,7 @@ public final class ForwardedWrites implements ServerInterceptor {
     @Override
     public void sendMessage(R message) {
       if (message instanceof WriteResponse response) {
-        end(code(response), response.getSerializedSize());
+        end(ReplicaWrites.statusOf(response), response.getSerializedSize());
       }
       super.sendMessage(message);
     }
@@ -114,14 +115,5 @@ public final class ForwardedWrites implements ServerInterceptor {
               .setReplyBytes(replyBytes)
               .build());
     }
-  }
-
-  /** What the slow log calls the outcome of a forwarded write. */
-  public static Status.Code code(WriteResponse response) {
-    return switch (response.getOutcomeCase()) {
-      case APPLIED -> Status.Code.OK;
-      case REFUSED -> Status.Code.UNAVAILABLE;
-      case UNKNOWN, OUTCOME_NOT_SET -> Status.Code.UNKNOWN;
-    };
   }
 }

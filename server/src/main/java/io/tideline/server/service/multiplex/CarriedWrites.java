@@ -16,7 +16,6 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.RequestReader;
 import io.tideline.server.service.call.Write;
 import io.tideline.server.service.call.WriteHandler;
-import io.tideline.server.service.monitor.ForwardedWrites;
 import io.tideline.server.service.rpc.ServedMethod;
 import java.util.List;
 import java.util.Objects;
@@ -67,7 +66,8 @@ record CarriedWrites(ReplicaWrites writes, Catalog catalog) implements WriteHand
   @Override
   public Status.Code slowLogStatus(Reply reply) {
     try {
-      return ForwardedWrites.code(WriteResponse.parser().parseFrom(reply.bytes(), 0, reply.size()));
+      return ReplicaWrites.statusOf(
+          WriteResponse.parser().parseFrom(reply.bytes(), 0, reply.size()));
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError("this node has encoded the reply", e);
     }

@@ -59,7 +59,7 @@ final class Dispatcher implements ChangeListener {
 
   Dispatcher(
       Cluster cluster, FailingWork failing, Scheduler scheduler, int weightMax, int processors) {
-    this.intake = new Intake(processors);
+    this.intake = new Intake(processors, scheduler.millis());
     this.failing = failing;
     this.cluster = cluster;
     this.scheduler = scheduler;

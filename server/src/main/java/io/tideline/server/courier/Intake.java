@@ -19,18 +19,22 @@ final class Intake {
 
   static final long WINDOW_MILLIS_MIN = 20;
 
-  /** The longest that news waits. A {@link Waiter} does not wait for it. */
+  /** About the longest that news waits. A {@link Waiter} does not wait for it. */
   private static final long WINDOW_MILLIS_MAX = 80;
+
+  /** The traffic of a shorter time would often look busy by chance. */
+  static final long SAMPLE_MILLIS = 250;
 
   private final int processors;
   private final LinkedHashSet<Source> waiting = new LinkedHashSet<>();
   private long windowMillis = WINDOW_MILLIS_MIN;
-  private long startMillis;
+  private long sampledMillis;
   private long endMillis = Long.MIN_VALUE;
 
   private boolean gathers;
 
-  Intake(int processors) {
+  Intake(int processors, long nowMillis) {
+    this.sampledMillis = nowMillis;
     this.processors = processors;
   }
 
@@ -63,16 +67,25 @@ final class Intake {
     while (!waiting.isEmpty()) {
       waiting.removeFirst().takeNews(step);
     }
-    if (step.nowMillis >= endMillis) {
+    long sampleMillis = step.nowMillis - sampledMillis;
+    if (sampleMillis >= SAMPLE_MILLIS) {
       step.reviewChanged();
       // A message and its read mark share a leg only if they are gathered.
       long promptPerSecond =
           (long) PROMPT_LEGS_PER_SECOND_AND_PROCESSOR * processors * (gathers ? 2 : 3) / 3;
-      long millis = Math.max(windowMillis, step.nowMillis - startMillis);
-      gathers = 1_000 * step.lanes.takeEnqueuedCount() > promptPerSecond * millis;
-      startMillis = step.nowMillis;
-      endMillis = startMillis + windowMillis;
+      gathers = 1_000 * step.lanes.takeEnqueuedCount() > promptPerSecond * sampleMillis;
+      sampledMillis = step.nowMillis;
     }
+    endMillis = step.nowMillis + millisToNextEnd(step.timeMillis);
     return Long.MAX_VALUE;
+  }
+
+  /**
+   * Windows end at multiples of their length on the wall clock. So the writes of all nodes reach an
+   * inbox's leader together, and share entries there. Clocks that differ only lose that gain.
+   */
+  private long millisToNextEnd(long timeMillis) {
+    long half = windowMillis / 2;
+    return windowMillis + half - Math.floorMod(timeMillis + half, windowMillis);
   }
 }

@@ -4,6 +4,7 @@ import static io.tideline.proto.v1.SequenceMode.SEQUENCE_MODE_DENSE;
 import static io.tideline.server.courier.FakeCluster.INBOXES;
 import static io.tideline.server.courier.FakeCluster.MEMBERSHIPS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Message;
@@ -68,10 +69,13 @@ final class CourierTest {
       chat.join("gathered", "ana");
       chat.join("awaited", "bob");
       chat.settle();
-      int prompt = 30;
-      for (int i = 0; i < prompt + 3; i++) {
+      chat.cluster.scheduler.advance(Intake.SAMPLE_MILLIS);
+      chat.send("gathered", "begins a sample");
+      chat.run();
+      int prompt = 300;
+      for (int i = 1; i < prompt + 3; i++) {
         if (i == prompt - 1) {
-          chat.cluster.scheduler.advance(Intake.WINDOW_MILLIS_MIN);
+          chat.cluster.scheduler.advance(Intake.SAMPLE_MILLIS);
         }
         chat.send("gathered", "hi");
         chat.run();
@@ -83,14 +87,18 @@ final class CourierTest {
       assertThat(done).isCompletedWithValue(true);
       assertThat(chat.inbox("bob")).containsExactly("COPY 1");
       assertThat(chat.inbox("ana")).hasSize(prompt);
-      assertThat(chat.courier.dispatcher().step()).isEqualTo(Intake.WINDOW_MILLIS_MIN);
-      chat.cluster.scheduler.advance(Intake.WINDOW_MILLIS_MIN);
+      long waitMillis = chat.courier.dispatcher().step();
+      assertThat(waitMillis).isCloseTo(Intake.WINDOW_MILLIS_MIN, withinPercentage(50));
+      chat.cluster.scheduler.advance(waitMillis);
       chat.step();
       assertThat(chat.inbox("ana")).hasSize(prompt + 3);
 
-      chat.send("gathered", "hi");
-      chat.run();
-      assertThat(chat.inbox("ana")).as("after a calm window").hasSize(prompt + 4);
+      chat.cluster.scheduler.advance(Intake.SAMPLE_MILLIS);
+      for (int i = 0; i < 2; i++) {
+        chat.send("gathered", "hi");
+        chat.run();
+      }
+      assertThat(chat.inbox("ana")).as("after a calm sample").hasSize(prompt + 5);
     }
   }
 

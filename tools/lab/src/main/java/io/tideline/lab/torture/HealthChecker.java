@@ -68,8 +68,9 @@ final class HealthChecker {
   private static final Symptom FROZEN =
       Symptom.of("^conversation (\\S+) of \\S+ is frozen", Cause.INTERRUPTED_RESTORE);
 
-  /** No fault explains a defect, or a lack of rights. */
-  private static final String NO_DEFECT = "(?!.*(?:INTERNAL|PERMISSION_DENIED|it has failed))";
+  /** No fault explains a defect, or a lack of rights. JRaft's EINTERNAL is a broken connection. */
+  private static final String NO_DEFECT =
+      "(?!.*(?:(?<!E)INTERNAL|PERMISSION_DENIED|it has failed))";
 
   private static final Symptom FAILING =
       new Symptom(

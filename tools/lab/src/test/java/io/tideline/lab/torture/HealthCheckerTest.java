@@ -31,6 +31,7 @@ final class HealthCheckerTest {
             + " The key of node-2 may be stolen",
         "partition 7 of chat has 2 damaged tables on node-2",
         FAILING + "PERMISSION_DENIED, RemoveCursors needs the right manage",
+        FAILING + "INTERNAL, a defect",
         "node node-1: an erasure in store chat is not complete: it has failed: a defect",
       })
   void someProblemsHaveNoCauseWhateverWasPlanted(String problem) {
@@ -74,6 +75,16 @@ final class HealthCheckerTest {
     assertThat(unexplained(SILENT, 3 * PATIENCE)).isEmpty();
 
     assertThat(unexplained(SILENT, 3 * PATIENCE + 1)).containsExactly(SILENT);
+  }
+
+  @Test
+  void aBrokenConnectionIsNoDefect() {
+    String problem =
+        FAILING
+            + "PARTITION_UNAVAILABLE, no read index: Status[EINTERNAL<1004>: Connection closed]";
+
+    assertThat(unexplained(problem, 0)).isEmpty();
+    assertThat(unexplained(problem, PATIENCE + 1)).containsExactly(problem);
   }
 
   @Test

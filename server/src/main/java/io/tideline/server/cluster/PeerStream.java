@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: safe for many threads. Whoever takes a call out of {@link #waiting} ends it,
  * without the lock and in the call's context. A reply ends its call on the network's thread.
  */
-final class PeerStream extends ClientCall.Listener<MultiplexResponse> {
+public final class PeerStream extends ClientCall.Listener<MultiplexResponse> {
   /**
    * A node keeps room for messages up to 32 KiB when large ones fill its memory. One without room
    * would end the stream with all its calls.
@@ -58,7 +58,7 @@ final class PeerStream extends ClientCall.Listener<MultiplexResponse> {
    * Every node reads a stream with so many open calls. A further write could lie unread until its
    * caller has given up, and then undo the caller's next one.
    */
-  static final int CALLS_MAX = 500;
+  public static final int CALLS_MAX = 500;
 
   private static final long IDLE_MILLIS = 30_000;
 
@@ -102,6 +102,10 @@ final class PeerStream extends ClientCall.Listener<MultiplexResponse> {
   private State state = State.OPENING;
   private long lastId;
   private long lastIdOfLook;
+
+  /** Those in {@link #waiting}, and those that were given up but which the other node still has. */
+  private int openCalls;
+
   private boolean isWriteDue;
   private @Nullable Deadline look;
 
@@ -131,11 +135,12 @@ final class PeerStream extends ClientCall.Listener<MultiplexResponse> {
     Call call = new Call(envelope, millis);
     synchronized (this) {
       // What waited here for a slow link could no longer be taken back.
-      if (state != State.OPEN || !stream.isReady() || waiting.size() >= CALLS_MAX) {
+      if (state != State.OPEN || !stream.isReady() || openCalls >= CALLS_MAX) {
         return null;
       }
       envelope.setId(++lastId);
       waiting.put(lastId, call);
+      openCalls++;
       lookBy(call.deadline);
     }
     call.context.addListener(call, Runnable::run);
@@ -279,6 +284,7 @@ final class PeerStream extends ClientCall.Listener<MultiplexResponse> {
   }
 
   private synchronized @Nullable Call take(long id) {
+    openCalls--;
     return waiting.remove(id);
   }
 
@@ -364,6 +370,8 @@ final class PeerStream extends ClientCall.Listener<MultiplexResponse> {
         wasSent = isSent;
         if (wasSent) {
           cancelledIds.add(envelope.getId());
+        } else {
+          openCalls--;
         }
       }
       writeSoon();

@@ -3,6 +3,7 @@ package io.tideline.server.service;
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.PeerStreamServiceGrpc;
 import io.tideline.server.cluster.PeerCalls;
+import io.tideline.server.cluster.PeerStream;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.repair.Repairer;
@@ -36,8 +37,8 @@ public final class GrpcServices {
     streams = new ChangeServices(node, shared);
     search = new SearchServices(node, shared);
     stores = new StoreServices(node, shared, search.descriptions);
-    multiplexer = newMultiplexer(node);
-    peerStreams = newMultiplexer(node);
+    multiplexer = newMultiplexer(node, node.callsPerConnection());
+    peerStreams = newMultiplexer(node, Math.max(node.callsPerConnection(), PeerStream.CALLS_MAX));
     peerCalls = node.calls();
 
     repairer =
@@ -75,13 +76,9 @@ public final class GrpcServices {
     peerStreams.carryForPeers(definitions, node.replicaWrites(), node.catalog());
   }
 
-  private static Multiplexer newMultiplexer(NodeParts node) {
+  private static Multiplexer newMultiplexer(NodeParts node, int openCallsMax) {
     return new Multiplexer(
-        node.runner(),
-        node.door(),
-        node.tailThreads().workers(),
-        node.callsPerConnection(),
-        node.monotonic());
+        node.runner(), node.door(), node.tailThreads().workers(), openCallsMax, node.monotonic());
   }
 
   public VersionGate versions() {

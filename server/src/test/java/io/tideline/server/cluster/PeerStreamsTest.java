@@ -155,6 +155,25 @@ final class PeerStreamsTest {
   }
 
   @Test
+  void aCallThatWasGivenUpStaysOpenUntilTheNodeAnswers() throws Exception {
+    startWithStream(); // Leaves one call open.
+    long lastId = 0;
+    for (int open = 1; open < PeerStream.CALLS_MAX; open++) {
+      try (Context.CancellableContext caller = Context.current().withCancellation()) {
+        var _ = caller.call(() -> call(PeerCall.newBuilder(), 60_000));
+        lastId = arrived.take().getId();
+      }
+    }
+    assertThat(call(PeerCall.newBuilder(), 60_000))
+        .succeedsWithin(PATIENCE)
+        .isEqualTo(PLAIN.toByteArray());
+
+    reply(MultiplexReply.newBuilder().setId(lastId));
+
+    awaitCallOnStream();
+  }
+
+  @Test
   void aNodeWithoutStreamsGetsPlainCalls() throws Exception {
     start(List.of());
 
@@ -168,6 +187,10 @@ final class PeerStreamsTest {
 
   private void startWithStream() throws Exception {
     start(List.of(new Carrier()));
+    awaitCallOnStream();
+  }
+
+  private void awaitCallOnStream() {
     await()
         .until(
             () -> {

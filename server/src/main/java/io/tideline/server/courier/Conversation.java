@@ -75,6 +75,7 @@ final class Conversation {
     this.status = new Status(Progress.NONE, step.nowMillis);
     findLegs(step);
     raiseUrgency(Progress.NONE.withDelivered(due.work().getDeliveredThrough()), step);
+    countDeliveries(due.entries(), step);
   }
 
   /** What the legs work towards. */
@@ -112,12 +113,20 @@ final class Conversation {
     legs.removeIf(leg -> leg instanceof MembershipLeg && !leg.isBusy && !leg.isReady());
     boolean keepsLegs = due.goal().covers(next.goal().withDelivered(0).withoutNotices());
     Progress known = due.goal();
+    long newEntries = next.appendedCount() - due.appendedCount();
     due = next;
     if (!keepsLegs) {
       findLegs(step);
     }
     raiseUrgency(known, step);
+    countDeliveries(newEntries, step);
     return true;
+  }
+
+  private void countDeliveries(long newEntries, Step step) {
+    if (newEntries > 0 && due.lastId() <= due.largeAfter()) {
+      step.lanes.countDeliveries(newEntries * legs.size());
+    }
   }
 
   /** By the work that is due beyond what was known. */

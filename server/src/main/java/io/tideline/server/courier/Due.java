@@ -48,6 +48,11 @@ record Due(DueWork work, ConversationState state, Progress goal, long entries) {
     return goal.delivered();
   }
 
+  /** How many entries the conversation has ever had. */
+  long appendedCount() {
+    return work.getDeliveredCount() + entries;
+  }
+
   /** No later entry is copied. */
   long largeAfter() {
     return state.hasLargeAfter() ? state.getLargeAfter() : Long.MAX_VALUE;

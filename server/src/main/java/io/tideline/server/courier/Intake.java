@@ -11,8 +11,8 @@ import java.util.LinkedHashSet;
  * load of the machine.
  */
 final class Intake {
-  /** A {@link Leg} that shares its write with none takes about a millisecond, on all its nodes. */
-  private static final int PROMPT_LEGS_PER_SECOND_AND_PROCESSOR = 500;
+  /** A delivery that shares its write with none takes about a millisecond, on all its nodes. */
+  private static final int PROMPT_DELIVERIES_PER_SECOND_AND_PROCESSOR = 400;
 
   /** A window lets each processor send so many writes a second, within the bounds below. */
   private static final int WRITES_PER_SECOND_AND_PROCESSOR = 100;
@@ -24,6 +24,9 @@ final class Intake {
 
   /** The traffic of a shorter time would often look busy by chance. */
   static final long SAMPLE_MILLIS = 250;
+
+  /** A step can be so early by the wall clock, because the two clocks round differently. */
+  static final long EARLY_MILLIS_MAX = 2;
 
   private final int processors;
   private final LinkedHashSet<Source> waiting = new LinkedHashSet<>();
@@ -69,11 +72,10 @@ final class Intake {
     }
     long sampleMillis = step.nowMillis - sampledMillis;
     if (sampleMillis >= SAMPLE_MILLIS) {
-      step.reviewChanged();
-      // A message and its read mark share a leg only if they are gathered.
+      // The lower bound for the end keeps a rate near the limit from changing the mode each time.
       long promptPerSecond =
-          (long) PROMPT_LEGS_PER_SECOND_AND_PROCESSOR * processors * (gathers ? 2 : 3) / 3;
-      gathers = 1_000 * step.lanes.takeEnqueuedCount() > promptPerSecond * sampleMillis;
+          (long) PROMPT_DELIVERIES_PER_SECOND_AND_PROCESSOR * processors * (gathers ? 2 : 3) / 3;
+      gathers = 1_000 * step.lanes.takeDeliveryCount() > promptPerSecond * sampleMillis;
       sampledMillis = step.nowMillis;
     }
     endMillis = step.nowMillis + millisToNextEnd(step.timeMillis);
@@ -85,7 +87,8 @@ final class Intake {
    * inbox's leader together, and share entries there. Clocks that differ only lose that gain.
    */
   private long millisToNextEnd(long timeMillis) {
-    long half = windowMillis / 2;
-    return windowMillis + half - Math.floorMod(timeMillis + half, windowMillis);
+    return windowMillis
+        + EARLY_MILLIS_MAX
+        - Math.floorMod(timeMillis + EARLY_MILLIS_MAX, windowMillis);
   }
 }

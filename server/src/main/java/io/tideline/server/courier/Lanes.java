@@ -22,7 +22,7 @@ final class Lanes {
   /** Those with work; the one that has sent last is last. */
   private final LinkedHashSet<Lane> active = new LinkedHashSet<>();
 
-  private long enqueuedCount;
+  private long deliveryCount;
 
   Lanes(Scheduler scheduler) {
     this.scheduler = scheduler;
@@ -48,13 +48,17 @@ final class Lanes {
   void enqueue(Leg leg, Step step) {
     leg.lane.enqueue(leg, step);
     active.add(leg.lane);
-    enqueuedCount++;
   }
 
-  /** How many legs have been enqueued since the last call. */
-  long takeEnqueuedCount() {
-    long count = enqueuedCount;
-    enqueuedCount = 0;
+  /** Notes new work: one delivery for each entry and lane, however many will share a write. */
+  void countDeliveries(long count) {
+    deliveryCount += count;
+  }
+
+  /** How many deliveries have been noted since the last call. */
+  long takeDeliveryCount() {
+    long count = deliveryCount;
+    deliveryCount = 0;
     return count;
   }
 

@@ -4,7 +4,6 @@ import static io.tideline.proto.v1.SequenceMode.SEQUENCE_MODE_DENSE;
 import static io.tideline.server.courier.FakeCluster.INBOXES;
 import static io.tideline.server.courier.FakeCluster.MEMBERSHIPS;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Message;
@@ -88,7 +87,7 @@ final class CourierTest {
       assertThat(chat.inbox("bob")).containsExactly("COPY 1");
       assertThat(chat.inbox("ana")).hasSize(prompt);
       long waitMillis = chat.courier.dispatcher().step();
-      assertThat(waitMillis).isCloseTo(Intake.WINDOW_MILLIS_MIN, withinPercentage(50));
+      assertThat(waitMillis).isBetween(1L, Intake.WINDOW_MILLIS_MIN + Intake.EARLY_MILLIS_MAX);
       chat.cluster.scheduler.advance(waitMillis);
       chat.step();
       assertThat(chat.inbox("ana")).hasSize(prompt + 3);
@@ -99,6 +98,28 @@ final class CourierTest {
         chat.run();
       }
       assertThat(chat.inbox("ana")).as("after a calm sample").hasSize(prompt + 5);
+    }
+  }
+
+  @Test
+  void messagesCountAsTrafficAlsoIfTheyShareOneWrite() throws IOException {
+    try (Chat chat = new Chat()) {
+      chat.join("team", "ana");
+      chat.settle();
+      chat.cluster.scheduler.advance(Intake.SAMPLE_MILLIS);
+      chat.send("team", "begins a sample");
+      chat.run();
+      int together = 300;
+      for (int i = 1; i < together; i++) {
+        chat.send("team", "hi");
+      }
+      chat.cluster.scheduler.advance(Intake.SAMPLE_MILLIS);
+      chat.run();
+
+      chat.send("team", "waits for the window");
+      chat.run();
+
+      assertThat(chat.inbox("ana")).hasSize(together);
     }
   }
 

@@ -151,8 +151,9 @@ class TortureIT {
 
   @Test
   @Tag("long")
-  void threeNodesOfTheNewestReleaseAreUpgradedBetweenFaults() throws IOException {
-    Cli.Result run = upgrade(PreviousRelease.newest(), "kill,pause,split,merge", "--messenger");
+  void fiveSecuredNodesOfTheNewestReleaseAreUpgradedBetweenFaults() throws IOException {
+    String[] options = "--nodes 5 --secure --messenger --partitions 8".split(" ");
+    Cli.Result run = upgrade(PreviousRelease.newest(), "kill,pause,split,merge,move", options);
     assertFinalized(run);
     assertDelivered(run);
   }
@@ -169,7 +170,7 @@ class TortureIT {
     Stream<String> release = Stream.of("--upgrade-from", from.distribution().toString());
     Cli.Result run =
         torture(
-            faults.equals("none") ? CROWDED_THINK_MILLIS : THINK_MILLIS,
+            more.length > 0 ? CROWDED_THINK_MILLIS : THINK_MILLIS,
             faults,
             Stream.concat(release, Stream.of(more)).toArray(String[]::new));
     assertThat(run.output())

@@ -12,13 +12,16 @@ import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreSettings;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.TlsOptions;
 import io.tideline.client.search.IndexSchema;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchSpec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +42,9 @@ public final class EarlierClient {
   static final String BEGUN = "the earlier client has begun";
   static final String PASSED = "the earlier client has passed";
 
+  /** The variable of the environment that names an account's folder, on a secured cluster. */
+  static final String CERTIFICATES = "EARLIER_CLIENT_CERTS";
+
   static final String CHAT = "earlier-chat";
   static final String NUMBERED = "earlier-numbered";
   private static final String PASSING = "earlier-passing-";
@@ -50,6 +56,7 @@ public final class EarlierClient {
   private static final int ATTEMPTS_MAX = 20;
   private static final long PAUSE_MILLIS = 1_000;
   private static final int ROUNDS_PER_STORE = 10;
+  private static final int COPIES_MAX = 3;
 
   private final TidelineClient client;
   private final int copies;
@@ -65,13 +72,17 @@ public final class EarlierClient {
   public static void main(String[] endpoints) throws InterruptedException {
     CountDownLatch ended = new CountDownLatch(1);
     Thread.ofPlatform().daemon().name("input").start(() -> awaitEndOfInput(ended));
-    try (TidelineClient client =
+    TidelineClientBuilder builder =
         TidelineClient.builder()
             .addresses(endpoints)
             .deadline(DEADLINE)
-            .retryPolicy(RetryPolicy.defaults().withAttemptTimeout(ATTEMPT_TIMEOUT))
-            .build()) {
-      new EarlierClient(client, endpoints.length).run(ended);
+            .retryPolicy(RetryPolicy.defaults().withAttemptTimeout(ATTEMPT_TIMEOUT));
+    String certificates = System.getenv(CERTIFICATES);
+    if (certificates != null) {
+      builder = builder.tls(TlsOptions.folder(Path.of(certificates)));
+    }
+    try (TidelineClient client = builder.build()) {
+      new EarlierClient(client, Math.min(endpoints.length, COPIES_MAX)).run(ended);
     }
   }
 

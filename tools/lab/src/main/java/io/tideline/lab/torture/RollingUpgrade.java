@@ -24,11 +24,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes three nodes from the previous release to this program, a step between each two faults. One
+ * Takes the nodes from the previous release to this program, a step between each two faults. One
  * node goes back on the way. An {@link EarlierClient} works beside it throughout.
  *
  * <p>Threading: confined. Lifetime: {@link #close} ends the client's process.
@@ -83,7 +84,7 @@ final class RollingUpgrade implements Torture.Errand, AutoCloseable {
     steps.add(() -> replace(0, present));
     steps.add(() -> replace(1, present));
     steps.add(() -> replace(0, earlier));
-    steps.add(() -> replace(2, present));
+    IntStream.range(2, cluster.size()).forEach(node -> steps.add(() -> replace(node, present)));
     steps.add(this::upgradeLastNode);
   }
 
@@ -179,7 +180,7 @@ final class RollingUpgrade implements Torture.Errand, AutoCloseable {
   }
 
   private TidelineClient connect(int node) {
-    return TidelineClient.builder().addresses(cluster.endpoint(node)).deadline(DEADLINE).build();
+    return processes.client().addresses(cluster.endpoint(node)).deadline(DEADLINE).build();
   }
 
   /** Returns when the client has begun its work, so that it sees all steps. */
@@ -191,11 +192,14 @@ final class RollingUpgrade implements Torture.Errand, AutoCloseable {
             earlier.withQuickCompiler().jvmOptions(),
             earlier.classPath() + File.pathSeparator + ownClasses(),
             EarlierClient.class.getName());
-    Process started =
+    ProcessBuilder command =
         new ProcessBuilder(launch.command(cluster.endpoints()))
             .redirectErrorStream(true)
-            .redirectOutput(clientLog.toFile())
-            .start();
+            .redirectOutput(clientLog.toFile());
+    cluster
+        .adminFolder()
+        .ifPresent(it -> command.environment().put(EarlierClient.CERTIFICATES, it.toString()));
+    Process started = command.start();
     client = started;
     while (started.isAlive() && !clientOutput().contains(EarlierClient.BEGUN)) {
       TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);

@@ -178,7 +178,7 @@ public final class TortureCommand extends LabCommand {
   @Option(
       names = "--upgrade-from",
       paramLabel = "DIR",
-      description = "The unpacked tar of the previous release, for a rolling upgrade of 3 nodes.")
+      description = "The unpacked tar of the previous release, for a rolling upgrade.")
   private @Nullable Path earlierRelease;
 
   @Option(
@@ -265,8 +265,8 @@ public final class TortureCommand extends LabCommand {
               + earlierRelease
               + " has no lib/tideline-tools-*.jar; name an unpacked release");
       require(
-          nodes == Torture.COPIES && !faults.contains(Fault.CLOCK),
-          "--upgrade-from needs --nodes 3, and does not go with the fault clock");
+          Stream.of(Fault.CLOCK, Fault.LEAVE, Fault.JOIN).noneMatch(faults::contains),
+          "--upgrade-from does not go with the faults clock, leave and join");
     }
     Layout layout = layout(faults);
     Path given = directory == null ? null : WorkDirectory.unused(directory);
@@ -308,9 +308,8 @@ public final class TortureCommand extends LabCommand {
         messenger || (partitions == 1 && operations == 0),
         "--partitions and --operations need --messenger");
     require(
-        earlierRelease == null
-            || !(isSecured || checksHealth || operations > 0 || !sizes.isEmpty()),
-        "--upgrade-from does not go with --secure, --health, --operations and --resize");
+        earlierRelease == null || !(checksHealth || operations > 0 || !sizes.isEmpty()),
+        "--upgrade-from does not go with --health, --operations and --resize");
     require(
         sizes.isEmpty()
             || (nodes == Torture.COPIES && faults.stream().noneMatch(Fault::needsRelays)),

@@ -218,8 +218,8 @@ engine:
 log:
   # Size of one file of the shared log; files are reserved in advance and deleted when flushed.
   segment_bytes: 64MiB
-  # Size of the log above which writes are refused; at least 4 segments. A partition that holds back an
-  # eighth of it is flushed, even without writes, which limits the time of a restart. At least 3/16 of it is
+  # Size of the log above which writes are refused; at least 4 segments. A partition that holds back
+  # 1/16 to 1/8 of it is flushed, even without writes, which limits the time of a restart. At least 3/16 of it is
   # kept for nodes that were away. Nodes that need older entries copy whole tables.
   backlog_bytes_max: 2GiB
 

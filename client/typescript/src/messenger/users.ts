@@ -20,7 +20,7 @@ export interface UserListOptions extends MembershipFilter {
   /** Lets the answer lack what is not yet delivered. It then costs by its size, not by the user's conversations. */
   asDelivered?: boolean;
   /**
-   * As `asDelivered`, but a list takes its rows from the user's inbox too, so it costs the same on any cluster. They then
+   * As `asDelivered`, but a list takes its rows from the user's inbox too, so it asks few nodes on any cluster. They then
    * show a read mark, an edit, a recall or new meta only once that is delivered.
    */
   fromInbox?: boolean;

@@ -31,7 +31,7 @@ class Users(StoreCalls):
 
         `as_delivered` lets the answer lack what is not yet delivered. It then costs by its size,
         not by the user's conversations. `from_inbox` also takes the rows from the user's inbox, so
-        that it costs the same on any cluster. They then show reads, edits and meta once delivered.
+        that it asks few nodes on any cluster. They then show reads, edits and meta once delivered.
 
         Only entries that match `message_where` can be the last or unread. `counts` names up to four
         further counts of unread messages, such as of mentions. Both need nodes of 0.6.

@@ -48,10 +48,11 @@ public final class ListOptions {
   }
 
   /**
-   * As {@link #asDelivered}, but a list takes its rows from the user's inbox too, so it costs the
-   * same on any cluster. A row then shows a read mark, an edit, a recall or new meta only once that
-   * is delivered. It saves nothing with {@link #withMessages} or {@link #counting}, for a badge,
-   * and before cluster version 0.7.
+   * As {@link #asDelivered}, but a list takes its rows from the user's inbox too, so it asks few
+   * nodes on any cluster. Rows that the inbox cannot give are read from their conversations. A row
+   * then shows a read mark, an edit, a recall or new meta only once that is delivered. It saves
+   * nothing with {@link #withMessages} or {@link #counting}, for a badge, and before cluster
+   * version 0.7.
    */
   public ListOptions fromInbox() {
     return new ListOptions(filter, true, true, messages, counts);

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 public final class NodeConfig {
 
   /**
-   * A partition is flushed when it holds back an eighth of the log's limit with what is not
-   * flushed, far below the half at which the log itself begins to copy what is left in its oldest
-   * segment.
+   * A partition is flushed before it holds back more than an eighth of the log's limit with what is
+   * not flushed, far below the half at which the log itself begins to copy what is left in its
+   * oldest segment.
    */
   private static final int FLUSHES_PER_BACKLOG = 8;
 

@@ -202,7 +202,8 @@ public final class MessengerBenchCommand extends BenchCommand {
       paramLabel = "N",
       defaultValue = "" + Population.PAIR_HISTORY,
       description =
-          "Messages of each pair; a group has ten times as many (default: ${DEFAULT-VALUE}).")
+          "Messages of each pair; a group has ten times as many, or with --large as many"
+              + " (default: ${DEFAULT-VALUE}).")
   private int history;
 
   @Option(

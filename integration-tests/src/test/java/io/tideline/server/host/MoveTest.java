@@ -3,7 +3,9 @@ package io.tideline.server.host;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.lsm.testing.DelegatingFileSystem;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMembers;
 import io.tideline.manager.ReplicaMove;
@@ -15,6 +17,7 @@ import io.tideline.server.controller.MoveSteps;
 import io.tideline.server.replica.PartitionStatus;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.replica.WriteOutcome;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -237,6 +240,55 @@ class MoveTest {
   }
 
   /** A leader that saw the node silent would keep copies away from it for half a minute. */
+  /** Erasures wait for moves, so a move must not wait for space. */
+  @Tag("slow")
+  @Test
+  void aMoveIsCancelledWhenItsTargetHasNoRoomAnyMore() throws Exception {
+    FillingDisk disk = new FillingDisk();
+    start(new ClusterFixture(directory, 4, disk));
+    stopBalancing();
+    cutLogs();
+    List<Integer> before = holders();
+    int leader = leader();
+    int free = free();
+    disk.target = cluster.data(free);
+
+    begin(leader, leader, free);
+
+    await()
+        .atMost(LONG)
+        .until(
+            () -> rows.store(leader).partition(partition).orElseThrow().members().move() == null);
+    assertThat(rows.store(leader).partition(partition).orElseThrow().members().nodes())
+        .containsExactlyInAnyOrderElementsOf(before.stream().map(this::name).toList());
+    rows.write(leader, "a");
+  }
+
+  /** One node's disk fills when a replica is opened there. */
+  private static final class FillingDisk extends DelegatingFileSystem {
+    private final FileSystem real = new RealFileSystem();
+    volatile Path target = Path.of("nowhere");
+    private volatile boolean isFull;
+
+    @Override
+    protected FileSystem delegate() {
+      return real;
+    }
+
+    @Override
+    public void createDirectories(Path made) throws IOException {
+      if (made.startsWith(target.resolve("partitions"))) {
+        isFull = true;
+      }
+      real.createDirectories(made);
+    }
+
+    @Override
+    public long usableBytes(Path asked) throws IOException {
+      return isFull && asked.startsWith(target) ? 0 : real.usableBytes(asked);
+    }
+  }
+
   private void handTheCatalogTo(int node) {
     await()
         .atMost(LONG)

@@ -16,11 +16,17 @@ final class CopyProgress {
   /** After such a pause another node may have led the partition, and sent files. */
   private static final long PAUSE_MILLIS = 60_000;
 
+  /**
+   * A copy that sends nothing for so long is asked about its disk, and again after each such time.
+   */
+  private static final long QUIET_MILLIS = 2_000;
+
   private final int incarnation;
   private final MonotonicClock monotonic;
   private long sentBytes;
   private long sinceMillis;
   private long lookedMillis;
+  private long askedMillis;
 
   /**
    * @param incarnation of the copy, by which it differs from others of the partition
@@ -30,6 +36,7 @@ final class CopyProgress {
     this.monotonic = monotonic;
     this.sinceMillis = monotonic.millis();
     this.lookedMillis = sinceMillis;
+    this.askedMillis = sinceMillis;
   }
 
   boolean isOf(int otherIncarnation) {
@@ -49,5 +56,14 @@ final class CopyProgress {
     }
     lookedMillis = now;
     return now - sinceMillis >= STUCK_MILLIS;
+  }
+
+  /** Whether it is time to ask the target about its disk, by the last call of {@link #isStuck}. */
+  boolean takeQuestion() {
+    boolean isDue = lookedMillis - Math.max(sinceMillis, askedMillis) >= QUIET_MILLIS;
+    if (isDue) {
+      askedMillis = lookedMillis;
+    }
+    return isDue;
   }
 }

@@ -25,6 +25,7 @@ import io.tideline.server.replica.ReplicaFitness;
 import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -228,7 +229,9 @@ final class ReplicaMoves {
       int incarnation = present.get().incarnation(move);
       switch (move.stage()) {
         case COPYING -> {
-          if (progress(id, incarnation).isStuck(partitions.sentBytes(id))) {
+          CopyProgress progress = progress(id, incarnation);
+          if (progress.isStuck(partitions.sentBytes(id))
+              || (progress.takeQuestion() && isFull(move.to(), id))) {
             LOG.warn(
                 "the move of partition {} {} makes no progress and is cancelled; see the target's log",
                 id,
@@ -294,6 +297,18 @@ final class ReplicaMoves {
             known != null && known.isOf(incarnation)
                 ? known
                 : new CopyProgress(incarnation, scheduler));
+  }
+
+  /** Whether a target has reached its disk's reserve. Its move would hold up erasures in vain. */
+  private boolean isFull(String target, long id) throws InterruptedException {
+    for (Member member : peers.members().of(List.of(target))) {
+      try {
+        return peers.merges().seal(member, id).get().roomBytes() < 0;
+      } catch (ExecutionException e) {
+        LOG.debug("{} does not say how much room it has for partition {}", member, id, e);
+      }
+    }
+    return false;
   }
 
   /** As {@link FewerCopies#obstacle}, of a copy that nothing comes in the place of. */

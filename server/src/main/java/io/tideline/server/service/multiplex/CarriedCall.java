@@ -86,10 +86,10 @@ final class CarriedCall {
   Answer answered(Reply reply) {
     MultiplexReply routing = context.passedOn();
     served.succeed(reply);
-    served.finishWithTrace();
     if (context.isForwarded()
         && method.served().kind() == CallKind.READ
         && reply.size() > PEER_REPLY_BYTES_MAX) {
+      // The metrics count only the plain call that follows.
       context.releaseAll();
       return refusal(
           Failure.of(
@@ -98,6 +98,7 @@ final class CarriedCall {
                   + reply.size()
                   + " bytes; make a plain call"));
     }
+    served.finishWithTrace();
     context.keepOnly(Math.max(CallMemory.CALL_BYTES_MIN, reply.bytes().length));
     return Answer.of(id, routing, field, reply, context);
   }

@@ -239,7 +239,6 @@ class MoveTest {
     holders().forEach(rows::assertAllThere);
   }
 
-  /** A leader that saw the node silent would keep copies away from it for half a minute. */
   /** Erasures wait for moves, so a move must not wait for space. */
   @Tag("slow")
   @Test
@@ -289,6 +288,7 @@ class MoveTest {
     }
   }
 
+  /** A leader that saw the node silent would keep copies away from it for half a minute. */
   private void handTheCatalogTo(int node) {
     await()
         .atMost(LONG)

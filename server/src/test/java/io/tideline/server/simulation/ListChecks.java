@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.proto.v1.ComparisonOperator;
 import io.tideline.proto.v1.Conversation;
+import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.ListUserConversationsRequest;
@@ -90,8 +91,34 @@ final class ListChecks {
         .as("%s in pages of %d", selection, request.getLimit())
         .containsExactlyElementsOf(expected(run, user).stream().filter(selection::has).toList());
     if (asDelivered) {
-      assertThat(pages(run, user, request.setFromInbox(true))).as("from the inbox").isEqualTo(read);
+      List<Conversation> fromInbox = pages(run, user, request.setFromInbox(true));
+      assertThat(fromInbox).as("from the inbox").hasSameSizeAs(read);
+      for (int i = 0; i < read.size(); i++) {
+        assertThat(withExpiry(run, fromInbox.get(i), read.get(i)))
+            .as("from the inbox")
+            .isEqualTo(read.get(i));
+      }
     }
+  }
+
+  /**
+   * A store's TTL sends no notice. So after it the inbox has a lower bound of the first id. It also
+   * still knows that nothing unread has expired, where the conversation has to say TRIMMED.
+   */
+  private static Conversation withExpiry(
+      Simulation run, Conversation fromInbox, Conversation read) {
+    Coverage now = read.getCoverage();
+    if (!run.cutByStoreTtl.contains(run.conversation(read.getTimeline()))
+        || fromInbox.getCoverage().getFirstRetainedSequenceId()
+            >= now.getFirstRetainedSequenceId()) {
+      return fromInbox;
+    }
+    return fromInbox.toBuilder()
+        .setCoverage(
+            fromInbox.getCoverage().toBuilder()
+                .setFirstRetainedSequenceId(now.getFirstRetainedSequenceId())
+                .setStatus(now.getStatus()))
+        .build();
   }
 
   private static List<Conversation> pages(

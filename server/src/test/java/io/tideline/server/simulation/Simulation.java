@@ -16,9 +16,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -66,6 +68,9 @@ final class Simulation {
 
   /** Of the conversation store; 0 for none. */
   long storeTtlMillis;
+
+  /** The conversations that have lost messages while their store had a TTL. */
+  final Set<ConversationModel> cutByStoreTtl = new HashSet<>();
 
   /**
    * Whether the courier may have work that AwaitDelivery does not cover: member fields or expiry.
@@ -178,6 +183,9 @@ final class Simulation {
       if (!expired.isEmpty()) {
         transcript.add("  expired", conversation, expired);
         needsRest = true;
+        if (storeTtlMillis != 0) {
+          cutByStoreTtl.add(conversation);
+        }
       }
     }
   }

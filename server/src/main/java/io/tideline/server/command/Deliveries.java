@@ -146,14 +146,23 @@ final class Deliveries {
       }
     }
     mark.setThrough(Math.max(mark.getThrough(), append.getThrough()));
-    if (append.hasFollow()
-        && (!mark.getFollows() || mark.getFollowEpoch() < append.getFollowEpoch())) {
+    if (append.hasFollow() && takesFollow(mark, append.getFollowEpoch())) {
       if (!add(inbox, append.getFollow(), append.getFollow().getEntry().toByteArray())) {
         return false;
       }
       mark.setFollows(true).setFollowEpoch(append.getFollowEpoch());
     }
     return true;
+  }
+
+  /**
+   * A negative epoch is that of a return to a small group. If the mark is of a large one, a restore
+   * has undone its growth. A late write may look the same, and then only adds a needless row.
+   */
+  private boolean takesFollow(InboxMark.Builder mark, long epoch) {
+    return !mark.getFollows()
+        || mark.getFollowEpoch() < epoch
+        || (epoch < 0 && mark.getFollowEpoch() >= 0 && context.isActive(ClusterVersion.V0_7));
   }
 
   /** False if there is no id for the row: a MONOTONIC inbox has one for each command. */

@@ -125,6 +125,20 @@ final class DeliveriesTest {
     assertThat(inbox()).containsExactly("FOLLOW t0", "FOLLOW t0");
   }
 
+  @Test
+  void aReturnIsToldOnceAfterARestoreHasUndoneTheGroupsGrowth() throws IOException {
+    long ofReturn = Long.MIN_VALUE + 11;
+    apply(follow(7), follow(ofReturn));
+    assertThat(inbox()).as("before version 0.7").hasSize(1);
+
+    StoreOptions store =
+        StoreOptions.newBuilder().setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE).build();
+    fixture.apply(2, new Command.SetOptions(new PartitionOptions(store, 1, ClusterVersion.V0_7)));
+    apply(follow(ofReturn), follow(ofReturn));
+
+    assertThat(inbox()).hasSize(2);
+  }
+
   @ParameterizedTest
   @EnumSource(names = {"SEQUENCE_MODE_DENSE", "SEQUENCE_MODE_MONOTONIC"})
   void aCopyIsFoundByItsTimeWhereverItLies(SequenceMode mode) throws IOException {

@@ -127,13 +127,19 @@ final class DeliveriesTest {
 
   @Test
   void aReturnIsToldOnceAfterARestoreHasUndoneTheGroupsGrowth() throws IOException {
+    StoreOptions store =
+        StoreOptions.newBuilder()
+            .setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE)
+            .setDedupWindowMs(MachineFixture.DAY)
+            .build();
+    fixture.close();
+    fixture = new MachineFixture();
+    fixture.apply(1, new Command.SetOptions(new PartitionOptions(store, 0, ClusterVersion.V0_6)));
     long ofReturn = Long.MIN_VALUE + 11;
     apply(follow(7), follow(ofReturn));
     assertThat(inbox()).as("before version 0.7").hasSize(1);
 
-    StoreOptions store =
-        StoreOptions.newBuilder().setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE).build();
-    fixture.apply(2, new Command.SetOptions(new PartitionOptions(store, 1, ClusterVersion.V0_7)));
+    fixture.apply(2, new Command.SetOptions(new PartitionOptions(store, 0, ClusterVersion.V0_7)));
     apply(follow(ofReturn), follow(ofReturn));
 
     assertThat(inbox()).hasSize(2);

@@ -21,12 +21,16 @@ final class CopyProgress {
    */
   private static final long QUIET_MILLIS = 2_000;
 
+  /** A compaction may fill a disk for a moment, and a cancelled copy has to begin anew. */
+  static final int FULL_ANSWERS_MAX = 8;
+
   private final int incarnation;
   private final MonotonicClock monotonic;
   private long sentBytes;
   private long sinceMillis;
   private long lookedMillis;
   private long askedMillis;
+  private int fullAnswers;
 
   /**
    * @param incarnation of the copy, by which it differs from others of the partition
@@ -53,6 +57,7 @@ final class CopyProgress {
     if (sent != sentBytes || now - lookedMillis >= PAUSE_MILLIS) {
       sentBytes = sent;
       sinceMillis = now;
+      fullAnswers = 0;
     }
     lookedMillis = now;
     return now - sinceMillis >= STUCK_MILLIS;
@@ -65,5 +70,11 @@ final class CopyProgress {
       askedMillis = lookedMillis;
     }
     return isDue;
+  }
+
+  /** Notes the target's answer. Returns whether its disk has been full for too long. */
+  boolean staysFull(boolean isFull) {
+    fullAnswers = isFull ? fullAnswers + 1 : 0;
+    return fullAnswers >= FULL_ANSWERS_MAX;
   }
 }

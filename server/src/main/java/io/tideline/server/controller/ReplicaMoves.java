@@ -231,7 +231,7 @@ final class ReplicaMoves {
         case COPYING -> {
           CopyProgress progress = progress(id, incarnation);
           if (progress.isStuck(partitions.sentBytes(id))
-              || (progress.takeQuestion() && isFull(move.to(), id))) {
+              || (progress.takeQuestion() && progress.staysFull(isFull(move.to(), id)))) {
             LOG.warn(
                 "the move of partition {} {} makes no progress and is cancelled; see the target's log",
                 id,

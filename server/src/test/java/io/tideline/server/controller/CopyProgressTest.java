@@ -32,4 +32,15 @@ final class CopyProgressTest {
     now += CopyProgress.STUCK_MILLIS;
     assertThat(copy.isStuck(0)).isFalse();
   }
+
+  @Test
+  void onlyADiskThatStaysFullEndsACopy() {
+    CopyProgress copy = new CopyProgress(2, () -> now);
+    for (boolean isLastFull : new boolean[] {false, true}) {
+      for (int i = 1; i < CopyProgress.FULL_ANSWERS_MAX; i++) {
+        assertThat(copy.staysFull(true)).isFalse();
+      }
+      assertThat(copy.staysFull(isLastFull)).isEqualTo(isLastFull);
+    }
+  }
 }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.TidelineClient;
+import io.tideline.proto.v1.BackupServiceGrpc;
+import io.tideline.proto.v1.DescribeBackupsRequest;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.io.IOException;
@@ -80,5 +82,19 @@ final class Places {
                     .allMatch(
                         file ->
                             file.startsWith(partitions.resolve("0")) || file.endsWith("IDENTITY")));
+  }
+
+  /** Afterwards the archive has begun, so it covers all later times too. */
+  static void awaitArchived(TestCluster cluster) {
+    long now = mark().toEpochMilli();
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                BackupServiceGrpc.newBlockingStub(cluster.node(0).admin().getChannel())
+                        .describeBackups(DescribeBackupsRequest.getDefaultInstance())
+                        .getArchive()
+                        .getCompleteThroughMs()
+                    >= now);
   }
 }

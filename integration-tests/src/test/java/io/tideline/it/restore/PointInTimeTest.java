@@ -68,6 +68,7 @@ final class PointInTimeTest {
       try (Load load = new Load(client, random)) {
         load.awaitChanges(100);
         awaitBackup(client);
+        Places.awaitArchived(cluster);
         load.awaitChanges(random.nextInt(20, 100));
         MOMENTS.add(load.moment());
         long first = client.stores().describe("chat").partitions().getFirst().partitionId();

@@ -19,8 +19,6 @@ import io.tideline.client.access.Role;
 import io.tideline.it.harness.InProcessCli;
 import io.tideline.it.harness.Seed;
 import io.tideline.it.restore.Content.Fact;
-import io.tideline.proto.v1.BackupServiceGrpc;
-import io.tideline.proto.v1.DescribeBackupsRequest;
 import io.tideline.server.backup.storage.S3Server;
 import io.tideline.server.node.TestCluster;
 import java.io.IOException;
@@ -51,7 +49,7 @@ final class RebuiltClusterTest {
       List<Fact> chat;
       List<Fact> notes;
       try (TidelineClient client = connect(cluster)) {
-        awaitArchived(cluster);
+        Places.awaitArchived(cluster);
         var _ = fill(client, "chat");
         var _ = client.backups().create();
         var _ = client.append(TimelineKey.of("chat", "a"), Message.of("text", "only in the log"));
@@ -61,7 +59,7 @@ final class RebuiltClusterTest {
             client
                 .access()
                 .createAccount("app", AccountKind.SERVICE, List.of(Grant.on("chat", Role.READER)));
-        awaitArchived(cluster);
+        Places.awaitArchived(cluster);
       }
       cluster.stop(0, 1, 2);
       Map<Path, FileTime> objects = objects();
@@ -115,19 +113,6 @@ final class RebuiltClusterTest {
     var _ = client.stores().create(Chats.store(store).build());
     new Chats(client, store, List.of("a", "t"), Seed.random(store)).change(10);
     return Content.of(client, store);
-  }
-
-  private static void awaitArchived(TestCluster cluster) {
-    long now = Places.mark().toEpochMilli();
-    await()
-        .atMost(PATIENCE)
-        .until(
-            () ->
-                BackupServiceGrpc.newBlockingStub(cluster.node(0).admin().getChannel())
-                        .describeBackups(DescribeBackupsRequest.getDefaultInstance())
-                        .getArchive()
-                        .getCompleteThroughMs()
-                    >= now);
   }
 
   /** When each object of the first target was written. */

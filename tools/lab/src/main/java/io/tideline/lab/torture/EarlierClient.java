@@ -56,7 +56,6 @@ public final class EarlierClient {
   private static final int ATTEMPTS_MAX = 20;
   private static final long PAUSE_MILLIS = 1_000;
   private static final int ROUNDS_PER_STORE = 10;
-  private static final int COPIES_MAX = 3;
 
   private final TidelineClient client;
   private final int copies;
@@ -82,7 +81,7 @@ public final class EarlierClient {
       builder = builder.tls(TlsOptions.folder(Path.of(certificates)));
     }
     try (TidelineClient client = builder.build()) {
-      new EarlierClient(client, Math.min(endpoints.length, COPIES_MAX)).run(ended);
+      new EarlierClient(client, endpoints.length).run(ended);
     }
   }
 

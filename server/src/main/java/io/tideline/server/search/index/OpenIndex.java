@@ -39,6 +39,7 @@ import org.apache.lucene.search.TermQuery;
 import org.apache.lucene.search.TermRangeQuery;
 import org.apache.lucene.store.AlreadyClosedException;
 import org.apache.lucene.store.Directory;
+import org.apache.lucene.store.FlushInfo;
 import org.apache.lucene.store.IOContext;
 import org.apache.lucene.store.NRTCachingDirectory;
 import org.apache.lucene.util.BytesRef;
@@ -62,6 +63,12 @@ final class OpenIndex implements AutoCloseable {
 
   /** Segments of refreshes stay in memory up to this: it halves what a small refresh costs. */
   private static final double CACHED_MEBIBYTES = 1;
+
+  /**
+   * A segment with more documents goes to a file at once, which costs little beside indexing them.
+   * In memory it would be a list of up to 100 buffers, which each look-up of a search copies.
+   */
+  private static final int CACHED_DOCUMENTS_MAX = 100;
 
   /** Some 30,000 timelines: deleting for them holds the indexer up as long as a full buffer. */
   private static final long TRIMS_BYTES_MAX = 4 << 20;
@@ -172,7 +179,10 @@ final class OpenIndex implements AutoCloseable {
           /** Not for merges: {@code writeOut} cannot move a file that another thread writes. */
           @Override
           protected boolean doCacheWrite(String name, IOContext context) {
-            return context.mergeInfo() == null && super.doCacheWrite(name, context);
+            FlushInfo flush = context.flushInfo();
+            return flush != null
+                && flush.numDocs() <= CACHED_DOCUMENTS_MAX
+                && super.doCacheWrite(name, context);
           }
 
           /** Only {@code addLinked} copies: gigabytes, while writes wait. */

@@ -55,6 +55,12 @@ public final class ThreadTimes {
     return microsSince(earlier, name -> !name.endsWith(" CompilerThre"));
   }
 
+  /** The JIT compilers' share of the time of all threads. */
+  public long compilingPercentSince(ThreadTimes earlier) {
+    double all = microsSince(earlier, _ -> true);
+    return all == 0 ? 0 : Math.round(100 * (1 - serverMicrosSince(earlier) / all));
+  }
+
   public double courierMicrosSince(ThreadTimes earlier) {
     return microsSince(earlier, "courier"::equals);
   }

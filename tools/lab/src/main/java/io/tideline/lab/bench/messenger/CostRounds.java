@@ -11,9 +11,15 @@ import java.util.function.LongSupplier;
  * Lets the cases of one cost take turns, with a lone caller.
  *
  * @param count the rounds that count; half as many before them warm up
+ * @param warmUpMax the most operations of {@link #warmUp}
  */
 record CostRounds(
-    CostStage stage, CostTable table, int count, Duration turn, LongSupplier nanoClock) {
+    CostStage stage,
+    CostTable table,
+    int count,
+    int warmUpMax,
+    Duration turn,
+    LongSupplier nanoClock) {
 
   interface Operation {
     void run() throws IOException, InterruptedException;
@@ -51,6 +57,25 @@ record CostRounds(
         if (round >= 0) {
           table.add(one.label, figures);
         }
+      }
+    }
+  }
+
+  /**
+   * Gives a case turns until the nodes' JIT compilers leave one alone.
+   *
+   * @param operations how many the case has made
+   */
+  void warmUp(Case one, LongSupplier operations) throws IOException, InterruptedException {
+    while (operations.getAsLong() < warmUpMax) {
+      ThreadTimes before = stage.server().threadTimes();
+      var _ = one.measurement.take();
+      long percent = stage.server().threadTimes().compilingPercentSince(before);
+      stage
+          .progress()
+          .accept("warm-up: %d operations, JIT %d%%".formatted(operations.getAsLong(), percent));
+      if (percent < Side.WARM_COMPILING_PERCENT) {
+        return;
       }
     }
   }

@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
+import java.util.function.ObjIntConsumer;
 
 /** Posts and home pages on a {@link FollowGraph}, in Tideline and perhaps in a peer. */
 record FeedCost(CostStage stage, CostRounds rounds) {
@@ -46,16 +47,11 @@ record FeedCost(CostStage stage, CostRounds rounds) {
       stage.peer().database().execute("feed_vacuum");
     }
 
-    rounds.compare(
-        systems.stream()
-            .map(
-                system ->
-                    rate(
-                        "pages_per_second",
-                        system,
-                        graph.users(),
-                        user -> expect("a page is empty", false, system.home(user).isEmpty())))
-            .toList());
+    compareRates(
+        "pages_per_second",
+        systems,
+        graph.users(),
+        (system, user) -> expect("a page is empty", false, system.home(user).isEmpty()));
 
     List<CostRounds.Case> readers = new ArrayList<>();
     Map<Integer, List<String>> newest = postInTurn(systems, graph, List.of(few, many));
@@ -69,16 +65,11 @@ record FeedCost(CostStage stage, CostRounds rounds) {
     }
     rounds.compare(readers);
 
-    rounds.compare(
-        systems.stream()
-            .map(
-                system ->
-                    rate(
-                        "posts_per_second",
-                        system,
-                        graph.authors(),
-                        author -> system.post(author, TEXT)))
-            .toList());
+    compareRates(
+        "posts_per_second",
+        systems,
+        graph.authors(),
+        (system, author) -> system.post(author, TEXT));
   }
 
   private void load(FeedSystem system, FollowGraph graph) throws InterruptedException {
@@ -114,9 +105,25 @@ record FeedCost(CostStage stage, CostRounds rounds) {
     return pages;
   }
 
+  /**
+   * @param systems Tideline is the last
+   */
+  private void compareRates(
+      String figure, List<FeedSystem> systems, int users, ObjIntConsumer<FeedSystem> call)
+      throws IOException, InterruptedException {
+    AtomicLong ofTideline = new AtomicLong();
+    List<CostRounds.Case> cases = new ArrayList<>();
+    for (FeedSystem system : systems) {
+      AtomicLong calls = system instanceof TidelineFeed ? ofTideline : new AtomicLong();
+      cases.add(rate(figure, system, calls, users, user -> call.accept(system, user)));
+    }
+    rounds.warmUp(cases.getLast(), ofTideline::get);
+    rounds.compare(cases);
+  }
+
   /** Calls for one user after the other, in an order that mixes popular and other ones. */
-  private CostRounds.Case rate(String figure, FeedSystem system, int users, IntConsumer call) {
-    AtomicLong calls = new AtomicLong();
+  private CostRounds.Case rate(
+      String figure, FeedSystem system, AtomicLong calls, int users, IntConsumer call) {
     return new CostRounds.Case(
         system.name(),
         () -> {

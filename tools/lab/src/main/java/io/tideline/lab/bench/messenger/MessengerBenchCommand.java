@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
       "PostgreSQL's. Takes a quarter of an hour. Linux only.",
       "With --costs, Tideline runs alone, and a small and a large case take turns of a quarter of",
       "--seconds. All --rounds count, after a warm-up. A --scale below 1 shrinks the cases.",
-      "Only the cost 'feed' has a peer, if --peers names it.",
+      "Only the cost 'feed' takes --warm-up, and has a peer if --peers names it.",
       "",
       "Examples:",
       "  tideline bench messenger --peers postgres",
@@ -350,7 +350,10 @@ public final class MessengerBenchCommand extends BenchCommand {
       for (Cost cost : costs.isEmpty() ? EnumSet.allOf(Cost.class) : EnumSet.copyOf(costs)) {
         tell("measuring " + cost + " ...");
         CostTable table = new CostTable(cost);
-        cost.measure(stage, chats, new CostRounds(stage, table, rounds, turn, context.nanoClock()));
+        cost.measure(
+            stage,
+            chats,
+            new CostRounds(stage, table, rounds, stage.scaled(warmUp), turn, context.nanoClock()));
         table.rows().forEach(row -> tell(row.toString()));
         rows.addAll(table.rows());
       }

@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 
 /** One system with its messenger and its turns so far. Its server is halted between these calls. */
 final class Side {
-  private static final int WARM_COMPILING_PERCENT = 5;
+  static final int WARM_COMPILING_PERCENT = 5;
 
   /** What a system holds, and has written since its start. */
   record Disk(long messages, long storedBytes, long writtenBytes) {}

@@ -70,6 +70,9 @@ public final class EngineResources implements Closeable {
   /** How often free space is looked at, and what waited for it is tried again. */
   private static final long TICK_MILLIS = 1_000;
 
+  /** Memtable memory goes back to the system when it was free for so many ticks, or twice that. */
+  private static final int IDLE_MEMORY_TICKS = 15;
+
   /** A week: latent sector errors are found while the other replicas' copies are likely sound. */
   private static final long SCRUB_PERIOD_MILLIS = TimeUnit.DAYS.toMillis(7);
 
@@ -104,6 +107,9 @@ public final class EngineResources implements Closeable {
   private final ScheduledFuture<?> tick;
   private final List<Engine> engines = new CopyOnWriteArrayList<>();
   private final AtomicBoolean closed = new AtomicBoolean();
+
+  /** Confined to the ticker's thread. */
+  private long ticks;
 
   private EngineResources(
       FileSystem fileSystem,
@@ -143,6 +149,9 @@ public final class EngineResources implements Closeable {
       }
     }
     memtablePool.setStrandedBytes(strandedBytes());
+    if (++ticks % IDLE_MEMORY_TICKS == 0) {
+      memtablePool.releaseIdlePages();
+    }
   }
 
   /** Memtables of stalled disks, and flushed ones that readers hold while they wait for one. */

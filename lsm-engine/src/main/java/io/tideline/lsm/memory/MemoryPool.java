@@ -1,7 +1,6 @@
 package io.tideline.lsm.memory;
 
 import java.lang.foreign.MemorySegment;
-import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
@@ -10,8 +9,7 @@ import java.util.concurrent.locks.ReentrantLock;
 /**
  * The memory of all memtables of a process: equal slabs of one segment under one budget. The
  * segment is address space only; a slab becomes resident when it is first written, with its
- * neighbours of the same page, and is reused from then on, so the pool's resident size is its
- * high-water mark.
+ * neighbours of the same page. {@link #releaseIdlePages} returns pages to the system.
  *
  * <p>The budget says when a batch may begin, not whether it may end: a writer asks for what it
  * expects to need ({@link #tryTake}), waits while that is not to be had, and gets what it needs
@@ -61,17 +59,11 @@ public final class MemoryPool implements AutoCloseable {
   /** Signalled when slabs come back. */
   private final Condition released = lock.newCondition();
 
-  /** Guarded by {@link #lock}: numbers of slabs that came back, the first {@link #freeCount}. */
-  private int[] free = new int[64];
-
   /** Guarded by {@link #lock}. */
-  private int freeCount;
+  private final SlabMap map = new SlabMap();
 
   /** Guarded by {@link #lock}: how often slabs came back. */
   private long releases;
-
-  /** Guarded by {@link #lock}: slabs ever handed out; those from here on were never written. */
-  private int created;
 
   /** Slabs handed out. Changed under {@link #lock}, read by gauges without. */
   private final AtomicInteger used = new AtomicInteger();
@@ -114,7 +106,7 @@ public final class MemoryPool implements AutoCloseable {
         return false;
       }
       for (int i = at; i < at + count; i++) {
-        to[i] = freeCount > 0 ? free[--freeCount] : created++;
+        to[i] = map.take();
       }
       used.addAndGet(count);
       return true;
@@ -127,12 +119,12 @@ public final class MemoryPool implements AutoCloseable {
   int takeAnyway() {
     lock.lock();
     try {
-      if (freeCount == 0 && (long) (created + 1) << SLAB_SHIFT > memory.byteSize()) {
+      if ((long) (map.lowestFree() + 1) << SLAB_SHIFT > memory.byteSize()) {
         throw new AssertionError(
             "memory pool of " + capacityBytes() + " bytes: " + usedBytes() + " are in use");
       }
       used.incrementAndGet();
-      return freeCount > 0 ? free[--freeCount] : created++;
+      return map.take();
     } finally {
       lock.unlock();
     }
@@ -158,15 +150,8 @@ public final class MemoryPool implements AutoCloseable {
     assert poison(slabs, from, to);
     lock.lock();
     try {
-      if (count > used.get()) {
-        throw new AssertionError("pool: " + count + " slabs released, " + used + " in use");
-      }
-      if (freeCount + count > free.length) {
-        free = Arrays.copyOf(free, Math.max(freeCount + count, free.length * 2));
-      }
-      // Backwards, so that slabs taken together again have the order they had.
-      for (int i = to - 1; i >= from; i--) {
-        free[freeCount++] = slabs[i];
+      for (int i = from; i < to; i++) {
+        map.giveBack(slabs[i]);
       }
       used.addAndGet(-count);
       releases++;
@@ -174,6 +159,31 @@ public final class MemoryPool implements AutoCloseable {
     } finally {
       lock.unlock();
     }
+  }
+
+  /**
+   * Returns the pages to the system that have been free since the previous call. Called by one
+   * thread, and seldom, because a page that is needed again costs a fault.
+   */
+  public void releaseIdlePages() {
+    int page = -1;
+    do {
+      // For one page at a time, so that writers hardly wait.
+      lock.lock();
+      try {
+        page = map.takeIdlePage(page + 1);
+        if (page < 0) {
+          map.beginPeriod();
+        } else {
+          long start = page * NativeMemory.HUGE_PAGE_BYTES;
+          NativeMemory.discard(
+              memory.asSlice(
+                  start, Math.min(NativeMemory.HUGE_PAGE_BYTES, memory.byteSize() - start)));
+        }
+      } finally {
+        lock.unlock();
+      }
+    } while (page >= 0);
   }
 
   private boolean poison(int[] slabs, int from, int to) {

@@ -34,6 +34,8 @@ public final class NativeMemory {
   /** Advice to {@code madvise}, by Linux's number; see madvise(2). */
   private static final int MADV_HUGEPAGE = 14;
 
+  private static final int MADV_DONTNEED = 4;
+
   private static final MethodHandle MALLOC;
   private static final MethodHandle ALIGNED_ALLOC;
   private static final MethodHandle FREE;
@@ -101,6 +103,25 @@ public final class NativeMemory {
       throw new AssertionError("aligned_alloc or madvise failed to run", e);
     }
     return taken(segment, bytes);
+  }
+
+  /**
+   * Lets Linux take whole pages of what {@link #allocateLarge} gave. Their content is lost, and
+   * they become resident again when they are written.
+   */
+  static void discard(MemorySegment pages) {
+    if (MADVISE == null) {
+      return;
+    }
+    int refused;
+    try {
+      refused = (int) MADVISE.invokeExact(pages, pages.byteSize(), MADV_DONTNEED);
+    } catch (Throwable e) {
+      throw new AssertionError("madvise failed to run", e);
+    }
+    if (refused != 0) {
+      log.debug("{} bytes stay resident, as locked memory does", pages.byteSize());
+    }
   }
 
   private MemorySegment taken(MemorySegment segment, long bytes) {

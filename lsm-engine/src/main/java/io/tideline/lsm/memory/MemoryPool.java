@@ -81,7 +81,10 @@ public final class MemoryPool implements AutoCloseable {
           "memory pool of " + bytes + " bytes is outside " + BYTES_MIN + "..32 TiB");
     }
     slabsMax = (int) slabs;
-    memory = system.allocateLarge(((slabs + slabs / 2) << SLAB_SHIFT) + BEYOND_BYTES);
+    // With room for the page that is being discarded.
+    memory =
+        system.allocateLarge(
+            ((slabs + slabs / 2 + SlabMap.SLABS_PER_PAGE) << SLAB_SHIFT) + BEYOND_BYTES);
   }
 
   /** All slabs. */
@@ -166,24 +169,32 @@ public final class MemoryPool implements AutoCloseable {
    * thread, and seldom, because a page that is needed again costs a fault.
    */
   public void releaseIdlePages() {
-    int page = -1;
-    do {
-      // For one page at a time, so that writers hardly wait.
+    // Writers go on meanwhile, because a page counts as taken while it is discarded.
+    for (int page = takeIdlePage(0); page >= 0; page = takeIdlePage(page + 1)) {
+      long start = page * NativeMemory.HUGE_PAGE_BYTES;
+      NativeMemory.discard(
+          memory.asSlice(start, Math.min(NativeMemory.HUGE_PAGE_BYTES, memory.byteSize() - start)));
       lock.lock();
       try {
-        page = map.takeIdlePage(page + 1);
-        if (page < 0) {
-          map.beginPeriod();
-        } else {
-          long start = page * NativeMemory.HUGE_PAGE_BYTES;
-          NativeMemory.discard(
-              memory.asSlice(
-                  start, Math.min(NativeMemory.HUGE_PAGE_BYTES, memory.byteSize() - start)));
-        }
+        map.giveBackDiscarded(page);
       } finally {
         lock.unlock();
       }
-    } while (page >= 0);
+    }
+  }
+
+  /** Returns -1, and begins the next period, if there is no further one. */
+  private int takeIdlePage(int firstPage) {
+    lock.lock();
+    try {
+      int page = map.takeIdlePage(firstPage);
+      if (page < 0) {
+        map.beginPeriod();
+      }
+      return page;
+    } finally {
+      lock.unlock();
+    }
   }
 
   private boolean poison(int[] slabs, int from, int to) {

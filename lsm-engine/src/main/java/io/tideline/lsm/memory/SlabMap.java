@@ -43,8 +43,7 @@ final class SlabMap {
   }
 
   /**
-   * Finds a resident page that has been wholly free throughout this period, and notes that it is
-   * not resident any more.
+   * Takes all slabs of a resident page that has been wholly free throughout this period.
    *
    * @return the first such page from {@code firstPage} on; -1 if there is none
    */
@@ -54,11 +53,17 @@ final class SlabMap {
         page = residentPages.nextSetBit(page + 1)) {
       if (!activePages.get(page)
           && taken.get(page * SLABS_PER_PAGE, (page + 1) * SLABS_PER_PAGE).isEmpty()) {
-        residentPages.clear(page);
+        taken.set(page * SLABS_PER_PAGE, (page + 1) * SLABS_PER_PAGE);
         return page;
       }
     }
     return -1;
+  }
+
+  void giveBackDiscarded(int page) {
+    taken.clear(page * SLABS_PER_PAGE, (page + 1) * SLABS_PER_PAGE);
+    residentPages.clear(page);
+    searchFrom = Math.min(searchFrom, page * SLABS_PER_PAGE);
   }
 
   void beginPeriod() {

@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,6 +26,7 @@ final class Contest {
    * @param turn of a single kind of call; a mix gets twice as long
    * @param warmUp the most operations of each workload before its rounds
    * @param firstMinute counted from the start of the node's process
+   * @param directory holds the data of all systems
    */
   record Plan(
       Population people,
@@ -33,7 +35,8 @@ final class Contest {
       int rounds,
       int warmUp,
       Duration turn,
-      Duration firstMinute) {}
+      Duration firstMinute,
+      Path directory) {}
 
   /** A server rests if it uses less than a quarter of a processor for so long. */
   private static final Duration REST = Duration.ofMillis(500);
@@ -155,12 +158,16 @@ final class Contest {
     }
     List<Side.Disk> before = new ArrayList<>();
     for (Side side : sides) {
-      before.add(side.settleOnDisk(progress));
+      before.add(side.settleOnDisk(plan.directory, progress));
     }
     measure(workloads);
     for (int i = 0; i < sides.size(); i++) {
       Side side = sides.get(i);
-      report.disk(workloads.getFirst(), side.name(), before.get(i), side.settleOnDisk(progress));
+      report.disk(
+          workloads.getFirst(),
+          side.name(),
+          before.get(i),
+          side.settleOnDisk(plan.directory, progress));
     }
   }
 

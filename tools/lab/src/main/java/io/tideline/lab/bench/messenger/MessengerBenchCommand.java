@@ -364,7 +364,7 @@ public final class MessengerBenchCommand extends BenchCommand {
 
   private Report measure(Path where) throws IOException, InterruptedException {
     PostgresPrograms programs = peer.equals(PostgresServer.NAME) ? findPostgres() : null;
-    Contest.Plan plan = plan();
+    Contest.Plan plan = plan(where);
     Report report =
         new Report(asked().put("postgres_version", programs == null ? null : programs.version()));
     try (Callers callers = new Callers(callerCount, context.nanoClock());
@@ -418,7 +418,7 @@ public final class MessengerBenchCommand extends BenchCommand {
                     "Use --peers none, or " + PostgresPrograms.INSTALL + "."));
   }
 
-  private Contest.Plan plan() throws IOException {
+  private Contest.Plan plan(Path where) throws IOException {
     Population people =
         new Population(
             isLarge ? Population.Shape.SPARSE : Population.Shape.BUSY,
@@ -445,7 +445,8 @@ public final class MessengerBenchCommand extends BenchCommand {
         rounds,
         warmUp,
         Duration.ofNanos(Math.round(seconds * 1e9)),
-        Duration.ofSeconds(firstMinuteSeconds));
+        Duration.ofSeconds(firstMinuteSeconds),
+        where);
   }
 
   private int users() {

@@ -1,7 +1,6 @@
 package io.tideline.lab.bench.messenger;
 
 import io.tideline.lab.bench.ProcessSample;
-import io.tideline.lab.bench.ProcessUse;
 import io.tideline.lab.bench.Shell;
 import io.tideline.tools.node.NodeProcess;
 import java.io.IOException;
@@ -194,24 +193,6 @@ final class PostgresServer implements Server {
   @Override
   public long diskBytes() {
     return database.number("size");
-  }
-
-  /** A child that has ended counts for its parent. */
-  @Override
-  public long writtenBytes() throws IOException {
-    haltAll();
-    long sum = 0;
-    for (PostgresProcess server : running) {
-      long pid = server.process().pid();
-      sum += ProcessUse.of(pid).writtenBytes();
-      for (ProcessHandle child : ProcessHandle.of(pid).orElseThrow().children().toList()) {
-        sum += ProcessUse.of(child.pid()).writtenBytes();
-      }
-    }
-    if (standbys > 0) {
-      resume();
-    }
-    return sum;
   }
 
   /** Before the start. */

@@ -40,13 +40,14 @@ final class Report {
 
   /** What a workload has done to the disk, with its warm-up. */
   void disk(Workload workload, String system, Side.Disk before, Side.Disk after) {
+    long written = after.writtenBytes() - before.writtenBytes();
     json.withArrayProperty("disk")
         .addObject()
         .put("workload", workload.toString())
         .put("system", system)
         .put(
             "written_bytes_per_message",
-            (after.writtenBytes() - before.writtenBytes()) / (after.messages() - before.messages()))
+            written == 0 ? null : Long.valueOf(written / (after.messages() - before.messages())))
         .put("disk_mib_before", before.storedBytes() >> 20)
         .put("disk_mib_after", after.storedBytes() >> 20);
   }

@@ -34,9 +34,6 @@ interface Server extends Closeable {
   /** Of tables and indexes, without the log, for one replica. */
   long diskBytes();
 
-  /** To disk, by all its processes since their start. */
-  long writtenBytes() throws IOException;
-
   /** Of the halted server. */
   ProcessSample sample() throws IOException;
 }

@@ -1,9 +1,11 @@
 package io.tideline.lab.bench.messenger;
 
+import io.tideline.lab.bench.DeviceWrites;
 import io.tideline.lab.bench.ProcessSample;
 import io.tideline.lab.bench.ProcessUse;
 import io.tideline.lab.bench.peers.Turn;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -12,12 +14,13 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** One system with its messenger and its turns so far. Its server is halted between these calls. */
 final class Side {
   static final int WARM_COMPILING_PERCENT = 5;
 
-  /** What a system holds, and has written since its start. */
+  /** What a system holds, and what it has written since its first {@link #settleOnDisk}. */
   record Disk(long messages, long storedBytes, long writtenBytes) {}
 
   private interface Load {
@@ -30,6 +33,11 @@ final class Side {
   private final LongSupplier nanoClock;
   private final Map<Workload, List<Figures.Measured>> turns = new EnumMap<>(Workload.class);
   private long operations;
+
+  /** Null while writes are not counted. */
+  private @Nullable DeviceWrites device;
+
+  private long writtenBytes;
 
   Side(Server server, Application application, Callers callers, LongSupplier nanoClock) {
     this.server = server;
@@ -63,6 +71,7 @@ final class Side {
   private long takeTurn(Workload workload, Load load) throws IOException, InterruptedException {
     long first = operations;
     Map<RaftWork, Double> workBefore = raftWork(workload);
+    long writtenBefore = deviceBytes();
     ProcessSample before = server.sample();
     server.resume();
     long clientBefore = ProcessUse.ownCpuNanos();
@@ -87,6 +96,7 @@ final class Side {
                 application.takeToDeviceMicros(),
                 workBefore,
                 raftWork(workload)));
+    writtenBytes += deviceBytes() - writtenBefore;
     operations += calls.operations();
     return calls.operations();
   }
@@ -97,14 +107,25 @@ final class Side {
     return workload == Workload.FIRST_MINUTE ? Map.of() : server.raftWork();
   }
 
-  /** Flushes, and waits for the compactions that follow. */
-  Disk settleOnDisk(Consumer<String> progress) throws IOException, InterruptedException {
+  private long deviceBytes() throws IOException, InterruptedException {
+    return device == null ? 0 : device.bytes();
+  }
+
+  /**
+   * Flushes, and waits for the compactions that follow. From now on, what the directory's device
+   * writes in this system's turns is counted.
+   */
+  Disk settleOnDisk(Path directory, Consumer<String> progress)
+      throws IOException, InterruptedException {
+    device = DeviceWrites.of(directory).orElse(null);
+    long writtenBefore = deviceBytes();
     server.resume();
     server.flush();
     Contest.awaitRest(server, progress);
     long stored = server.diskBytes();
     server.halt();
-    return new Disk(application.messages(), stored, server.writtenBytes());
+    writtenBytes += deviceBytes() - writtenBefore;
+    return new Disk(application.messages(), stored, writtenBytes);
   }
 
   void audit() throws IOException, InterruptedException {

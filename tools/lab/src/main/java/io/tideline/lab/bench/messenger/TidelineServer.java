@@ -3,7 +3,6 @@ package io.tideline.lab.bench.messenger;
 import io.tideline.client.TidelineClient;
 import io.tideline.lab.bench.NodeFigures;
 import io.tideline.lab.bench.ProcessSample;
-import io.tideline.lab.bench.ProcessUse;
 import io.tideline.lab.bench.ThreadTimes;
 import io.tideline.lab.bench.peers.Reins;
 import io.tideline.lab.bench.peers.Turn;
@@ -141,15 +140,6 @@ final class TidelineServer implements Server {
             .mapToLong(node -> size(cluster.data(node).resolve("partitions").toFile()))
             .sum()
         / replicas();
-  }
-
-  @Override
-  public long writtenBytes() throws IOException {
-    long sum = 0;
-    for (int node = 0; node < cluster.size(); node++) {
-      sum += ProcessUse.of(cluster.pid(node)).writtenBytes();
-    }
-    return sum;
   }
 
   /** A file that a merge removes meanwhile counts as empty. */

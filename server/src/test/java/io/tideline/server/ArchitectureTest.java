@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -76,12 +77,10 @@ final class ArchitectureTest {
   private static final PackageOrder SERVICE =
       new PackageOrder(SERVER + ".service")
           .layer(PARENT)
-          .layer("device", "person", "erase")
+          .layer("messenger")
           .layer("user")
           .layer("monitor")
           .layer("admin")
-          .layer("member")
-          .layer("backlog")
           .layer("search")
           .layer("tail", "changes", "delivery")
           .layer("conversation")
@@ -95,6 +94,27 @@ final class ArchitectureTest {
           .layer("rpc")
           .layer("call")
           .layer("error");
+
+  private static final PackageOrder MESSENGER =
+      new PackageOrder(SERVER + ".service.messenger")
+          .layer("device", "person", "erase")
+          .layer("member")
+          .layer("backlog");
+
+  /** The messenger's packages, and those of its classes that need the insides of a shared one. */
+  private static final Pattern OF_THE_MESSENGER =
+      Pattern.compile(
+          String.join(
+              "|",
+              "(service.messenger|service.repair|courier|command.delivery)[.].*",
+              "command.(Conversations|ConversationWrites|ConversationRestore|Deliveries)",
+              "command.(DeliveredEdits|Expiries|MemberChanges|OwedNotices|Withdrawals)",
+              "command.(Steps|StepEdit|LoadedCounts)",
+              "service.read.(MemberReader|MemberStatuses|OriginalEntry)",
+              "service.conversation.(Feeds|FeedPlace|Posts|Previews|UserIndexes|UserRows)",
+              "service.conversation.(IndexedSelection|InboxSummaries)"));
+
+  private static final Pattern OF_THE_WIRING = Pattern.compile("(service|node)[.][A-Z]\\w*");
 
   private static final PackageOrder COMMAND =
       new PackageOrder(SERVER + ".command")
@@ -158,6 +178,30 @@ final class ArchitectureTest {
   @Test
   void servicePackagesKeepTheirOrder() {
     SERVICE.rule().check(MAIN);
+  }
+
+  @Test
+  void messengerPackagesKeepTheirOrder() {
+    MESSENGER.rule().check(MAIN);
+  }
+
+  @Test
+  void onlyListedClassesUseTheMessenger() throws IOException {
+    List<String> listed = listedIn("messenger-users.txt");
+    Set<String> found =
+        MAIN.stream()
+            .filter(type -> !usedOfTheMessenger(type).isEmpty())
+            .map(ArchitectureTest::outerName)
+            .filter(name -> !OF_THE_MESSENGER.matcher(name).matches())
+            .filter(name -> !OF_THE_WIRING.matcher(name).matches())
+            .collect(toSet());
+
+    assertThat(found)
+        .as("classes that use the messenger; put the new code into one of its packages")
+        .isSubsetOf(listed);
+    assertThat(listed)
+        .as("messenger-users.txt; delete the lines that are not needed any more")
+        .isSubsetOf(found);
   }
 
   @Test
@@ -225,7 +269,7 @@ final class ArchitectureTest {
   @Test
   void everyPackageHasAPlaceInAnOrder() {
     Set<String> placed =
-        Stream.of(LAYERS, SERVICE, COMMAND, BACKUP, RAFT, SEARCH, TABLESTORE)
+        Stream.of(LAYERS, SERVICE, MESSENGER, COMMAND, BACKUP, RAFT, SEARCH, TABLESTORE)
             .flatMap(PackageOrder::packages)
             .collect(toSet());
 
@@ -325,15 +369,12 @@ final class ArchitectureTest {
 
   @Test
   void pausesAndTimersComeFromTheScheduler() throws IOException {
-    List<String> listed =
-        Files.readAllLines(Path.of("src/test/resources/own-timers.txt")).stream()
-            .filter(line -> !line.startsWith("#"))
-            .toList();
+    List<String> listed = listedIn("own-timers.txt");
     Set<String> found =
         MAIN.stream()
             .filter(type -> !type.getName().startsWith(SERVER + ".clock.RealScheduler"))
             .filter(type -> type.getAccessesFromSelf().stream().anyMatch(sleepOrStartATimer()))
-            .map(type -> type.getName().substring(SERVER.length() + 1).replaceFirst("\\$.*", ""))
+            .map(ArchitectureTest::outerName)
             .collect(toSet());
 
     assertThat(found)
@@ -351,6 +392,26 @@ final class ArchitectureTest {
         .accessTargetWhere(areSeedless())
         .because("a failing run must be repeatable from its seed")
         .check(MAIN);
+  }
+
+  private static List<String> listedIn(String resource) throws IOException {
+    return Files.readAllLines(Path.of("src/test/resources", resource)).stream()
+        .filter(line -> !line.startsWith("#"))
+        .toList();
+  }
+
+  /** The name below the server's package; a nested class has that of its outer class. */
+  private static String outerName(JavaClass type) {
+    return type.getName().substring(SERVER.length() + 1).replaceFirst("\\$.*", "");
+  }
+
+  private static Set<String> usedOfTheMessenger(JavaClass type) {
+    return type.getDirectDependenciesFromSelf().stream()
+        .map(dependency -> dependency.getTargetClass().getBaseComponentType())
+        .filter(target -> target.getName().startsWith(SERVER + "."))
+        .map(ArchitectureTest::outerName)
+        .filter(name -> OF_THE_MESSENGER.matcher(name).matches())
+        .collect(toSet());
   }
 
   private static Map<String, Set<String>> sourceFilesByPackage() {

@@ -1,6 +1,6 @@
 package io.tideline.server.cluster;
 
-import io.tideline.server.command.SealRecord;
+import io.tideline.server.command.format.SealRecord;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.ReplicaFitness;
 

@@ -2,6 +2,7 @@ package io.tideline.server.command;
 
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.FanOutResult;

@@ -2,9 +2,10 @@ package io.tideline.server.command;
 
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
-import io.tideline.server.command.ChangePage.Stretch;
 import io.tideline.server.command.format.BinaryReader;
 import io.tideline.server.command.format.BinaryWriter;
+import io.tideline.server.command.format.ChangePage;
+import io.tideline.server.command.format.ChangePage.Stretch;
 import io.tideline.server.command.format.FormatException;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.VacantIds;

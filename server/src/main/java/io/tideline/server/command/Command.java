@@ -3,6 +3,7 @@ package io.tideline.server.command;
 import io.tideline.proto.internal.v1.ConsumerWrite;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DeliveryWrite;
+import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.AppendResult;

@@ -4,6 +4,7 @@ import com.google.common.primitives.Bytes;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.format.CursorRecord;
+import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.result.CursorsResult;
 import java.io.IOException;
 import java.util.ArrayList;

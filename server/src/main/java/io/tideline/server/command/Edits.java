@@ -7,6 +7,7 @@ import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.FormatException;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.ProtoFormat;

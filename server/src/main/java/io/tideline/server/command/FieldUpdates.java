@@ -16,6 +16,7 @@ import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.UpdateMode;
 import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;

@@ -15,6 +15,7 @@ import io.tideline.proto.v1.ReactionCount;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.format.CursorRecord;
+import io.tideline.server.command.format.InsertCount;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;

@@ -18,6 +18,7 @@ import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberPeriods;
 import io.tideline.server.command.delivery.PendingRecords;
+import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.messenger.Sight;

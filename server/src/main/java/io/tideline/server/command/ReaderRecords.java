@@ -4,6 +4,7 @@ import com.google.common.primitives.Bytes;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.server.command.format.CursorRecord;
+import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;
 import java.io.IOException;

@@ -4,6 +4,7 @@ import io.tideline.lsm.ReadView;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.proto.v1.ChangeType;
+import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.EditResult;

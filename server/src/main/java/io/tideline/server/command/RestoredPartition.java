@@ -5,6 +5,7 @@ import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.SealRecord;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

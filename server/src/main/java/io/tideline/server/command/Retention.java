@@ -9,6 +9,7 @@ import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.format.ByteKey;
+import io.tideline.server.command.format.ChangePage;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.RetentionRecord;
 import java.io.IOException;

@@ -4,6 +4,7 @@ import io.tideline.lsm.Engine;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
 import io.tideline.server.command.changes.RecentChanges;
+import io.tideline.server.command.format.SealRecord;
 import io.tideline.server.command.result.CommandResult;
 import java.io.IOException;
 import java.time.InstantSource;

@@ -18,6 +18,7 @@ import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.delivery.SharedFields;
 import io.tideline.server.command.delivery.StepChecks;
 import io.tideline.server.command.delivery.StepChecks.Refused;
+import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.result.AppendResult;

@@ -1,11 +1,12 @@
 package io.tideline.server.command;
 
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.RowCursor;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Entry;
-import io.tideline.server.command.ChangePage.Stretch;
+import io.tideline.server.command.format.ChangePage.Stretch;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;

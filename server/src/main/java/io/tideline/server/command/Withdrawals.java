@@ -13,7 +13,7 @@ import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.PendingMarks;
-import io.tideline.server.command.delivery.TaggedKeys;
+import io.tideline.server.command.format.TaggedKeys;
 import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.util.ArrayList;

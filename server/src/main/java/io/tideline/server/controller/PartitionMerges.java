@@ -26,7 +26,7 @@ import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Peers;
 import io.tideline.server.cluster.ReplicaSeal;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.SealRecord;
+import io.tideline.server.command.format.SealRecord;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.health.FailingWork;

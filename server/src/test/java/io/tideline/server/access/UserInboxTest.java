@@ -13,7 +13,7 @@ import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
-import io.tideline.server.service.device.Chat;
+import io.tideline.server.service.messenger.device.Chat;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Iterator;

@@ -44,7 +44,7 @@ import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.Transient;
 import io.tideline.server.node.TestNode;
-import io.tideline.server.service.device.Chat;
+import io.tideline.server.service.messenger.device.Chat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -10,6 +10,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.format.FormatException;
+import io.tideline.server.command.format.InsertCount;
 import io.tideline.server.command.format.RecordTables;
 import java.util.HexFormat;
 import java.util.List;

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.command.format.InsertCount;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.LoadResult;

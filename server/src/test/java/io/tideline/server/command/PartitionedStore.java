@@ -13,6 +13,7 @@ import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.inspect.EngineChecker;
 import io.tideline.lsm.testing.CrashFileSystem;
 import io.tideline.server.command.changes.RecentChanges;
+import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.FanOutResult;

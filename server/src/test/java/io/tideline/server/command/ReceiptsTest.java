@@ -12,6 +12,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;

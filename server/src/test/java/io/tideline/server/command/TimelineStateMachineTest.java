@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.lsm.ReadView;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.format.InsertCount;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.DeleteMetaResult;

@@ -60,6 +60,7 @@ final class FormatConstantsTest {
   /** Where the classes are that the golden file knows by another name. */
   private static final Map<String, String> CLASSES =
       Map.of(
+          "server.command.DedupRecord", "server.command.format.DedupRecord",
           "server.command.RecordTables", "server.command.format.RecordTables",
           "server.command.ResultFormat", "server.command.result.ResultFormat",
           "server.raft.GroupLogStorage", "server.raft.storage.GroupLogStorage",

@@ -15,7 +15,7 @@ import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.server.http.Caller.Refusal;
 import io.tideline.server.node.TestNode;
-import io.tideline.server.service.device.Chat;
+import io.tideline.server.service.messenger.device.Chat;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

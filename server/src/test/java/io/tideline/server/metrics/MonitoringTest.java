@@ -18,7 +18,7 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.GeneratedPage;
 import io.tideline.server.node.TestNode;
-import io.tideline.server.service.backlog.ChatStores;
+import io.tideline.server.service.messenger.backlog.ChatStores;
 import io.tideline.server.tls.CertifiedKey;
 import io.tideline.server.tls.TestCertificates;
 import java.io.File;

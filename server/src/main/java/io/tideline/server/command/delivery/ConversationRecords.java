@@ -11,6 +11,7 @@ import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.TaggedKeys;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

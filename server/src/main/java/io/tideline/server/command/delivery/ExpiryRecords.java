@@ -8,6 +8,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.TaggedKeys;
 import io.tideline.server.messenger.Sight;
 import java.io.IOException;
 import java.nio.ByteBuffer;

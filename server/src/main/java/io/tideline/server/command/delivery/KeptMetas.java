@@ -9,6 +9,7 @@ import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.TaggedKeys;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -10,6 +10,7 @@ import io.tideline.proto.internal.v1.HotMarks;
 import io.tideline.proto.internal.v1.InboxMark;
 import io.tideline.proto.internal.v1.IndexEntry;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.TaggedKeys;
 import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.util.ArrayList;

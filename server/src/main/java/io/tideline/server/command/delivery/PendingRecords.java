@@ -14,6 +14,7 @@ import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.ReactionRange;
 import io.tideline.proto.v1.Reaction;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.TaggedKeys;
 import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.util.HashMap;

@@ -14,6 +14,7 @@ import io.tideline.proto.v1.Reaction;
 import io.tideline.proto.v1.ReactionCount;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.Revision;
+import io.tideline.server.command.format.TaggedKeys;
 import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.io.IOException;

@@ -13,6 +13,7 @@ import io.tideline.proto.internal.v1.IndexEntry;
 import io.tideline.proto.internal.v1.Preview;
 import io.tideline.proto.internal.v1.UserIndexPage;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.TaggedKeys;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

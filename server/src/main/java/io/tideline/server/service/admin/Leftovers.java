@@ -13,7 +13,6 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
-import io.tideline.server.service.member.Adoptions;
 import io.tideline.server.service.read.TimelineListing;
 import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.routing.Listing;
@@ -47,7 +46,7 @@ public final class Leftovers {
     }
     boolean isEmpty = !hasEntries(store.name(), context);
     boolean isHeir =
-        store.options().getAnnotations().containsValues(Adoptions.HAD_DELIVERY)
+        store.options().getAnnotations().containsValues(DeliverySchemas.HAD_DELIVERY)
             || (store.facts().hasRestore() && !isEmpty);
     if (!isHeir) {
       requireNoMembers(delivery, context);
@@ -111,6 +110,6 @@ public final class Leftovers {
         store,
         "an unused store",
         "is %s, which has %s. To begin anew, drop and purge both inboxes and memberships; to keep them, restore or load their conversations first. A loaded store needs the annotation %s, which load and copy give to the stores that they create"
-            .formatted(store, content, Adoptions.HAD_DELIVERY));
+            .formatted(store, content, DeliverySchemas.HAD_DELIVERY));
   }
 }

@@ -20,6 +20,9 @@ public final class DeliverySchemas {
   public static final FieldPath INBOX_STORE = DELIVERY.field("inbox_store");
   public static final FieldPath MEMBERSHIP_STORE = DELIVERY.field("membership_store");
 
+  /** The annotation of a store that was loaded or copied from one with delivery. */
+  public static final String HAD_DELIVERY = "tideline.had_delivery";
+
   private DeliverySchemas() {}
 
   /** Refuses stores whose identifiers or ids do not fit conversations with these fields. */

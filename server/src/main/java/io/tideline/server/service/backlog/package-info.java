@@ -1,8 +1,0 @@
-/**
- * DeliveryService: waits for the courier of a conversation's leader, and asks what is left. Start
- * at {@code BacklogCalls}.
- */
-@NullMarked
-package io.tideline.server.service.backlog;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The members and the TTL of conversations. It writes only to the conversation's partition;
- * delivery does the rest. Start at {@code MemberCalls}.
- */
-@NullMarked
-package io.tideline.server.service.member;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,202 @@
+package io.tideline.server.service.messenger.device;
+
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.MemoryOnly;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.MemberPage;
+import io.tideline.proto.internal.v1.MemberRead;
+import io.tideline.proto.internal.v1.ReadAsMemberRequest;
+import io.tideline.proto.internal.v1.ReadUserIndexRequest;
+import io.tideline.proto.internal.v1.UserIndexPage;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.ListMetaRequest;
+import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.Projection;
+import io.tideline.proto.v1.SyncPosition;
+import io.tideline.proto.v1.SyncRequest;
+import io.tideline.proto.v1.SyncResponse;
+import io.tideline.proto.v1.SyncResult;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.ObjectSize;
+import io.tideline.server.service.call.WireFields;
+import io.tideline.server.service.conversation.UserIndexes;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FailureException;
+import io.tideline.server.service.read.SyncReads;
+import io.tideline.server.service.records.MetaListing;
+import io.tideline.server.service.routing.Listing;
+import io.tideline.server.service.routing.ManyTimelines;
+import io.tideline.server.service.validate.Identifiers;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * Reads a user's inbox, memberships and conversations, wherever their replicas are.
+ *
+ * <p>Lifetime: one pull. {@link #close} gives back the memory of what was read from conversations.
+ */
+final class ClusterSources implements Sources, AutoCloseable {
+  /** How long a conversation that does not answer may delay the rest of a reply. */
+  private static final long CONVERSATION_MILLIS_MAX = 5_000;
+
+  /** Heap of a row with its origin and its event, but for their bytes. */
+  private static final int ROW_BYTES = 320;
+
+  private static final ObjectSize SYNCED = ObjectSize.of(SyncResponse.getDescriptor());
+  private static final ObjectSize RESULT = ObjectSize.of(SyncResult.getDescriptor());
+
+  /** The node's handlers. None of their methods used here asks for the caller's right. */
+  record Readers(
+      SyncReads inboxes, MetaListing memberships, MemberReads conversations, UserIndexes indexes) {}
+
+  private final Readers readers;
+  private final Device device;
+  private final CallContext context;
+  private final List<CallContext.Part> parts = new ArrayList<>();
+
+  ClusterSources(Readers readers, Device device, CallContext context) {
+    this.readers = readers;
+    this.device = device;
+    this.context = context;
+  }
+
+  @Override
+  public InboxPage inbox(long after, int limit, int bytesMax) throws Exception {
+    StoreDescriptor store = device.stores().inboxes();
+    SyncRequest request =
+        SyncRequest.newBuilder()
+            .setStore(store.name())
+            .addPositions(SyncPosition.newBuilder().setAfterSequenceId(after))
+            .setLimit(limit)
+            .setLimitPerTimeline(limit)
+            .setLimitBytes(bytesMax)
+            .build();
+    SyncReads.Result here = readers.inboxes().readHere(request, store, device.user(), context);
+    if (here == null) {
+      return inboxElsewhere(request.toBuilder(), store);
+    }
+    Failure failure = here.failure();
+    if (failure != null) {
+      throw Sources.failure("the inbox", ErrorMapper.toItemError(failure)).toException();
+    }
+    Reply entries = here.entries().toReply();
+    return reserved(
+        InboxPage.of(new WireFields(entries.bytes(), 0, entries.size()), here.coverage()),
+        entries,
+        RESULT);
+  }
+
+  private InboxPage inboxElsewhere(SyncRequest.Builder request, StoreDescriptor store)
+      throws Exception {
+    request.getPositionsBuilder(0).setTimeline(Identifiers.decode(device.user()));
+    Reply reply =
+        readers.inboxes().read(request.build(), store, SyncReads.CoverageCut.NONE, context).reply();
+    WireFields results = new WireFields(reply.bytes(), 0, reply.size());
+    return reserved(
+        InboxPage.of(results.find(SyncResponse.RESULTS_FIELD_NUMBER).inner()), reply, SYNCED);
+  }
+
+  /** Takes memory for the events of a page, which was cut from a message of this type. */
+  private InboxPage reserved(InboxPage page, Reply encoded, ObjectSize type) throws IOException {
+    if (!page.rows().isEmpty()) {
+      long parsed =
+          page.hasForeignRows() ? type.measure(encoded.bytes(), encoded.size()) : encoded.size();
+      context.reserve(parsed + (long) ROW_BYTES * page.rows().size());
+    }
+    return page;
+  }
+
+  @Override
+  public List<ByteString> memberships(ByteString from, int limit) throws Exception {
+    MemoryOnly.beforeWaiting();
+    StoreDescriptor store = device.stores().memberships();
+    List<IdentifierValue> user = IdentifierCodec.decode(device.user());
+    ListMetaRequest.Builder request =
+        ListMetaRequest.newBuilder()
+            .setStore(store.name())
+            .addAllPrefix(user)
+            .setProjection(Projection.newBuilder().setIdsOnly(true));
+    if (!from.isEmpty()) {
+      request
+          .getStartBuilder()
+          .addAllFields(user)
+          .addAllFields(IdentifierCodec.decode(from.toByteArray()));
+    }
+    List<ByteString> conversations = new ArrayList<>();
+    do {
+      request.setLimit(limit - conversations.size());
+      Listing.Page<Meta> page = readers.memberships().page(request.build(), store, fresh());
+      for (Meta meta : page.items()) {
+        List<IdentifierValue> fields = meta.getTimeline().getFieldsList();
+        conversations.add(
+            ByteString.copyFrom(IdentifierCodec.encode(fields.subList(1, fields.size()))));
+      }
+      request.setPageToken(page.nextPageToken());
+    } while (conversations.size() < limit && !request.getPageToken().isEmpty());
+    return conversations;
+  }
+
+  @Override
+  public List<MemberPage> conversations(List<MemberRead> reads, Room room) throws Exception {
+    if (reads.isEmpty()) {
+      return List.of();
+    }
+    MemoryOnly.beforeWaiting();
+    StoreDescriptor store = device.stores().conversations();
+    ReadAsMemberRequest request =
+        ReadAsMemberRequest.newBuilder()
+            .setStore(store.name())
+            .setUser(ByteString.copyFrom(device.user()))
+            .addAllReads(reads)
+            .setLimit(room.events())
+            .setLimitBytes(room.bytes())
+            .build();
+    try {
+      return readers.conversations().read(store, request, fresh());
+    } catch (FailureException e) {
+      if (!ManyTimelines.passes(e.failure())) {
+        throw e;
+      }
+      return Collections.nCopies(reads.size(), MemberReads.failed(e.failure()));
+    }
+  }
+
+  @Override
+  public UserIndexPage index(ReadUserIndexRequest.Builder asked) throws Exception {
+    return readers.indexes().read(device.stores(), device.user(), asked, context);
+  }
+
+  @Override
+  public List<Meta> records(List<ByteString> conversations) throws Exception {
+    return readers.indexes().memberships(device.stores(), device.user(), conversations, fresh());
+  }
+
+  /** Without the call's read indexes, which may be older than what has led to this read. */
+  private CallContext fresh() {
+    MemoryOnly.beforeWaiting();
+    // Waits end at half of a part's time, as PARTITION_UNAVAILABLE.
+    parts.add(context.part(2 * CONVERSATION_MILLIS_MAX));
+    parts.getLast().context().keepTimeToAnswer();
+    return parts.getLast().context();
+  }
+
+  @Override
+  public long repairStamp() {
+    return readers.indexes().repairs().stamp(device.stores().conversations());
+  }
+
+  @Override
+  public boolean isRepaired() throws Exception {
+    return readers.indexes().areComplete(device.stores().conversations(), context);
+  }
+
+  @Override
+  public void close() {
+    parts.forEach(CallContext.Part::close);
+  }
+}

@@ -1,0 +1,186 @@
+package io.tideline.server.service.messenger.device;
+
+import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.v1.Need;
+import io.tideline.proto.v1.SyncInboxRequest;
+import io.tideline.proto.v1.SyncInboxResponse;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.ObjectSize;
+import io.tideline.server.service.call.OpenStream;
+import io.tideline.server.service.call.Outbound;
+import io.tideline.server.service.conversation.UserIndexes;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.SyncReads;
+import io.tideline.server.service.records.MetaListing;
+import io.tideline.server.service.routing.DeliveryStores;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.tail.InboxFeed;
+import io.tideline.server.service.tail.Tails;
+import io.tideline.server.service.user.UserGate;
+import io.tideline.server.service.validate.UserValidator;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** InboxService, for accounts and end users. Holds no state. */
+public final class InboxCalls {
+  private static final FieldPath USER = FieldPath.of("user");
+
+  /** A tail sends what it has read, whether the reader still takes it or not. */
+  private static final int TAIL_READ_BYTES_MAX = 64 << 10;
+
+  /** Heap for each byte of a position: parsed, changed and encoded again. */
+  private static final int POSITION_GROWTH = 16;
+
+  private static final ObjectSize RESPONSE = ObjectSize.of(SyncInboxResponse.getDescriptor());
+
+  private final Stores stores;
+  private final UserGate gate;
+  private final VersionGate versions;
+  private final ClusterSources.Readers readers;
+  private final Tails tails;
+  private final InstantSource clock;
+
+  public InboxCalls(
+      Stores stores,
+      UserGate gate,
+      VersionGate versions,
+      SyncReads inboxes,
+      MetaListing memberships,
+      MemberReads conversations,
+      UserIndexes indexes,
+      Tails tails,
+      InstantSource clock) {
+    this.stores = stores;
+    this.gate = gate;
+    this.versions = versions;
+    this.readers = new ClusterSources.Readers(inboxes, memberships, conversations, indexes);
+    this.tails = tails;
+    this.clock = clock;
+  }
+
+  public Reply sync(SyncInboxRequest request, CallContext context) throws Exception {
+    Room room = new Room(limitOf(request), Limits.PAGE_BYTES_DEFAULT);
+    Device device = admit(request, context);
+    try (ClusterSources sources = new ClusterSources(readers, device, context)) {
+      PullReply pulled = next(begin(request, device, sources), request, device, sources, room);
+      if (request.getPositionPatches()) {
+        pulled =
+            new PullReply(
+                pulled.events(), PositionPatch.replacing(request.getPosition(), pulled.rest()));
+      }
+      byte[] reply = encode(pulled, context);
+      return new Reply(reply, reply.length);
+    }
+  }
+
+  public OpenStream tail(SyncInboxRequest request, CallContext context, Outbound out)
+      throws Exception {
+    SyncInboxRequest.Builder kept =
+        SyncInboxRequest.newBuilder()
+            .setStore(request.getStore())
+            .setLimit(limitOf(request))
+            .setWithState(request.getWithState());
+    if (request.hasRecent()) {
+      kept.setRecent(request.getRecent());
+    }
+    Device device = admit(request, context);
+    kept.setUser(IdentifierCodec.decode(device.user()).getFirst());
+    try (ClusterSources sources = new ClusterSources(readers, device, context)) {
+      kept.setPosition(begin(request, device, sources).position().encode());
+    }
+    long inboxStoreId = device.stores().inboxes().storeId();
+    AtomicReference<Position.@Nullable Parsed> parsed = new AtomicReference<>();
+    return new InboxFeed(
+            kept.build(),
+            device.stores(),
+            device.user(),
+            (next, groups, step) -> readOn(next, groups, parsed, inboxStoreId, step),
+            request.getPositionPatches()
+                ? PositionPatch.stream(request.getPosition())
+                : (reply, sink) -> sink.accept(reply))
+        .open(tails, context, out);
+  }
+
+  private InboxFeed.Pulled readOn(
+      SyncInboxRequest request,
+      InboxFeed.GroupChoice groups,
+      AtomicReference<Position.@Nullable Parsed> parsed,
+      long inboxStoreId,
+      CallContext context)
+      throws Exception {
+    Device device = admit(request, context);
+    var _ = SyncReads.requireSame(device.stores().inboxes(), inboxStoreId);
+    try (ClusterSources sources = new ClusterSources(readers, device, context)) {
+      Pull pull = Pull.resume(device, sources, request.getPosition(), parsed.get(), groups);
+      byte[] reply =
+          encode(
+              next(
+                  pull,
+                  request,
+                  device,
+                  sources,
+                  new Room(request.getLimit(), TAIL_READ_BYTES_MAX)),
+              context);
+      context.reserve(RESPONSE.measure(reply, reply.length));
+      parsed.set(pull.position().followed().isEmpty() ? null : pull.position().parsed());
+      return new InboxFeed.Pulled(
+          SyncInboxResponse.parseFrom(reply),
+          device.stores().conversations(),
+          pull.position().followed(),
+          pull.finishedGroups());
+    }
+  }
+
+  private static byte[] encode(PullReply reply, CallContext context) throws IOException {
+    context.reserve(reply.size());
+    return reply.encode();
+  }
+
+  private static int limitOf(SyncInboxRequest request) {
+    int usual = request.hasRecent() ? Limits.PAGE_ENTRIES_MAX : Limits.PAGE_ENTRIES_DEFAULT;
+    return request.hasLimit() ? request.getLimit() : usual;
+  }
+
+  private static PullReply next(
+      Pull pull, SyncInboxRequest request, Device device, Sources sources, Room room)
+      throws Exception {
+    OptionalInt recent =
+        request.hasRecent() ? OptionalInt.of(request.getRecent()) : OptionalInt.empty();
+    return request.getWithState()
+        ? new StatePull(device, sources, pull, recent, room).next()
+        : pull.next(room);
+  }
+
+  private Device admit(SyncInboxRequest request, CallContext context) {
+    UserValidator.validate(request);
+    DeliveryStores found = stores.requireDelivery(request.getStore(), context);
+    byte[] user = found.user(USER, gate.self(found.conversations(), request.getUser(), context));
+    if (request.getWithState()) {
+      versions.require(ClusterVersion.V0_6, "with_state");
+      var _ = UserValidator.requireReader(IdentifierCodec.decode(user).getFirst());
+    }
+    context.reserve((long) POSITION_GROWTH * request.getPosition().size());
+    String inboxes = found.inboxes().name();
+    boolean getsDirect =
+        context.isOfAUser()
+            ? context.userPermit().readsOwnIn(inboxes)
+            : context.permit().allows(Need.NEED_READ, inboxes);
+    return new Device(found, user, getsDirect, clock.millis());
+  }
+
+  private static Pull begin(SyncInboxRequest request, Device device, Sources sources)
+      throws Exception {
+    Pull pull = new Pull(device, sources, request.getPosition());
+    if (request.getFromNow() && request.getPosition().isEmpty()) {
+      pull.skipToNow();
+    }
+    return pull;
+  }
+}

@@ -1,0 +1,544 @@
+package io.tideline.server.service.messenger.device;
+
+import static io.tideline.proto.v1.DeviceEventKind.DEVICE_EVENT_KIND_CHANGED;
+import static io.tideline.proto.v1.DeviceEventKind.DEVICE_EVENT_KIND_DELETED;
+import static io.tideline.proto.v1.DeviceEventKind.DEVICE_EVENT_KIND_MESSAGE;
+import static io.tideline.proto.v1.DeviceEventKind.DEVICE_EVENT_KIND_REWOUND;
+
+import io.tideline.lsm.Direction;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RowCursor;
+import io.tideline.lsm.prefetch.Prefetch;
+import io.tideline.proto.internal.v1.ConversationState;
+import io.tideline.proto.internal.v1.MemberEvent;
+import io.tideline.proto.internal.v1.MemberPage;
+import io.tideline.proto.internal.v1.MemberRead;
+import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.internal.v1.StateRead;
+import io.tideline.proto.v1.ChangeType;
+import io.tideline.proto.v1.ConversationView;
+import io.tideline.proto.v1.DeviceEvent;
+import io.tideline.proto.v1.DeviceEventKind;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.command.ChangeIndex;
+import io.tideline.server.command.IdFloor;
+import io.tideline.server.command.MessageRows;
+import io.tideline.server.command.SkippedIds;
+import io.tideline.server.command.delivery.ConversationRecords;
+import io.tideline.server.command.delivery.ExpiryRecords;
+import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.command.delivery.MemberNotices;
+import io.tideline.server.command.delivery.ReactionRecords;
+import io.tideline.server.failpoint.SeededBug;
+import io.tideline.server.failpoint.SmallLimit;
+import io.tideline.server.fields.ReactionCounts;
+import io.tideline.server.messenger.Sight;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.RowDecoder;
+import io.tideline.server.service.read.StoredEntry;
+import io.tideline.server.service.read.TimelineFacts;
+import io.tideline.server.service.validate.Identifiers;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns one conversation's rows into a user's events. Rows and member record come from one view.
+ *
+ * <p>A read ends with the user's last period. It also passes the ids between two periods, so a user
+ * who returns learns what became of their earlier messages. Beyond the last period it can look for
+ * recalls and deletions, which have a position of their own.
+ *
+ * <p>An update's CHANGE entry is swept once a later one has the same target, and that may lie
+ * beyond the last period. So before a former member's read passes a missing id, it looks there for
+ * updates too.
+ */
+final class MemberView {
+  /** What the reads of one partition share. Confined to its thread. */
+  static final class Budget {
+    /** Rows without events end a page too, after some milliseconds. */
+    private static final int ROWS_MAX = 20_000;
+
+    private final Room room;
+    private final Pace pace;
+    private final CallContext context;
+    private int rowsLeft = SmallLimit.DEVICE_ROWS.or(ROWS_MAX);
+
+    Budget(Room room, Pace pace, CallContext context) {
+      this.room = room;
+      this.pace = pace;
+      this.context = context;
+    }
+
+    private boolean isSpent() {
+      return rowsLeft <= 0 || room.isFull();
+    }
+  }
+
+  private interface Visitor {
+    /**
+     * Returns whether the page is then complete through the id.
+     *
+     * @param row null at the end of a scan
+     */
+    boolean pass(long sequenceId, @Nullable RowCursor row) throws IOException, InterruptedException;
+  }
+
+  private final TimelineFacts facts;
+  private final TimelineId conversation;
+  private final byte[] user;
+  private final MemberState member;
+  private final Sight sight;
+
+  private final ConversationState state;
+  private final long nowMillis;
+  private final Budget budget;
+  private final MemberPage.Builder page = MemberPage.newBuilder().setKnown(true);
+
+  /** The end of the user's last period. */
+  private final long top;
+
+  /** The messages whose present state is in the page. */
+  private final Set<Long> told = new HashSet<>();
+
+  private MemberView(
+      TimelineFacts facts, byte[] user, MemberState member, long nowMillis, Budget budget)
+      throws IOException {
+    this.facts = facts;
+    this.user = user;
+    this.conversation = Identifiers.decode(facts.timeline());
+    this.member = member;
+    this.state =
+        ConversationRecords.state(facts.view(), facts.timeline())
+            .orElse(ConversationState.getDefaultInstance());
+    this.nowMillis = nowMillis;
+    this.budget = budget;
+    this.sight = Sight.of(member);
+
+    this.top = sight.top();
+  }
+
+  static MemberPage read(
+      TimelineFacts facts,
+      byte[] user,
+      MemberRead read,
+      long nowMillis,
+      ConversationViews views,
+      Budget budget)
+      throws IOException, InterruptedException {
+    Optional<MemberState> member = ConversationRecords.member(facts.view(), facts.timeline(), user);
+    if (member.isPresent() && !Sight.isForgotten(member.get())) {
+      MemberView view = new MemberView(facts, user, member.get(), nowMillis, budget);
+      if (!read.hasState()) {
+        return view.read(read).build();
+      }
+      if (!view.state.getClosed()) {
+        return view.readWithState(read, views);
+      }
+    }
+    // What the device has is from a membership that was lost, forgotten or erased.
+    return read.getAfter() > 0
+        ? MemberPage.newBuilder()
+            .addEvents(rewound(Identifiers.decode(facts.timeline()), 0))
+            .build()
+        : MemberPage.getDefaultInstance();
+  }
+
+  /** A {@link Prefetch.Hint} for the above. Any thread, while the budget's owner waits. */
+  static void prefetch(TimelineFacts facts, byte[] user, MemberRead read, @Nullable Budget budget)
+      throws IOException {
+    ReadView view = facts.view();
+    Optional<MemberState> member = ConversationRecords.member(view, facts.timeline(), user);
+    if (member.isEmpty()) {
+      return;
+    }
+    var _ = ConversationRecords.state(view, facts.timeline());
+    long after = Math.max(read.getAfter(), member.get().getPeriods(0).getAfter());
+    long through = Math.min(read.getThrough(), facts.lastSequenceId());
+    if (after < through && budget != null && !budget.isSpent()) {
+      Prefetch.rows(
+          view.scan(facts.timeline(), after + 1, through + 1, Direction.FORWARD),
+          budget.room.events());
+    }
+  }
+
+  private MemberPage readWithState(MemberRead read, ConversationViews views)
+      throws IOException, InterruptedException {
+    if (read(read).getFollowed()) {
+      var head = facts.head();
+      page.setStateHash(
+          MemberNotices.stateHash(
+              member,
+              state,
+              MemberNotices.cursor(
+                  facts.view(), facts.timeline(), user, head == null ? 0 : head.epoch())));
+    }
+    if (read.getState().getWithView() && !page.getHasMore()) {
+      ConversationView view =
+          budget.room.isFull()
+              ? null
+              : views.of(facts, state, member, read.getState().getStoreTtlMs(), budget.pace);
+      if (view != null && budget.room.take(view.getSerializedSize())) {
+        page.setView(view);
+      } else {
+        page.setHasMore(true);
+      }
+    }
+    return page.build();
+  }
+
+  private MemberPage.Builder read(MemberRead read) throws IOException, InterruptedException {
+    if (state.getRestoring().getCleared()) {
+      // It has no news until it is whole again. Then every device reads it.
+      return page.setGeneration(read.getGeneration())
+          .setCoveredThrough(read.getAfter())
+          .setLastSequenceId(Long.MAX_VALUE - 1)
+          .setFollowed(state.hasLargeAfter());
+    }
+    page.setGeneration(generation(isOdd(read.getGeneration()) || missesRemoved(read)));
+    boolean isComplete =
+        read.getTargetSequenceIdsCount() > 0
+            ? readWithdrawn(read.getTargetSequenceIdsList())
+            : readRange(read);
+    if (top < facts.lastSequenceId()) {
+      if (read.getAfter() == 0) {
+        // The device has nothing yet, and gets each message in this state or a later one.
+        page.setRemovalsThrough(facts.lastSequenceId());
+      } else if (isComplete && read.hasRemovalsAfter() && read.getThrough() == Long.MAX_VALUE) {
+        isComplete = readBeyond(read, false);
+      }
+    }
+    return page.setHasMore(!isComplete)
+        .setFollowed(state.hasLargeAfter() && top >= state.getLargeAfter())
+        .setLastSequenceId(floor(Long.MAX_VALUE))
+        .setHasLeft(!sight.isMember())
+        .setFirstRetainedSequenceId(facts.firstRetained());
+  }
+
+  /** The highest id up to this one at which the user's devices can stand. */
+  private long floor(long sequenceId) throws IOException {
+    return existing(Math.min(sequenceId, top));
+  }
+
+  /** The highest id up to this one that is neither lost nor still to come. */
+  private long existing(long sequenceId) throws IOException {
+    long last = facts.lastSequenceId();
+    long id = Math.max(0, Math.min(sequenceId, last));
+    for (SkippedIds.Gap gap :
+        SkippedIds.from(id, last, facts.view(), facts.timeline()).gaps().reversed()) {
+      if (gap.after() < id && id <= gap.through()) {
+        id = gap.after();
+      }
+    }
+    return id;
+  }
+
+  private boolean readRange(MemberRead read) throws IOException, InterruptedException {
+    long start = read.getAfter();
+    if (start > 0 && isOfAnotherHistory(read)) {
+      // What is lost may have changed any earlier message, and a later restore may bring it back.
+      start =
+          read.getSinceMs() == 0
+              ? 0
+              : floor(
+                  ExpiryRecords.lastRowUntil(facts.view(), facts.timeline(), 1, read.getSinceMs()));
+      page.addEvents(rewound(conversation, start))
+          .setGeneration(generation(missesRemoved(read.toBuilder().setAfter(0).build())));
+    }
+    page.setCoveredThrough(start);
+    long end = Math.max(start, floor(read.getThrough()));
+    long skipped = read.hasState() ? skippedThrough(start, end, read.getState()) : start;
+    if (skipped > start) {
+      if (!add(event(DeviceEventKind.DEVICE_EVENT_KIND_SKIPPED, skipped), skipped, 0)) {
+        return false;
+      }
+      page.setCoveredThrough(skipped);
+    }
+    long from = Math.max(skipped, read.hasState() || start == 0 ? firstAfter() : changesAfter());
+    // A device that has nothing yet gets each message as it is now, and needs no change.
+    boolean needsChanges = !read.hasState() || start > 0;
+    return scan(
+        from,
+        end,
+        needsChanges,
+        (id, row) -> {
+          long expected =
+              Math.max(Math.max(from, page.getCoveredThrough()) + 1, facts.firstRetained());
+          boolean passesGap = row == null ? id >= expected : id > expected;
+          if ((passesGap && !readSwept(read)) || !addRow(row, true)) {
+            return false;
+          }
+          page.setCoveredThrough(id);
+          return true;
+        });
+  }
+
+  /** Whether a restore or a recovery has undone anything that the device has got. */
+  private boolean isOfAnotherHistory(MemberRead read) throws IOException {
+    return floor(read.getAfter()) < read.getAfter()
+        || read.getGeneration() != generation(isOdd(read.getGeneration()))
+        || isLost(read.getRemovalsAfter())
+        || isLost(read.getSeenThrough());
+  }
+
+  /** As {@link MemberPage#getGeneration}. */
+  private long generation(boolean missesRemoved) {
+    return missesRemoved
+        ? 2 * (state.getGeneration() + IdFloor.of(facts.view()).timeMillis()) + 1
+        : 2 * state.getGeneration();
+  }
+
+  private static boolean isOdd(long generation) {
+    return (generation & 1) != 0;
+  }
+
+  /** A device without state keeps what it has got, and misses only what goes before it reads. */
+  private boolean missesRemoved(MemberRead read) {
+    long kept = read.hasState() ? 0 : read.getAfter();
+    var head = facts.head();
+    return (head != null && head.trimmedThrough() > Math.max(kept, member.getPeriods(0).getAfter()))
+        || member.getHiddenList().stream().anyMatch(range -> range.getThrough() > kept)
+        || state.getTtlMs() != 0;
+  }
+
+  private boolean isLost(long id) throws IOException {
+    return id > 0 && id != facts.lastSequenceId() && existing(id) < id;
+  }
+
+  /** The user receives no id through this one. */
+  private long firstAfter() {
+    return Math.max(member.getPeriods(0).getAfter(), sight.ranges().getFirst().after());
+  }
+
+  /** No change through this id concerns a message that a device without state may have. */
+  private long changesAfter() {
+    return member.getForgottenThrough() == 0 ? member.getPeriods(0).getAfter() : 0;
+  }
+
+  /** The id through which a read of {@code (start, end]} leaves everything out. */
+  private long skippedThrough(long start, long end, StateRead asked) throws IOException {
+    long from = Math.max(start, firstAfter());
+    if (asked.hasRecent()
+        && end - from > Math.max(asked.getRecent(), asked.getSkipAbove())
+        && !budget.isSpent()) {
+      int wanted = asked.getRecent();
+      for (Sight.Range range : sight.ranges().reversed()) {
+        try (RowCursor rows =
+            MessageRows.scan(
+                    facts.view(),
+                    facts.timeline(),
+                    Math.max(from, range.after()) + 1,
+                    Math.min(end, range.through()) + 1,
+                    Direction.BACKWARD)
+                .pacedBy(budget.pace::passRow)) {
+          while (rows.next()) {
+            if (wanted-- == 0) {
+              return rows.sequenceId();
+            }
+          }
+        }
+      }
+    }
+    // What the device has from a period that is given up gets no more changes.
+    return start == 0 ? 0 : Math.clamp(member.getPeriods(0).getAfter(), start, end);
+  }
+
+  /** A device that has nothing yet gets each message in its present state. */
+  private boolean readSwept(MemberRead read) throws IOException, InterruptedException {
+    return read.getAfter() == 0
+        || !read.hasRemovalsAfter()
+        || top >= facts.lastSequenceId()
+        || SeededBug.SWEPT_CHANGE_MISSED.isPlanted()
+        || readBeyond(read, true);
+  }
+
+  /** Reads the changes that follow the user's last period. */
+  private boolean readBeyond(MemberRead read, boolean withUpdates)
+      throws IOException, InterruptedException {
+    long after = Math.max(top, Math.max(read.getRemovalsAfter(), page.getRemovalsThrough()));
+    Visitor visitor =
+        (id, row) -> {
+          if (!addRow(row, withUpdates)) {
+            return false;
+          }
+          page.setRemovalsThrough(id);
+          return true;
+        };
+    ChangeIndex index = ChangeIndex.read(facts.view(), facts.timeline());
+    do {
+      Sight.Range changes = index.changesAfter(after);
+      after = Math.min(changes.through(), facts.lastSequenceId());
+      if (!scan(changes.after(), after, true, visitor)) {
+        return false;
+      }
+    } while (after < facts.lastSequenceId());
+    return true;
+  }
+
+  /** Whether it has come to the end. */
+  private boolean scan(long after, long through, boolean withChanges, Visitor visitor)
+      throws IOException, InterruptedException {
+    if (after < through) {
+      if (budget.isSpent()) {
+        return false;
+      }
+      try (RowCursor rows =
+          withChanges
+              ? facts.view().scan(facts.timeline(), after + 1, through + 1, Direction.FORWARD)
+              : MessageRows.scan(
+                      facts.view(), facts.timeline(), after + 1, through + 1, Direction.FORWARD)
+                  .pacedBy(budget.pace::passRow)) {
+        while (rows.next()) {
+          if (budget.isSpent() || !visitor.pass(rows.sequenceId(), rows)) {
+            return false;
+          }
+          budget.rowsLeft--;
+          budget.pace.passRow();
+        }
+      }
+    }
+    return visitor.pass(through, null);
+  }
+
+  private boolean addRow(@Nullable RowCursor row, boolean withUpdates)
+      throws IOException, InterruptedException {
+    return row == null || add(eventOf(row, withUpdates), row.sequenceId(), row.timestampMillis());
+  }
+
+  private @Nullable DeviceEvent eventOf(RowCursor row, boolean withUpdates)
+      throws IOException, InterruptedException {
+    if (row.kind() != StoredEntry.KIND_CHANGE) {
+      return MemberIds.receives(member, row.sequenceId()) && sight.has(row.sequenceId())
+          ? withEntry(DEVICE_EVENT_KIND_MESSAGE, row)
+          : null;
+    }
+    Entry change = StoredEntry.decode(row.value(), row.sequenceId());
+    long target = change.getTargetSequenceId();
+    boolean isUpdate = change.getChangeType() == ChangeType.CHANGE_TYPE_UPDATED;
+    if (told.contains(target)
+        || !MemberIds.mayHave(member, target)
+        || (isUpdate && !withUpdates)
+        || (row.sequenceId() > top && target > page.getCoveredThrough())) {
+      return null;
+    }
+    if (!sight.has(target)) {
+      return event(DEVICE_EVENT_KIND_DELETED, target);
+    }
+    try (RowCursor original = rowOf(target)) {
+      if (original.next()) {
+        return withEntry(DEVICE_EVENT_KIND_CHANGED, original);
+      }
+    }
+    // A recall must reach the device even if the recalled entry has been trimmed since.
+    return isUpdate ? null : event(DEVICE_EVENT_KIND_DELETED, target);
+  }
+
+  private boolean readWithdrawn(List<Long> targets) throws IOException, InterruptedException {
+    for (long target : targets) {
+      boolean isTheirs = MemberIds.mayHave(member, target) && floor(target) == target;
+      if (isTheirs && !add(withdrawalOf(target), target, 0)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private @Nullable DeviceEvent withdrawalOf(long target) throws IOException, InterruptedException {
+    try (RowCursor row = rowOf(target)) {
+      if (!sight.has(target) || !row.next()) {
+        return event(DEVICE_EVENT_KIND_DELETED, target);
+      }
+      return StoredEntry.isRecalled(row) ? withEntry(DEVICE_EVENT_KIND_CHANGED, row) : null;
+    }
+  }
+
+  private RowCursor rowOf(long sequenceId) throws IOException, InterruptedException {
+    budget.pace.work(Pace.TIMELINE_BYTES);
+    return facts.view().scan(facts.timeline(), sequenceId, sequenceId + 1, Direction.FORWARD);
+  }
+
+  /**
+   * Null if the conversation's TTL has ended the row. Before cluster version 0.6, the view still
+   * has it.
+   */
+  private @Nullable DeviceEvent withEntry(DeviceEventKind kind, RowCursor row)
+      throws IOException, InterruptedException {
+    long expireMillis = state.getTtlMs() == 0 ? 0 : row.timestampMillis() + state.getTtlMs();
+    if (expireMillis != 0 && expireMillis <= nowMillis) {
+      return null;
+    }
+    byte[] value = row.value();
+    budget.pace.work(value.length);
+    Entry.Builder entry = decode(value, row.sequenceId()).setAppendTimeMs(row.timestampMillis());
+    return DeviceEvent.newBuilder()
+        .setKind(kind)
+        .setConversation(conversation)
+        .setSequenceId(row.sequenceId())
+        .setEntry(entry)
+        .setExpireTimeMs(
+            entry.getTtlMs() == 0
+                ? expireMillis
+                : row.timestampMillis()
+                    + ConversationViews.shorter(entry.getTtlMs(), state.getTtlMs()))
+        .build();
+  }
+
+  private Entry.Builder decode(byte[] value, long sequenceId) throws IOException {
+    budget.context.reserve(RowDecoder.ENTRY.measure(value, value.length));
+    Entry.Builder entry =
+        StoredEntry.decode(value, sequenceId).toBuilder().setSequenceId(sequenceId);
+    if (!sight.withholds(entry.getEditSequenceId())) {
+      return entry.getReactionsCount() == 0
+          ? entry
+          : ReactionCounts.withOwn(
+              entry,
+              ReactionRecords.ownKinds(
+                  facts.view(), facts.timeline(), sequenceId, entry.getReactionsList(), user));
+    }
+    // Its memory is taken, but the room does not see it: a megabyte ends the page.
+    budget.rowsLeft -= value.length / (Limits.PAGE_BYTES_DEFAULT / Budget.ROWS_MAX);
+    return sight.told(entry.build()).toBuilder();
+  }
+
+  private DeviceEvent event(DeviceEventKind kind, long sequenceId) {
+    return DeviceEvent.newBuilder()
+        .setKind(kind)
+        .setConversation(conversation)
+        .setSequenceId(sequenceId)
+        .build();
+  }
+
+  /** The device drops all messages, and goes on after an id. */
+  private static MemberEvent rewound(TimelineId conversation, long after) {
+    return MemberEvent.newBuilder()
+        .setSequenceId(after)
+        .setEvent(
+            DeviceEvent.newBuilder()
+                .setKind(DEVICE_EVENT_KIND_REWOUND)
+                .setConversation(conversation))
+        .build();
+  }
+
+  /** False if there is an event, and no room for it. */
+  private boolean add(@Nullable DeviceEvent event, long causeId, long timeMillis) {
+    if (event == null) {
+      return true;
+    }
+    if (!budget.room.take(event)) {
+      return false;
+    }
+    told.add(event.getSequenceId());
+    if (event.getEntry().getRevision() > 0 && sight.isMember()) {
+      page.setSeenThrough(facts.lastSequenceId());
+    }
+    page.addEvents(
+        MemberEvent.newBuilder().setEvent(event).setSequenceId(causeId).setTimeMs(timeMillis));
+    return true;
+  }
+}

@@ -1,0 +1,267 @@
+package io.tideline.server.service.messenger.device;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.MemberPage;
+import io.tideline.proto.internal.v1.MemberRead;
+import io.tideline.proto.v1.Coverage;
+import io.tideline.proto.v1.CoverageStatus;
+import io.tideline.proto.v1.SyncInboxResponse;
+import io.tideline.server.failpoint.SmallLimit;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.tail.InboxFeed;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One reply to a device: from the inbox and the large groups or, in a fall-back, from all the
+ * user's conversations.
+ *
+ * <p>A fall-back first fixes its place in the inbox, and then reads each conversation to its end.
+ * What is sent meanwhile reaches the inbox after that place, and the position's ids drop what both
+ * ways bring.
+ *
+ * <p>Threading: confined to one thread.
+ */
+final class Pull {
+  /** Bounds a call that finds few events. A new device needs three steps. */
+  static final int STEPS_MAX = 6;
+
+  /** Conversations in one step of a fall-back. Those after a full page are looked up in vain. */
+  private static final int CONVERSATIONS_PER_STEP = 100;
+
+  private final Device device;
+  private final Sources sources;
+  private final ByteString given;
+  private final Position position;
+
+  /** The large groups that it has read to their end, and whether the user has left each. */
+  private final Map<ByteString, Boolean> finishedGroups = new HashMap<>();
+
+  private final InboxFeed.GroupChoice withNews;
+
+  /**
+   * @param given the device's position; empty for a new one
+   */
+  Pull(Device device, Sources sources, ByteString given) {
+    this(
+        device,
+        sources,
+        given,
+        Position.decode(given, device.stores().conversations(), device.user()),
+        List::copyOf);
+  }
+
+  /** For a tail, which holds the position and watches its large groups. */
+  static Pull resume(
+      Device device,
+      Sources sources,
+      ByteString held,
+      Position.@Nullable Parsed known,
+      InboxFeed.GroupChoice withNews) {
+    return new Pull(
+        device,
+        sources,
+        held,
+        Position.resume(held, known, device.stores().conversations(), device.user()),
+        withNews);
+  }
+
+  private Pull(
+      Device device,
+      Sources sources,
+      ByteString given,
+      Position position,
+      InboxFeed.GroupChoice withNews) {
+    this.device = device;
+    this.sources = sources;
+    this.given = given;
+    this.position = position;
+    this.withNews = withNews;
+  }
+
+  Position position() {
+    return position;
+  }
+
+  Map<ByteString, Boolean> finishedGroups() {
+    return finishedGroups;
+  }
+
+  /** Moves a new device past all that has been sent. */
+  void skipToNow() throws Exception {
+    position.beginAt(device.nowMillis());
+    position.passInbox(restart().getLastSequenceId());
+    while (position.isFallingBack()) {
+      List<ByteString> conversations = nextConversations();
+      List<MemberPage> heads = read(conversations, 0, new Room(1, 1));
+      for (int i = 0; i < heads.size(); i++) {
+        MemberPage head = heads.get(i);
+        if (head.hasError()) {
+          throw Sources.failure("a conversation", head.getError()).toException();
+        }
+        position.takeFrom(conversations.get(i), head);
+        position.move(conversations.get(i), head.getLastSequenceId());
+        position.passRemovals(conversations.get(i), head.getRemovalsThrough());
+        if (head.getFollowed()) {
+          position.follow(conversations.get(i));
+        }
+      }
+    }
+  }
+
+  /** Fails only if it cannot get on at all. What cannot be read leaves {@code has_more} set. */
+  PullReply next(Room room) throws Exception {
+    position.dropState();
+    if (!position.isOf(device)) {
+      restart();
+    }
+    EventPage page = new EventPage(room, true);
+    boolean isComplete = false;
+    for (int step = 0;
+        step < STEPS_MAX && !isComplete && !room.isFull() && page.failure() == null;
+        step++) {
+      if (position.isFallingBack()) {
+        fallBack(page);
+      } else {
+        isComplete = readNews(page);
+      }
+    }
+    return reply(page, isComplete);
+  }
+
+  PullReply reply(EventPage page, boolean isComplete) {
+    ByteString after = position.encode();
+    Failure failure = page.failure();
+    if (failure != null && after.equals(given) && page.isEmpty()) {
+      throw failure.toException();
+    }
+    return new PullReply(
+        page.events(),
+        SyncInboxResponse.newBuilder()
+            .setPosition(after)
+            .setHasMore(!isComplete)
+            .setWithState(position.state() != null)
+            .build());
+  }
+
+  Coverage restart() throws Exception {
+    Coverage inbox = sources.inbox(0, 1, 1).coverage();
+    position.restart(device, inbox);
+    return inbox;
+  }
+
+  private void fallBack(EventPage page) throws Exception {
+    List<ByteString> conversations = nextConversations();
+    List<MemberPage> pages = read(conversations, Long.MAX_VALUE, page.room());
+    for (int i = 0; i < pages.size(); i++) {
+      ByteString conversation = conversations.get(i);
+      if (pages.get(i).getFollowed()) {
+        position.follow(conversation);
+      } else if (!new Excerpt(conversation, pages.get(i), position, page)
+          .takeThrough(Long.MAX_VALUE)) {
+        position.fallBackFrom(conversation);
+        return;
+      }
+    }
+  }
+
+  /** Moves the fall-back past them. */
+  List<ByteString> nextConversations() throws Exception {
+    int count = SmallLimit.FALL_BACK_CONVERSATIONS.or(CONVERSATIONS_PER_STEP);
+    List<ByteString> listed = sources.memberships(position.fallBackFrom(), count + 1);
+    if (listed.size() <= count) {
+      position.endFallBack();
+      return listed;
+    }
+    position.fallBackFrom(listed.getLast());
+    return listed.subList(0, count);
+  }
+
+  /** Whether the device then has everything. */
+  boolean readNews(EventPage page) throws Exception {
+    Room room = page.room();
+    long after = position.inboxAfter();
+    // Nearly all doubted rows are dropped.
+    int rowsMax = position.doubts(after + 1) ? Limits.PAGE_ENTRIES_MAX : room.events();
+    InboxPage inbox = sources.inbox(after, rowsMax, room.bytes());
+    if (!position.isContinuedBy(inbox.coverage())) {
+      position.restart(device, inbox.coverage());
+      return false;
+    }
+    if (inbox.coverage().getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED) {
+      position.passInbox(Math.max(after, inbox.coverage().getFirstRetainedSequenceId() - 1));
+    }
+    DeviceState state = position.state();
+    if (state != null
+        && state.recent.isPresent()
+        && !state.hasBacklog()
+        && page.isEmpty()
+        && inbox.coverage().getHasMore()) {
+      position.postpone(state, inbox.coverage().getLastSequenceId());
+      return false;
+    }
+    boolean hasAllGroups =
+        position.followed().isEmpty() || readGroups(shareOfGroups(room, inbox), page);
+    int groups = position.followed().size();
+    if (!inbox.rows().isEmpty()
+        && (room.isFull() || !new InboxWalk(device, sources, position, page).take(inbox.rows()))) {
+      return false;
+    }
+    position.passInbox(inbox.coverage().getNextSequenceId() - 1);
+    return !inbox.coverage().getHasMore() && hasAllGroups && position.followed().size() == groups;
+  }
+
+  /** Half of the room, and what the inbox does not need. */
+  private static Room shareOfGroups(Room room, InboxPage inbox) {
+    return new Room(
+        Math.max(room.events() / 2, room.events() - inbox.rows().size()),
+        Math.max(room.bytes() / 2, room.bytes() - inbox.size()));
+  }
+
+  private boolean readGroups(Room share, EventPage page) throws Exception {
+    if (share.isFull()) {
+      return false;
+    }
+    List<ByteString> groups = withNews.of(position.followed());
+    List<ByteString> served = new ArrayList<>();
+    DeviceState state = position.state();
+    List<MemberPage> pages = read(groups, Long.MAX_VALUE, share);
+    boolean hasAll = true;
+    for (int i = 0; i < pages.size(); i++) {
+      ByteString group = groups.get(i);
+      long before = position.idOf(group);
+      boolean isComplete = new Excerpt(group, pages.get(i), position, page).takeAll(share);
+      if (isComplete && !pages.get(i).getKnown()) {
+        position.unfollow(group);
+      } else if (position.idOf(group) != before) {
+        served.add(group);
+      }
+      if (isComplete) {
+        finishedGroups.put(group, pages.get(i).getHasLeft());
+      } else {
+        finishedGroups.remove(group);
+      }
+      if (isComplete && state != null && !position.hasStateOf(group, pages.get(i))) {
+        state.outdate(group);
+      }
+      hasAll &= isComplete;
+    }
+    if (!hasAll) {
+      served.forEach(position::followLast); // They have had their turn.
+    }
+    return hasAll;
+  }
+
+  private List<MemberPage> read(List<ByteString> conversations, long through, Room room)
+      throws Exception {
+    List<MemberRead> reads = new ArrayList<>(conversations.size());
+    for (ByteString conversation : conversations) {
+      reads.add(position.read(conversation, through).build());
+    }
+    return sources.conversations(reads, room);
+  }
+}

@@ -1,0 +1,138 @@
+package io.tideline.server.service.messenger.member;
+
+import com.google.common.collect.Lists;
+import com.google.protobuf.ByteString;
+import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.internal.v1.ReadRosterRequest;
+import io.tideline.proto.internal.v1.ReadRosterResponse;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.QueryMembersRequest;
+import io.tideline.proto.v1.QueryMembersResponse;
+import io.tideline.proto.v1.RosterMember;
+import io.tideline.server.command.delivery.InboxRows;
+import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.command.delivery.MembershipRecords;
+import io.tideline.server.command.delivery.SharedFields;
+import io.tideline.server.fields.FilterEvaluator;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.records.MetaBatches;
+import io.tideline.server.service.routing.PageTokens;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.validate.MemberValidator;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * MemberService.QueryMembers. Members and cursors come from one view of the conversation. Then the
+ * fields of those who qualify are read from their membership records.
+ */
+public record MemberQueries(
+    Stores stores, VersionGate versions, Rosters rosters, MetaBatches metas) {
+
+  private record Candidate(ByteString user, RosterMember.Builder row, boolean hasRead) {}
+
+  public Reply query(QueryMembersRequest request, CallContext context) throws Exception {
+    MemberValidator.validate(request);
+    Conversation conversation =
+        Conversation.of(
+            stores.requireConversations(request.getStore(), context), request.getTimeline());
+    versions.require(ClusterVersion.V0_6, "QueryMembers");
+    ByteString key = ByteString.copyFrom(conversation.key());
+    PageTokens tokens =
+        new PageTokens(conversation.store().storeId(), key, "this conversation's members");
+    ReadRosterResponse roster =
+        rosters.read(
+            ReadRosterRequest.newBuilder()
+                .setStore(request.getStore())
+                .setConversation(key)
+                .setFromUser(tokens.start(request.getPageToken()))
+                .setLimit(request.getLimit())
+                .setWithCursors(true)
+                .setSenderOf(request.getWithoutSender() ? request.getAtSequenceId() : 0)
+                .build(),
+            context);
+    Check.range(
+        FieldPath.of("at_sequence_id"),
+        request.getAtSequenceId(),
+        0,
+        roster.getLastSequenceId(),
+        "name an entry of the conversation, or 0 for the present members");
+    List<Candidate> candidates = candidates(request, roster);
+    List<Message> fields =
+        request.getCountOnly() && !request.hasFilter()
+            ? Collections.nCopies(candidates.size(), Message.getDefaultInstance())
+            : fields(conversation, candidates, context);
+    QueryMembersResponse.Builder reply = QueryMembersResponse.newBuilder();
+    try (Pace pace = new Pace(context)) {
+      for (int i = 0; i < fields.size(); i++) {
+        RosterMember.Builder row = candidates.get(i).row();
+        Message all = fields.get(i).toBuilder().mergeFrom(row.getShared()).build();
+        if (request.hasFilter() && !FilterEvaluator.matches(request.getFilter(), all, pace)) {
+          continue;
+        }
+        if (request.getCountOnly()) {
+          reply.setMemberCount(reply.getMemberCount() + 1);
+          reply.setReadCount(reply.getReadCount() + (candidates.get(i).hasRead() ? 1 : 0));
+        } else {
+          reply.addMembers(row.setFields(all));
+        }
+      }
+    }
+    ByteString next =
+        fields.size() < candidates.size()
+            ? candidates.get(fields.size()).user()
+            : roster.getNextUser();
+    return Reply.of(reply.setNextPageToken(tokens.of(next)).build(), context);
+  }
+
+  private static List<Candidate> candidates(
+      QueryMembersRequest request, ReadRosterResponse roster) {
+    long at = request.getAtSequenceId();
+    long message = at == 0 ? roster.getLastMessageId() : at;
+    List<Candidate> candidates = new ArrayList<>();
+    for (int i = 0; i < roster.getMembersCount(); i++) {
+      NamedMember member = roster.getMembers(i);
+      boolean isPresent = MemberIds.isPresent(member.getState());
+      boolean hasReceived = MemberIds.receives(member.getState(), message);
+      long cursor = roster.getCursors(i);
+      IdentifierValue user = IdentifierCodec.decode(member.getUser().toByteArray()).getFirst();
+      if ((at == 0 ? isPresent : hasReceived)
+          && !InboxRows.valueOf(user).equals(roster.getSender())
+          && (!request.getUnreadOnly() || (hasReceived && cursor < message))) {
+        candidates.add(
+            new Candidate(
+                member.getUser(),
+                RosterMember.newBuilder()
+                    .setUser(user)
+                    .setCursorSequenceId(cursor)
+                    .setShared(SharedFields.of(member.getState()))
+                    .setPresent(isPresent),
+                hasReceived && cursor >= message));
+      }
+    }
+    return candidates;
+  }
+
+  /** Of as many leading candidates as fit a reply, and of at least one. */
+  private List<Message> fields(
+      Conversation conversation, List<Candidate> candidates, CallContext context) throws Exception {
+    if (candidates.isEmpty()) {
+      return List.of();
+    }
+    return Lists.transform(
+        metas.leading(
+            stores.requireMembershipStore(conversation.store()),
+            Lists.transform(candidates, one -> conversation.recordOf(one.user())),
+            context),
+        meta -> MembershipRecords.applicationFields(meta.getFields()));
+  }
+}

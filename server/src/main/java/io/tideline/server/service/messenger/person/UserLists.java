@@ -1,0 +1,89 @@
+package io.tideline.server.service.messenger.person;
+
+import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.ListConversationsRequest;
+import io.tideline.proto.v1.ListUserConversationsRequest;
+import io.tideline.proto.v1.Projection;
+import io.tideline.proto.v1.ReadFeedRequest;
+import io.tideline.proto.v1.TotalUnreadRequest;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.conversation.ConversationCalls;
+import io.tideline.server.service.conversation.Feeds;
+import io.tideline.server.service.conversation.MembershipWalks;
+import io.tideline.server.service.conversation.UserIndexes;
+import io.tideline.server.service.conversation.UserRows;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.routing.DeliveryStores;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.user.UserGate;
+import io.tideline.server.service.validate.UserValidator;
+
+/** UserService.ListUserConversations, TotalUnread and ReadFeed. Holds no state. */
+public record UserLists(
+    Stores stores,
+    UserGate gate,
+    VersionGate versions,
+    ConversationCalls conversations,
+    MembershipWalks walks,
+    UserIndexes indexes,
+    Feeds feeds) {
+
+  public Reply list(ListUserConversationsRequest request, CallContext context) throws Exception {
+    UserValidator.validate(request);
+    DeliveryStores all = stores.requireDelivery(request.getStore(), context);
+    ListConversationsRequest.Builder list =
+        listOf(all, request.getUser(), context)
+            .setMeta(Projection.getDefaultInstance())
+            .putAllCounts(request.getCountsMap())
+            .setPageToken(request.getPageToken());
+    if (request.hasMessageFilter()) {
+      list.setMessageFilter(request.getMessageFilter());
+    }
+    list.getMembershipsBuilder().setProjection(Projection.getDefaultInstance());
+    if (request.hasMembershipFilter()) {
+      list.getMembershipsBuilder().setFilter(request.getMembershipFilter());
+    }
+    if (request.hasLimit()) {
+      list.setLimit(request.getLimit());
+    }
+    return request.getAsDelivered() || request.getFromInbox()
+        ? conversations.listDelivered(list.build(), all, indexes, request.getFromInbox(), context)
+        : conversations.listMemberships(list.build(), all.memberships(), context);
+  }
+
+  public Reply totalUnread(TotalUnreadRequest request, CallContext context) throws Exception {
+    UserValidator.validate(request);
+    DeliveryStores all = stores.requireDelivery(request.getStore(), context);
+    ListConversationsRequest.Builder list =
+        listOf(all, request.getUser(), context).putAllCounts(request.getCountsMap());
+    if (request.getCountsCount() > 0) {
+      versions.require(ClusterVersion.V0_6, "counts");
+    }
+    if (request.hasMessageFilter()) {
+      list.setMessageFilter(request.getMessageFilter());
+    }
+    if (request.hasMembershipFilter()) {
+      list.getMembershipsBuilder().setFilter(request.getMembershipFilter());
+    }
+    return Reply.of(
+        walks.totalUnread(all, list.build(), request.getAsDelivered() ? indexes : null, context));
+  }
+
+  public Reply feed(ReadFeedRequest request, CallContext context) throws Exception {
+    UserValidator.validate(request);
+    DeliveryStores all = stores.requireDelivery(request.getStore(), context);
+    versions.require(ClusterVersion.V0_6, "ReadFeed");
+    IdentifierValue user = gate.self(all.conversations(), request.getUser(), context);
+    return feeds.read(request.toBuilder().setUser(user).build(), all, context);
+  }
+
+  private ListConversationsRequest.Builder listOf(
+      DeliveryStores all, IdentifierValue named, CallContext context) {
+    IdentifierValue user = gate.self(all.conversations(), named, context);
+    var _ = all.user(FieldPath.of("user"), user);
+    return UserRows.listOf(all.conversations(), user);
+  }
+}

@@ -7,7 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.TailRequest;
-import io.tideline.server.service.call.WireFields;
+import io.tideline.server.command.format.WireFields;
 import io.tideline.server.service.error.Limits;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;

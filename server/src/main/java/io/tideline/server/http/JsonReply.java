@@ -8,7 +8,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
-import io.tideline.server.service.call.WireFields;
+import io.tideline.server.command.format.WireFields;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 

@@ -12,7 +12,7 @@ import io.tideline.proto.v1.SyncResult;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineId;
-import io.tideline.server.service.call.WireFields;
+import io.tideline.server.command.format.WireFields;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import java.util.LinkedHashMap;

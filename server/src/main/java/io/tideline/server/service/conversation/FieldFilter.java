@@ -1,9 +1,9 @@
 package io.tideline.server.service.conversation;
 
 import io.tideline.proto.v1.Filter;
+import io.tideline.server.command.format.WireFields;
 import io.tideline.server.fields.FilterEvaluator;
 import io.tideline.server.service.call.Pace;
-import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.read.FieldSelection;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;

@@ -2,11 +2,11 @@ package io.tideline.server.service.conversation;
 
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.command.format.WireFields;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.ReusedMemory;
-import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.read.FieldSelection;
 import java.io.IOException;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.tideline.server.service.conversation;
 
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.EditMark;
-import io.tideline.server.service.call.WireFields;
+import io.tideline.server.command.format.WireFields;
 import io.tideline.server.service.read.FieldSelection;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

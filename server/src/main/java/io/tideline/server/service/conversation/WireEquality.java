@@ -4,8 +4,8 @@ import io.tideline.proto.v1.Comparison;
 import io.tideline.proto.v1.ComparisonOperator;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.command.format.WireFields;
 import io.tideline.server.json.JsonValues;
-import io.tideline.server.service.call.WireFields;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -5,7 +5,7 @@ import com.google.protobuf.WireFormat;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Origin;
 import io.tideline.server.command.delivery.InboxRows;
-import io.tideline.server.service.call.WireFields;
+import io.tideline.server.command.format.WireFields;
 import java.io.IOException;
 import java.util.Arrays;
 

@@ -3,7 +3,7 @@ package io.tideline.server.service.messenger.device;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.SyncResult;
-import io.tideline.server.service.call.WireFields;
+import io.tideline.server.command.format.WireFields;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.tideline.server.service.messenger.device;
 import com.google.protobuf.CodedInputStream;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Origin;
-import io.tideline.server.service.call.WireFields;
+import io.tideline.server.command.format.WireFields;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,7 @@ package io.tideline.server.service.messenger.device;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.DevicePosition;
 import io.tideline.proto.v1.SyncInboxResponse;
-import io.tideline.server.service.call.WireFields;
+import io.tideline.server.command.format.WireFields;
 import io.tideline.server.service.tail.InboxFeed;
 import java.io.ByteArrayOutputStream;
 import java.lang.invoke.MethodHandles;

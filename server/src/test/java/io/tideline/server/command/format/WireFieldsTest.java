@@ -1,4 +1,4 @@
-package io.tideline.server.service.call;
+package io.tideline.server.command.format;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;

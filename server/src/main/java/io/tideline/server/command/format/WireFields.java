@@ -1,4 +1,4 @@
-package io.tideline.server.service.call;
+package io.tideline.server.command.format;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Parser;

@@ -283,6 +283,7 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
             .clearMessage()
             .clearEarlier()
             .clearReactions()
+            .clearFieldTimesMs()
             .clearEditSequenceId()
             .setWithheld(true)
             .build()

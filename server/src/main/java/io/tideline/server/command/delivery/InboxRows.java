@@ -1,8 +1,6 @@
 package io.tideline.server.command.delivery;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.WireFormat;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.IdentifierValue;
@@ -11,6 +9,7 @@ import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.format.ProtoFormat;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.identifier.IdentifierTooLargeException;
 import java.io.IOException;
@@ -29,9 +28,6 @@ import java.util.TreeMap;
  */
 public record InboxRows(List<String> identifierFields) {
   public static final String SEQUENCE_ID_FIELD = "conversation_sequence_id";
-
-  private static final int ORIGIN_TAG =
-      (Entry.ORIGIN_FIELD_NUMBER << 3) | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
   /** A thousand copies of a larger message would cost more than reading it when it is pulled. */
   private static final int COPY_BYTES_MAX = 16 << 10;
@@ -148,13 +144,8 @@ public record InboxRows(List<String> identifierFields) {
 
   /** The same of a stored row. It does not parse the message of a row that the cluster wrote. */
   public Optional<Origin> originOf(byte[] stored) throws IOException {
-    CodedInputStream in = CodedInputStream.newInstance(stored);
-    for (int tag = in.readTag(); tag != 0 && tag != ORIGIN_TAG; tag = in.readTag()) {
-      in.skipField(tag);
-    }
-    return in.getLastTag() == ORIGIN_TAG
-        ? Optional.of(Origin.parseFrom(in.readByteArray()))
-        : originOf(Entry.parseFrom(stored));
+    Origin origin = WireEntry.of(stored).origin();
+    return origin != null ? Optional.of(origin) : originOf(Entry.parseFrom(stored));
   }
 
   /**

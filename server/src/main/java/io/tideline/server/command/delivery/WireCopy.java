@@ -4,13 +4,14 @@ import static com.google.protobuf.CodedOutputStream.computeMessageSize;
 import static com.google.protobuf.CodedOutputStream.computeStringSize;
 import static com.google.protobuf.CodedOutputStream.computeUInt32SizeNoTag;
 import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.command.format.WireEntry;
+import io.tideline.server.command.format.WireFields;
 import java.io.IOException;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -22,12 +23,8 @@ final class WireCopy {
   private static final int NAME = 1;
   private static final int VALUE = 2;
 
-  // Each takes one byte.
-  private static final int KIND_TAG = Entry.KIND_FIELD_NUMBER << 3;
-  private static final int MESSAGE_TAG =
-      Entry.MESSAGE_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
+  // It takes one byte.
   private static final int FIELD_TAG = Message.FIELDS_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
-  private static final int NAME_TAG = NAME << 3 | WIRETYPE_LENGTH_DELIMITED;
 
   private WireCopy() {}
 
@@ -38,52 +35,44 @@ final class WireCopy {
    */
   static byte @Nullable [] of(byte[] stored, NavigableMap<String, Value> added, Origin origin)
       throws IOException {
-    CodedInputStream in = CodedInputStream.newInstance(stored);
-    if (in.readTag() != KIND_TAG || !in.skipField(KIND_TAG) || in.readTag() != MESSAGE_TAG) {
+    WireEntry entry = WireEntry.of(stored);
+    if (!entry.isPlain()) {
       return null;
     }
-    int prefixSize = in.getTotalBytesRead();
-    int size = in.readRawVarint32();
-    if (in.getTotalBytesRead() + size != stored.length) {
-      return null;
-    }
+    int size = entry.message().remaining();
     for (Map.Entry<String, Value> field : added.entrySet()) {
       size += 1 + withLength(sizeOf(field));
     }
     byte[] copy =
-        new byte
-            [prefixSize + withLength(size) + computeMessageSize(Entry.ORIGIN_FIELD_NUMBER, origin)];
+        new byte[entry.restSize() + WireEntry.messageSize(size) + WireEntry.originSize(origin)];
     CodedOutputStream out = CodedOutputStream.newInstance(copy);
-    out.writeRawBytes(stored, 0, prefixSize);
-    out.writeUInt32NoTag(size);
-    if (!mergeFields(stored, in, added, out)) {
+    entry.writeBeforeMessage(out);
+    WireEntry.writeMessageHeader(size, out);
+    if (!mergeFields(entry.message(), added, out)) {
       return null;
     }
-    out.writeMessage(Entry.ORIGIN_FIELD_NUMBER, origin);
+    WireEntry.writeOrigin(origin, out);
     out.checkNoSpaceLeft();
     return copy;
   }
 
   private static boolean mergeFields(
-      byte[] stored, CodedInputStream in, NavigableMap<String, Value> added, CodedOutputStream out)
+      WireFields fields, NavigableMap<String, Value> added, CodedOutputStream out)
       throws IOException {
     String previous = "";
-    while (!in.isAtEnd()) {
-      int start = in.getTotalBytesRead();
-      if (in.readTag() != FIELD_TAG) {
+    for (int start = fields.position(); fields.next(); start = fields.position()) {
+      if (fields.number() != Message.FIELDS_FIELD_NUMBER) {
         return false;
       }
-      int size = in.readRawVarint32();
-      int end = in.getTotalBytesRead() + size;
-      String name = size > 0 && in.readTag() == NAME_TAG ? in.readString() : "";
+      WireFields key = fields.inner().find(NAME);
+      String name = new String(key.bytes(), key.valueStart(), key.valueSize(), UTF_8);
       if (name.compareTo(previous) <= 0 || added.containsKey(name)) {
         return false;
       }
       while (!added.isEmpty() && added.firstKey().compareTo(name) < 0) {
         write(added.pollFirstEntry(), out);
       }
-      in.skipRawBytes(end - in.getTotalBytesRead());
-      out.writeRawBytes(stored, start, end - start);
+      out.writeRawBytes(fields.bytes(), start, fields.position() - start);
       previous = name;
     }
     while (!added.isEmpty()) {

@@ -4,7 +4,6 @@ import com.google.common.base.Utf8;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.WireFormat;
-import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.GeoPoint;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.IndexField;
@@ -13,6 +12,7 @@ import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.format.MetaRecord;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.identifier.Tuples;
 import io.tideline.server.json.JsonPath;
@@ -56,11 +56,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Documents {
 
-  private static final int ENTRY_MESSAGE = tag(Entry.MESSAGE_FIELD_NUMBER);
-  private static final int ENTRY_RECALLED =
-      (Entry.RECALLED_FIELD_NUMBER << 3) | WireFormat.WIRETYPE_VARINT;
-  private static final int ENTRY_EDIT_ID =
-      (Entry.EDIT_SEQUENCE_ID_FIELD_NUMBER << 3) | WireFormat.WIRETYPE_VARINT;
   private static final int MESSAGE_FIELD = tag(io.tideline.proto.v1.Message.FIELDS_FIELD_NUMBER);
   private static final int MAP_KEY = tag(1);
   private static final int MAP_VALUE = tag(2);
@@ -150,7 +145,7 @@ public final class Documents {
     document.add(new StringField(Fields.KEY, messageKey(timeline, sequenceId), Field.Store.NO));
     document.add(new NumericDocValuesField(Fields.ID, sequenceId));
     document.add(NumericDocValuesField.indexedField(Fields.TIME, timeMillis));
-    if (!readEntry(CodedInputStream.newInstance(value), fields, document)) {
+    if (!readEntry(WireEntry.of(value), fields, document)) {
       return null;
     }
     addTuples(timeline, sequenceId, fields, document);
@@ -220,24 +215,16 @@ public final class Documents {
 
   /** Returns false for one that was recalled. */
   private boolean readEntry(
-      CodedInputStream in, Map<String, Value> fields, List<IndexableField> document)
+      WireEntry entry, Map<String, Value> fields, List<IndexableField> document)
       throws IOException {
-    long editId = 0;
-    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (tag == ENTRY_MESSAGE) {
-        int outer = in.pushLimit(in.readRawVarint32());
-        readMessage(in, fields, document);
-        in.popLimit(outer);
-      } else if (tag == ENTRY_EDIT_ID) {
-        editId = in.readSInt64();
-      } else if (tag != ENTRY_RECALLED) {
-        in.skipField(tag);
-      } else if (in.readBool()) {
-        return false;
-      }
+    if (entry.isRecalled()) {
+      return false;
     }
-    if (editId != 0) {
-      document.add(new NumericDocValuesField(Fields.EDIT_ID, editId));
+    if (entry.hasMessage()) {
+      readMessage(entry.message().rest().newCodedInput(), fields, document);
+    }
+    if (entry.editId() != 0) {
+      document.add(new NumericDocValuesField(Fields.EDIT_ID, entry.editId()));
     }
     return true;
   }

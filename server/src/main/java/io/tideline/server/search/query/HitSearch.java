@@ -22,6 +22,7 @@ import io.tideline.proto.v1.MetaHit;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.projection.Projector;
@@ -220,11 +221,7 @@ final class HitSearch {
       }
       MessageHit head =
           MessageHit.newBuilder().setTimeline(identifier(timeline)).setScore(score).build();
-      int entrySize =
-          CodedOutputStream.computeSInt64Size(Entry.SEQUENCE_ID_FIELD_NUMBER, id)
-              + CodedOutputStream.computeInt64Size(
-                  Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timestampMillis())
-              + row.valueSize();
+      int entrySize = WireEntry.headSize(id, row.timestampMillis()) + row.valueSize();
       int headerSize =
           CodedOutputStream.computeUInt32Size(MessageHit.ENTRY_FIELD_NUMBER, entrySize);
       byte[] hit = new byte[head.getSerializedSize() + headerSize + entrySize];
@@ -232,8 +229,7 @@ final class HitSearch {
       head.writeTo(out);
       out.writeTag(MessageHit.ENTRY_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
       out.writeUInt32NoTag(entrySize);
-      out.writeSInt64(Entry.SEQUENCE_ID_FIELD_NUMBER, id);
-      out.writeInt64(Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timestampMillis());
+      WireEntry.writeHead(id, row.timestampMillis(), out);
       row.copyValue(hit, out.getTotalBytesWritten());
       return UnsafeByteOperations.unsafeWrap(hit);
     }

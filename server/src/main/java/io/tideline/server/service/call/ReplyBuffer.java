@@ -5,6 +5,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.WireFormat;
 import io.tideline.lsm.RowCursor;
 import io.tideline.proto.v1.Entry;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.service.call.Marshallers.Reply;
 import java.io.IOException;
 import java.util.Arrays;
@@ -70,10 +71,7 @@ public final class ReplyBuffer {
     int rowFields = rowFieldsSize(row);
     int valueSize = row.valueSize();
     header(number, rowFields + valueSize, rowFields + valueSize);
-    tag(Entry.SEQUENCE_ID_FIELD_NUMBER, WireFormat.WIRETYPE_VARINT);
-    varint(CodedOutputStream.encodeZigZag64(row.sequenceId()));
-    tag(Entry.APPEND_TIME_MS_FIELD_NUMBER, WireFormat.WIRETYPE_VARINT);
-    varint(row.timestampMillis());
+    size = WireEntry.writeHead(row.sequenceId(), row.timestampMillis(), bytes, size);
     row.copyValue(bytes, size);
     size += valueSize;
   }
@@ -138,9 +136,7 @@ public final class ReplyBuffer {
   }
 
   private static int rowFieldsSize(RowCursor row) {
-    return CodedOutputStream.computeSInt64Size(Entry.SEQUENCE_ID_FIELD_NUMBER, row.sequenceId())
-        + CodedOutputStream.computeInt64Size(
-            Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timestampMillis());
+    return WireEntry.headSize(row.sequenceId(), row.timestampMillis());
   }
 
   private void header(int number, int length, int room) {
@@ -158,7 +154,7 @@ public final class ReplyBuffer {
     varint(number << 3 | wireType);
   }
 
-  /** There is room. By hand, for a page has four of them for each entry. */
+  /** There is room. By hand, for a page has two of them for each entry. */
   private void varint(long value) {
     long rest = value;
     while ((rest & ~0x7FL) != 0) {

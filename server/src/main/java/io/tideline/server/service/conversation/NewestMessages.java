@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
-import io.tideline.proto.v1.Entry;
 import io.tideline.server.command.MessageRows;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.command.format.WireFields;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.Pace;
@@ -234,7 +234,7 @@ final class NewestMessages {
     } else if (filter == null) {
       column.add(ByteString.EMPTY, 0);
     } else {
-      column.add(filter.fields().select(messageOf(value)), value.length);
+      column.add(filter.fields().select(WireEntry.messageOf(value)), value.length);
     }
   }
 
@@ -271,18 +271,11 @@ final class NewestMessages {
 
   /** {@link Sight#told} of a row's value, whose message is not parsed. */
   private static byte[] told(byte[] value, Sight sight) throws IOException {
-    if (!sight.mayWithhold()
-        || new WireFields(value).find(Entry.EDIT_SEQUENCE_ID_FIELD_NUMBER).field().isEmpty()) {
+    if (!sight.mayWithhold()) {
       return value;
     }
-    Entry.Builder others = Entry.newBuilder();
-    for (WireFields entry = new WireFields(value); entry.next(); ) {
-      if (entry.number() != Entry.MESSAGE_FIELD_NUMBER) {
-        others.mergeFrom(entry.field());
-      }
-    }
-    Entry told = sight.told(others.build());
-    return told.getWithheld() ? told.toByteArray() : value;
+    WireEntry entry = WireEntry.of(value);
+    return sight.withholds(entry.editId()) ? entry.withheld() : value;
   }
 
   private boolean matches(@Nullable FieldFilter filter, byte[] value)
@@ -291,11 +284,7 @@ final class NewestMessages {
       return true;
     }
     bytesLeft -= value.length;
-    return filter.matches(messageOf(value), parser, pace);
-  }
-
-  private static WireFields messageOf(byte[] value) {
-    return new WireFields(value).find(Entry.MESSAGE_FIELD_NUMBER).inner();
+    return filter.matches(WireEntry.messageOf(value), parser, pace);
   }
 
   /** Null if none was found. */

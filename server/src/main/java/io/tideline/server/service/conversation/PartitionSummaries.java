@@ -18,6 +18,7 @@ import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.command.format.WireFields;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
@@ -256,17 +257,14 @@ final class PartitionSummaries {
 
   /** Of the row as an encoded {@link Entry}, whose other fields are {@code stored}. */
   private static int entrySize(NewestMessages.Row row, ByteString stored) {
-    return CodedOutputStream.computeSInt64Size(Entry.SEQUENCE_ID_FIELD_NUMBER, row.sequenceId())
-        + CodedOutputStream.computeInt64Size(Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timeMillis())
-        + stored.size();
+    return WireEntry.headSize(row.sequenceId(), row.timeMillis()) + stored.size();
   }
 
   private static void writeLast(NewestMessages.Row row, ByteString stored, CodedOutputStream out)
       throws IOException {
     out.writeTag(Conversation.LAST_MESSAGE_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
     out.writeUInt32NoTag(entrySize(row, stored));
-    out.writeSInt64(Entry.SEQUENCE_ID_FIELD_NUMBER, row.sequenceId());
-    out.writeInt64(Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timeMillis());
+    WireEntry.writeHead(row.sequenceId(), row.timeMillis(), out);
     out.writeRawBytes(stored);
   }
 
@@ -275,22 +273,10 @@ final class PartitionSummaries {
     if (query.projection().isAll()) {
       return UnsafeByteOperations.unsafeWrap(value);
     }
-    ByteString others = ByteString.EMPTY;
-    ByteString fields = ByteString.EMPTY;
-    for (WireFields entry = new WireFields(value); entry.next(); ) {
-      if (entry.number() == Entry.MESSAGE_FIELD_NUMBER) {
-        fields = query.projection().select(entry.inner());
-      } else if (entry.number() != Entry.EARLIER_FIELD_NUMBER
-          && entry.number() != Entry.REACTIONS_FIELD_NUMBER) {
-        others = others.concat(entry.field());
-      }
-    }
-    if (query.request().getProjection().getIdsOnly()) {
-      return others;
-    }
-    byte[] message = new byte[sizeOf(Entry.MESSAGE_FIELD_NUMBER, fields)];
-    write(Entry.MESSAGE_FIELD_NUMBER, fields, CodedOutputStream.newInstance(message));
-    return others.concat(UnsafeByteOperations.unsafeWrap(message));
+    WireEntry entry = WireEntry.of(value);
+    return query.request().getProjection().getIdsOnly()
+        ? entry.withoutContent()
+        : entry.projected(query.projection()::select);
   }
 
   private @Nullable ByteString meta(

@@ -14,13 +14,12 @@ import io.tideline.proto.internal.v1.PostList;
 import io.tideline.proto.internal.v1.PostScope;
 import io.tideline.proto.internal.v1.ReadPostsRequest;
 import io.tideline.proto.internal.v1.ReadPostsResponse;
-import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.ReactionCount;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.command.delivery.ReactionRecords;
-import io.tideline.server.command.format.WireFields;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -37,7 +36,6 @@ import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.RemoteRead;
 import io.tideline.server.service.routing.Stores;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
@@ -266,23 +264,15 @@ public record Posts(Stores stores, Forwarding forwarding) {
 
     private List<String> ownKinds(byte[] key, long id, byte[] value, Pace pace)
         throws IOException, InterruptedException {
-      List<ReactionCount> counts = new ArrayList<>();
-      for (WireFields entry = new WireFields(value); entry.next(); ) {
-        if (entry.number() == Entry.REACTIONS_FIELD_NUMBER) {
-          pace.work(Pace.TIMELINE_BYTES);
-          counts.addAll(Entry.parseFrom(entry.field()).getReactionsList());
-        }
-      }
-
+      List<ReactionCount> counts = WireEntry.of(value).reactions();
+      pace.work((long) counts.size() * Pace.TIMELINE_BYTES);
       return counts.isEmpty()
           ? List.of()
           : ReactionRecords.ownKinds(view, key, id, counts, request.getMember().toByteArray());
     }
 
     private boolean matches(byte[] value, Pace pace) throws IOException, InterruptedException {
-      return filter == null
-          || filter.matches(
-              new WireFields(value).find(Entry.MESSAGE_FIELD_NUMBER).inner(), parser, pace);
+      return filter == null || filter.matches(WireEntry.messageOf(value), parser, pace);
     }
   }
 }

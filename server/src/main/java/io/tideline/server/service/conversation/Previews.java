@@ -27,7 +27,7 @@ import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.UserIndex;
 import io.tideline.server.command.format.TaggedKeys;
-import io.tideline.server.command.format.WireFields;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -166,7 +166,7 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
       }
       ByteString content =
           encode(
-              new OriginalEntry(new WireFields(row), origin, addedFields),
+              new OriginalEntry(WireEntry.of(row), origin, addedFields),
               meta,
               counts(preview, mark.getThrough()));
       return TimelineSummary.newBuilder()

@@ -2,9 +2,9 @@ package io.tideline.server.service.read;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
-import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Origin;
 import io.tideline.server.command.delivery.InboxRows;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.command.format.WireFields;
 import java.io.IOException;
 import java.util.Arrays;
@@ -17,56 +17,34 @@ public final class OriginalEntry {
   /** Protobuf encodes a map as a list of entries, each with its key in this field. */
   private static final int KEY_FIELD_NUMBER = 1;
 
+  private final WireEntry copy;
   private final byte[] row;
   private final Origin origin;
 
-  /** Start and end of each piece of the row that is kept, in the first {@link #bounds}. */
+  /** Start and end of each piece of the message that is kept, in the first {@link #bounds}. */
   private int[] pieces = new int[8];
 
   private int bounds;
-  private int keptSize;
-
-  /** Where in {@link #pieces} the message begins. */
-  private int messageBound;
-
   private int messageSize;
   private final int size;
 
   /**
-   * @param copy the fields of the row, not yet read
    * @param addedFields as {@link InboxRows#addedFields}
    */
-  public OriginalEntry(WireFields copy, Origin origin, byte[][] addedFields) {
-    this.row = copy.bytes();
+  public OriginalEntry(WireEntry copy, Origin origin, byte[][] addedFields) {
+    WireFields message = copy.message();
+    this.copy = copy;
+    this.row = message.bytes();
     this.origin = origin;
-    cutEntry(copy, addedFields);
-    this.size =
-        CodedOutputStream.computeSInt64Size(Entry.SEQUENCE_ID_FIELD_NUMBER, origin.getSequenceId())
-            + timeSize(Entry.APPEND_TIME_MS_FIELD_NUMBER, origin.getAppendTimeMs())
-            + headerSize(Entry.MESSAGE_FIELD_NUMBER, messageSize)
-            + keptSize;
-  }
-
-  private void cutEntry(WireFields entry, byte[][] addedFields) {
-    for (int start = entry.position(); entry.next(); start = entry.position()) {
-      switch (entry.number()) {
-        case Entry.SEQUENCE_ID_FIELD_NUMBER,
-            Entry.APPEND_TIME_MS_FIELD_NUMBER,
-            Entry.ORIGIN_FIELD_NUMBER -> {}
-        case Entry.MESSAGE_FIELD_NUMBER -> cutMessage(entry.inner(), addedFields);
-        default -> keep(start, entry.position());
-      }
-    }
-  }
-
-  private void cutMessage(WireFields message, byte[][] addedFields) {
-    messageBound = bounds;
     for (int start = message.position(); message.next(); start = message.position()) {
       if (!isAmong(addedFields, message.inner().find(KEY_FIELD_NUMBER))) {
         keep(start, message.position());
-        messageSize += message.position() - start;
       }
     }
+    this.size =
+        WireEntry.headSize(origin.getSequenceId(), origin.getAppendTimeMs())
+            + copy.restSize()
+            + WireEntry.messageSize(messageSize);
   }
 
   private static boolean isAmong(byte[][] names, WireFields key) {
@@ -79,7 +57,7 @@ public final class OriginalEntry {
   }
 
   private void keep(int start, int end) {
-    keptSize += end - start;
+    messageSize += end - start;
     if (bounds > 0 && pieces[bounds - 1] == start) {
       pieces[bounds - 1] = end;
       return;
@@ -98,28 +76,13 @@ public final class OriginalEntry {
 
   public void writeTo(int number, CodedOutputStream out) throws IOException {
     writeHeader(number, size, out);
-    out.writeSInt64(Entry.SEQUENCE_ID_FIELD_NUMBER, origin.getSequenceId());
-    writeTime(Entry.APPEND_TIME_MS_FIELD_NUMBER, origin.getAppendTimeMs(), out);
-    writePieces(0, messageBound, out);
-    writeHeader(Entry.MESSAGE_FIELD_NUMBER, messageSize, out);
-    writePieces(messageBound, bounds, out);
-  }
-
-  private void writePieces(int from, int to, CodedOutputStream out) throws IOException {
-    for (int i = from; i < to; i += 2) {
+    WireEntry.writeHead(origin.getSequenceId(), origin.getAppendTimeMs(), out);
+    copy.writeBeforeMessage(out);
+    WireEntry.writeMessageHeader(messageSize, out);
+    for (int i = 0; i < bounds; i += 2) {
       out.writeRawBytes(row, pieces[i], pieces[i + 1] - pieces[i]);
     }
-  }
-
-  /** 0 stands for no time, and takes nothing. */
-  public static int timeSize(int number, long millis) {
-    return millis == 0 ? 0 : CodedOutputStream.computeInt64Size(number, millis);
-  }
-
-  public static void writeTime(int number, long millis, CodedOutputStream out) throws IOException {
-    if (millis != 0) {
-      out.writeInt64(number, millis);
-    }
+    copy.writeAfterMessage(out);
   }
 
   public static int headerSize(int number, int length) {

@@ -24,7 +24,7 @@ final class CopyEvent implements Event {
   CopyEvent(InboxRow copy, Origin origin, byte[] conversation, byte[][] addedFields) {
     this.origin = origin;
     this.conversation = conversation;
-    this.entry = new OriginalEntry(copy.fields(), origin, addedFields);
+    this.entry = new OriginalEntry(copy.entry(), origin, addedFields);
     this.size =
         CodedOutputStream.computeEnumSize(DeviceEvent.KIND_FIELD_NUMBER, KIND)
             + CodedOutputStream.computeByteArraySize(
@@ -32,8 +32,10 @@ final class CopyEvent implements Event {
             + CodedOutputStream.computeSInt64Size(
                 DeviceEvent.SEQUENCE_ID_FIELD_NUMBER, origin.getSequenceId())
             + entry.size(DeviceEvent.ENTRY_FIELD_NUMBER)
-            + OriginalEntry.timeSize(
-                DeviceEvent.EXPIRE_TIME_MS_FIELD_NUMBER, origin.getExpireTimeMs());
+            + (origin.getExpireTimeMs() == 0
+                ? 0
+                : CodedOutputStream.computeInt64Size(
+                    DeviceEvent.EXPIRE_TIME_MS_FIELD_NUMBER, origin.getExpireTimeMs()));
   }
 
   @Override
@@ -47,6 +49,8 @@ final class CopyEvent implements Event {
     out.writeByteArray(DeviceEvent.CONVERSATION_FIELD_NUMBER, conversation);
     out.writeSInt64(DeviceEvent.SEQUENCE_ID_FIELD_NUMBER, origin.getSequenceId());
     entry.writeTo(DeviceEvent.ENTRY_FIELD_NUMBER, out);
-    OriginalEntry.writeTime(DeviceEvent.EXPIRE_TIME_MS_FIELD_NUMBER, origin.getExpireTimeMs(), out);
+    if (origin.getExpireTimeMs() != 0) {
+      out.writeInt64(DeviceEvent.EXPIRE_TIME_MS_FIELD_NUMBER, origin.getExpireTimeMs());
+    }
   }
 }

@@ -13,7 +13,6 @@ import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
 import io.tideline.proto.internal.v1.ReadRosterRequest;
 import io.tideline.proto.internal.v1.ReadRosterResponse;
-import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMembersResponse;
 import io.tideline.proto.v1.ReadOptions;
@@ -28,6 +27,7 @@ import io.tideline.server.command.delivery.UnexpiredView;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.TaggedKeys;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.command.format.WireFields;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
@@ -146,7 +146,7 @@ public final class Rosters {
       }
       context.reserve(row.valueSize());
       String field = store.options().getDelivery().getSenderField();
-      WireFields message = new WireFields(row.value()).find(Entry.MESSAGE_FIELD_NUMBER).inner();
+      WireFields message = WireEntry.messageOf(row.value());
       return Optional.ofNullable(FieldSelection.of(List.of(field)).parse(message).get(field));
     }
   }

@@ -94,12 +94,11 @@ public final class ReactionCounts {
     return count.getCount() > count.getLatestCount() && !names(count, user);
   }
 
-  /** Sets {@code mine} in each count. */
-  public static Entry.Builder withOwn(Entry.Builder entry, Collection<String> ownKinds) {
-    for (int i = 0; i < entry.getReactionsCount(); i++) {
-      ReactionCount count = entry.getReactions(i);
-      entry.setReactions(i, count.toBuilder().setMine(ownKinds.contains(count.getKind())));
-    }
-    return entry;
+  /** The counts, each with {@code mine} set. */
+  public static List<ReactionCount> withOwn(
+      List<ReactionCount> counts, Collection<String> ownKinds) {
+    return counts.stream()
+        .map(count -> count.toBuilder().setMine(ownKinds.contains(count.getKind())).build())
+        .toList();
   }
 }

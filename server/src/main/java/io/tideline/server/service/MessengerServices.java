@@ -143,8 +143,7 @@ final class MessengerServices {
             node.courier(),
             waits,
             shared.repairs);
-    MemberReads memberReads =
-        new MemberReads(shared.stores, shared.forwarding, shared.summaries, node.clock());
+    MemberReads memberReads = new MemberReads(shared.stores, shared.forwarding, shared.summaries);
     InboxCalls inboxes =
         new InboxCalls(
             shared.stores,
@@ -207,8 +206,7 @@ final class MessengerServices {
             node.eraser(),
             shared.cluster,
             node.monotonic()));
-    UserHistory userHistory =
-        new UserHistory(shared.stores, shared.gate, rosters, reactions, shared.reads, node.clock());
+    UserHistory userHistory = new UserHistory(shared.stores, shared.gate, shared.forwarding);
     UserLists userLists =
         new UserLists(
             shared.stores,

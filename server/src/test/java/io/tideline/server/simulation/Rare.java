@@ -26,6 +26,7 @@ public enum Rare {
   STEP_WITHOUT_THE_ROLE,
   STEP_OF_AN_ADMIN,
   COPIED_STAR,
+  READ_DURING_A_RESTORE,
   SKIPPED_MESSAGES,
   /** A GONE has taken a conversation from a device. */
   GONE_CONVERSATION,

@@ -52,6 +52,7 @@ enum Step {
   EXPIRE_INBOXES(1, ClusterSteps::expireInboxes),
   SPLIT(4, ClusterSteps::split),
   BACK_UP_OR_RESTORE(2, Restores::backUpOrRestore),
+  RESTORE_IN_PLACE(2, InPlaceRestores::restore),
   ERASE_USER(1, Erasures::eraseUser),
   ERASE_CONVERSATION(1, Erasures::eraseConversation),
   END_CONVERSATION(1, GuardedSteps::end),

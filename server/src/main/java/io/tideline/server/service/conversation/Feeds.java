@@ -7,6 +7,7 @@ import io.tideline.proto.internal.v1.PostList;
 import io.tideline.proto.internal.v1.PostScope;
 import io.tideline.proto.internal.v1.ReadPostsRequest;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
+import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.ReadFeedRequest;
 import io.tideline.proto.v1.ReadFeedResponse;
 import io.tideline.proto.v1.ReadOptions;
@@ -251,12 +252,16 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
         byte[] row = item.post().getRow().toByteArray();
         long id = item.place().sequenceId();
         context.reserve(RowDecoder.ENTRY.measure(row, row.length));
+        Entry stored = StoredEntry.decode(row, id);
         reply
             .addItemsBuilder()
             .setConversation(Identifiers.decode(item.place().conversation().key()))
             .setEntry(
-                ReactionCounts.withOwn(
-                        StoredEntry.decode(row, id).toBuilder(), item.post().getOwnKindsList())
+                stored.toBuilder()
+                    .clearReactions()
+                    .addAllReactions(
+                        ReactionCounts.withOwn(
+                            stored.getReactionsList(), item.post().getOwnKindsList()))
                     .setSequenceId(id)
                     .setAppendTimeMs(item.post().getTimeMs()));
       }

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param equality null unless the filter has that form, which mostly needs no parsing at all
  */
-record FieldFilter(Filter filter, FieldSelection fields, @Nullable WireEquality equality) {
+public record FieldFilter(Filter filter, FieldSelection fields, @Nullable WireEquality equality) {
 
-  static FieldFilter of(Filter filter) {
+  public static FieldFilter of(Filter filter) {
     return new FieldFilter(filter, FieldSelection.of(filter), WireEquality.of(filter));
   }
 
-  boolean matches(WireFields message, FieldParser parser, Pace pace)
+  public boolean matches(WireFields message, FieldParser parser, Pace pace)
       throws IOException, InterruptedException {
     if (equality != null) {
       WireFields value = fields.firstValue(message);

@@ -16,7 +16,7 @@ import java.util.Map;
  *
  * <p>Threading: confined to one thread.
  */
-final class FieldParser {
+public final class FieldParser {
 
   private static final ObjectSize MESSAGE = ObjectSize.of(Message.getDescriptor());
 
@@ -27,12 +27,12 @@ final class FieldParser {
 
   private final ReusedMemory room;
 
-  FieldParser(CallContext context) {
+  public FieldParser(CallContext context) {
     this.room = new ReusedMemory(context);
   }
 
   /** Takes memory for a stored value of this size, and for the copies that cut and encode it. */
-  void makeRoomFor(int valueBytes) {
+  public void makeRoomFor(int valueBytes) {
     if (valueBytes >= MEASURED_BYTES_MIN) {
       room.fit((long) COPIES * valueBytes);
     }

@@ -7,24 +7,22 @@ import com.google.protobuf.WireFormat;
 import io.tideline.lsm.EditMark;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.TimelineHead;
-import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.TimelineSummary;
 import io.tideline.proto.v1.Conversation;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.server.command.delivery.KeptMetas;
-import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.command.format.CursorRecord;
-import io.tideline.server.command.format.MetaRecord;
-import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.command.format.WireFields;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.error.RestoreRefusal;
 import io.tideline.server.service.read.FieldSelection;
+import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.read.PageReader;
 import io.tideline.server.service.read.TimelineFacts;
 import java.io.IOException;
@@ -43,6 +41,11 @@ final class PartitionSummaries {
 
   private static final TimelineSummary STRANGER =
       TimelineSummary.newBuilder().setStranger(true).build();
+
+  private static final TimelineSummary RESTORING =
+      TimelineSummary.newBuilder()
+          .setError(ErrorMapper.toItemError(RestoreRefusal.failure()))
+          .build();
 
   private final Query query;
   private final ReadView view;
@@ -77,10 +80,11 @@ final class PartitionSummaries {
         return TimelineSummary.newBuilder().setTimeMs(newestMillis).build();
       }
     }
-    Sight sight = sight(candidate, status(candidate));
-    if (sight == null) {
+    MemberReader reader = readerOf(candidate);
+    if (reader.isStranger()) {
       return STRANGER;
     }
+    Sight sight = reader.sight();
     NewestMessages messages = new NewestMessages(query, NewestMessages.ALL_READ, parser, pace);
     messages.scan(view, candidate.key(), sight);
     return TimelineSummary.newBuilder()
@@ -91,11 +95,14 @@ final class PartitionSummaries {
   /** With its content, unless that has more than {@code bytesMax}. */
   TimelineSummary summarize(Candidate candidate, int bytesMax, Pace pace)
       throws IOException, InterruptedException {
-    MemberStatus status = status(candidate);
-    Sight sight = sight(candidate, status);
-    if (sight == null) {
+    MemberReader reader = readerOf(candidate);
+    if (reader.isStranger()) {
       return STRANGER;
     }
+    if (reader.isRestoring()) {
+      return RESTORING;
+    }
+    Sight sight = reader.sight();
     TimelineFacts facts = TimelineFacts.read(view, candidate.key(), query.store());
     CursorRecord cursor = cursor(facts);
     Sight unread = sight.unread();
@@ -121,7 +128,7 @@ final class PartitionSummaries {
             .build();
     NewestMessages.Row last = messages.last();
     ByteString stored = last == null ? ByteString.EMPTY : project(last.value());
-    ByteString meta = meta(facts, status, sight, pace);
+    ByteString meta = meta(reader, pace);
     int size =
         counts.getSerializedSize()
             + (last == null
@@ -146,17 +153,8 @@ final class PartitionSummaries {
     return summary.build();
   }
 
-  private MemberStatus status(Candidate candidate) throws IOException {
-    return query.member().length == 0
-        ? MemberStatus.NO_ROSTER
-        : MemberStatus.read(view, candidate.key(), query.member());
-  }
-
-  /** Null for a stranger. */
-  private @Nullable Sight sight(Candidate candidate, MemberStatus status) {
-    return query.member().length == 0
-        ? candidate.sight()
-        : status.sight(candidate.sight()).orElse(null);
+  private MemberReader readerOf(Candidate candidate) throws IOException {
+    return MemberReader.open(view, candidate.key(), query.member(), candidate.sight());
   }
 
   private NewestMessages scan(TimelineFacts facts, Sight sight, long cursor, Pace pace)
@@ -279,40 +277,19 @@ final class PartitionSummaries {
         : entry.projected(query.projection()::select);
   }
 
-  private @Nullable ByteString meta(
-      TimelineFacts facts, MemberStatus status, Sight sight, Pace pace)
+  private @Nullable ByteString meta(MemberReader reader, Pace pace)
       throws IOException, InterruptedException {
     FieldSelection fields = query.meta();
     if (fields == null) {
       return null;
     }
-    Optional<byte[]> stored =
-        sight.isMember()
-            ? presentMeta(facts).map(MetaRecord::value)
-            : keptMeta(facts, status.member());
+    Optional<byte[]> stored = reader.meta();
     if (stored.isEmpty()) {
       return null;
     }
     pace.work(stored.get().length);
     parser.makeRoomFor(stored.get().length);
     return fields.select(new WireFields(stored.get()));
-  }
-
-  private Optional<MetaRecord> presentMeta(TimelineFacts facts) throws IOException {
-    return view.record(RecordTables.META, facts.timeline()).map(MetaRecord::decode);
-  }
-
-  private Optional<byte[]> keptMeta(TimelineFacts facts, @Nullable MemberState former)
-      throws IOException {
-    if (former == null) {
-      return Optional.empty();
-    }
-    if (former.getKeptMetaVersion() != 0) {
-      return KeptMetas.read(view, facts.timeline(), former);
-    }
-    return presentMeta(facts)
-        .filter(meta -> KeptMetas.standsIn(meta.version(), former))
-        .map(MetaRecord::value);
   }
 
   private static int sizeOf(int fieldNumber, @Nullable ByteString content) {

@@ -14,11 +14,7 @@ import io.tideline.proto.internal.v1.PostList;
 import io.tideline.proto.internal.v1.PostScope;
 import io.tideline.proto.internal.v1.ReadPostsRequest;
 import io.tideline.proto.internal.v1.ReadPostsResponse;
-import io.tideline.proto.v1.ReactionCount;
 import io.tideline.proto.v1.ReadOptions;
-import io.tideline.server.command.MessageRows;
-import io.tideline.server.command.delivery.MemberStatus;
-import io.tideline.server.command.delivery.ReactionRecords;
 import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
@@ -28,6 +24,8 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.error.RestoreRefusal;
+import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.read.PageReader;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.read.TimelineFacts;
@@ -185,27 +183,28 @@ public record Posts(Stores stores, Forwarding forwarding) {
     PostList list(PostScope scope, Pace pace) throws IOException, InterruptedException {
       byte[] key = scope.getConversation().toByteArray();
       PostList.Builder list = PostList.newBuilder();
+      MemberReader reader = MemberReader.open(view, key, request.getMember().toByteArray());
+      if (reader.isStranger() || !reader.sight().isMember()) {
+        return list.build();
+      }
+      if (reader.isRestoring()) {
+        return list.setError(ErrorMapper.toItemError(RestoreRefusal.failure())).build();
+      }
       TimelineHead head = view.head(key).orElse(null);
       if (head == null || head.lastAppendMillis() < cutoff.millis) {
         return list.build();
       }
-      Sight sight =
-          MemberStatus.read(view, key, request.getMember().toByteArray())
-              .sight(Sight.NONE)
-              .orElse(Sight.NONE);
-      if (!sight.isMember()) {
-        return list.build();
-      }
-      long end = end(scope, key, head);
       lookedAtBytes = 0;
       lookedAtRows = 0;
       rowBytesLeft = scope.getBytesMax();
-      for (Sight.Range range : sight.ranges().reversed()) {
-        long high = Math.min(end, range.end());
-        if (range.start() < high && !addAll(key, range.start(), high, list, pace)) {
-          break;
-        }
-      }
+      var _ =
+          reader.walk(
+              1,
+              end(scope, key, head),
+              Direction.BACKWARD,
+              0,
+              pace,
+              row -> row.timestampMillis() >= cutoff.millis && add(reader, row, list, pace));
       return list.build();
     }
 
@@ -222,20 +221,7 @@ public record Posts(Stores stores, Forwarding forwarding) {
     }
 
     /** Returns whether older rows are still wanted. */
-    private boolean addAll(byte[] key, long low, long high, PostList.Builder list, Pace pace)
-        throws IOException, InterruptedException {
-      try (RowCursor rows =
-          MessageRows.scan(view, key, low, high, Direction.BACKWARD).pacedBy(pace::passRow)) {
-        while (rows.next()) {
-          if (rows.timestampMillis() < cutoff.millis || !add(key, rows, list, pace)) {
-            return false;
-          }
-        }
-      }
-      return true;
-    }
-
-    private boolean add(byte[] key, RowCursor row, PostList.Builder list, Pace pace)
+    private boolean add(MemberReader reader, RowCursor row, PostList.Builder list, Pace pace)
         throws IOException, InterruptedException {
       Post.Builder post =
           Post.newBuilder().setSequenceId(row.sequenceId()).setTimeMs(row.timestampMillis());
@@ -257,18 +243,10 @@ public record Posts(Stores stores, Forwarding forwarding) {
       if (fits) {
         rowBytesLeft -= value.length;
         post.setRow(UnsafeByteOperations.unsafeWrap(value))
-            .addAllOwnKinds(ownKinds(key, row.sequenceId(), value, pace));
+            .addAllOwnKinds(
+                reader.ownKinds(row.sequenceId(), WireEntry.of(value).reactions(), pace));
       }
       return list.addPosts(post.setSize(value.length)).getPostsCount() < request.getLimit();
-    }
-
-    private List<String> ownKinds(byte[] key, long id, byte[] value, Pace pace)
-        throws IOException, InterruptedException {
-      List<ReactionCount> counts = WireEntry.of(value).reactions();
-      pace.work((long) counts.size() * Pace.TIMELINE_BYTES);
-      return counts.isEmpty()
-          ? List.of()
-          : ReactionRecords.ownKinds(view, key, id, counts, request.getMember().toByteArray());
     }
 
     private boolean matches(byte[] value, Pace pace) throws IOException, InterruptedException {

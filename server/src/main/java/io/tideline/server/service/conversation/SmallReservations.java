@@ -8,7 +8,7 @@ import io.tideline.server.service.call.CallContext;
  *
  * <p>Threading: confined to one thread.
  */
-final class SmallReservations {
+public final class SmallReservations {
 
   /** For twenty usual conversations. */
   private static final int STEP_BYTES = 4 << 10;
@@ -16,11 +16,11 @@ final class SmallReservations {
   private final CallContext context;
   private long bytesLeft;
 
-  SmallReservations(CallContext context) {
+  public SmallReservations(CallContext context) {
     this.context = context;
   }
 
-  void take(long bytes) {
+  public void take(long bytes) {
     if (bytes > bytesLeft) {
       context.reserve(bytes + STEP_BYTES);
       bytesLeft += STEP_BYTES;

@@ -9,6 +9,7 @@ import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Projection;
@@ -74,6 +75,9 @@ public final class UserRows {
     TimelineSummary summary =
         new PartitionSummaries(query, view, columns, context)
             .summarize(candidate, Limits.CONVERSATION_BYTES_MAX, pace);
+    if (summary.hasError()) {
+      return failed(candidate.timeline(), summary.getError());
+    }
     if (summary.getContent().isEmpty()) {
       return tooLarge(candidate.timeline(), summary.getSize());
     }
@@ -102,10 +106,14 @@ public final class UserRows {
   }
 
   private static Conversation tooLarge(TimelineId timeline, int size) {
+    return failed(timeline, ErrorMapper.toItemError(Page.tooLarge(size)));
+  }
+
+  private static Conversation failed(TimelineId timeline, ItemError error) {
     return Conversation.newBuilder()
         .setTimeline(timeline)
         .setCoverage(Coverage.newBuilder().setStatus(CoverageStatus.COVERAGE_STATUS_ERROR))
-        .setError(ErrorMapper.toItemError(Page.tooLarge(size)))
+        .setError(error)
         .build();
   }
 }

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Lifetime: one call. Its first read is as fresh as the call asks; the others follow its
  * session.
  */
-public final class SightedPages {
+final class SightedPages {
   static final Projection IDS = Projection.newBuilder().setIdsOnly(true).build();
 
   private final TimelineReads reads;
@@ -48,7 +48,7 @@ public final class SightedPages {
   private ReadOptions options;
   private int readCount;
 
-  public SightedPages(
+  SightedPages(
       TimelineReads reads, StoreDescriptor store, ReadOptions options, CallContext context) {
     this.reads = reads;
     this.store = store;
@@ -77,7 +77,7 @@ public final class SightedPages {
   }
 
   /** Answers a valid request. */
-  public ScanResponse scan(ScanRequest asked, Sight sight) throws Exception {
+  ScanResponse scan(ScanRequest asked, Sight sight) throws Exception {
     long to =
         asked.hasToSequenceId()
             ? Math.max(firstId, asked.getToSequenceId())

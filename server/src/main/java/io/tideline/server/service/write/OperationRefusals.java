@@ -8,6 +8,7 @@ import io.tideline.proto.v1.FieldOperation;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.RequestIds;
+import io.tideline.server.service.error.RestoreRefusal;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,7 +20,7 @@ public final class OperationRefusals {
 
   static Failure of(Refusal refusal, Map<String, FieldOperation> operations) {
     if (refusal.getReason() == ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE) {
-      return TimelineWrites.restoring();
+      return RestoreRefusal.failure();
     }
     if (refusal.getReason() == ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED) {
       return RequestIds.reused(refusal.getValue(), "other operations, or another edit");
@@ -35,7 +36,7 @@ public final class OperationRefusals {
   /** Of operations that were made of set_fields and remove_fields. */
   static Failure ofFields(Refusal refusal, List<String> removeFields) {
     if (refusal.getReason() == ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE) {
-      return TimelineWrites.restoring();
+      return RestoreRefusal.failure();
     }
     String name = refusal.getFieldName();
     if (removeFields.contains(name)) {

@@ -45,6 +45,7 @@ import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.RestoreRefusal;
 import io.tideline.server.service.read.RowDecoder;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.read.TimelineFacts;
@@ -360,7 +361,7 @@ public final class TimelineEdits {
             applied ->
                 switch (applied.result()) {
                   case EditResult.Done done -> deleteReply(done, target.token(applied.position()));
-                  case Restoring _ -> throw TimelineWrites.restoring().toException();
+                  case Restoring _ -> throw RestoreRefusal.failure().toException();
                   case EditResult.NoIdForAnnouncement _ ->
                       throw cannotAnnounce(target).toException();
                   case EditResult.Missing _ -> {
@@ -389,7 +390,7 @@ public final class TimelineEdits {
         context.awaitApplied(
             partition.write(new Command.DeleteTimeline(key, stores.guardsDeletes(store))));
     return switch (applied.result()) {
-      case Restoring _ -> throw TimelineWrites.restoring().toException();
+      case Restoring _ -> throw RestoreRefusal.failure().toException();
       case DeleteTimelineResult.Done done -> {
         DeleteTimelineResponse.Builder reply =
             DeleteTimelineResponse.newBuilder()
@@ -510,7 +511,7 @@ public final class TimelineEdits {
                           done.changeSequenceId(),
                           done.effect(),
                           target.token(applied.position()));
-                  case Restoring _ -> throw TimelineWrites.restoring().toException();
+                  case Restoring _ -> throw RestoreRefusal.failure().toException();
                   case EditResult.NoIdForAnnouncement _ ->
                       throw cannotAnnounce(target).toException();
                   // Edited or removed since it was read, perhaps by an earlier attempt of this

@@ -8,7 +8,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_RETAINED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_ID_EXISTS;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
@@ -42,6 +41,7 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Outcomes;
+import io.tideline.server.service.error.RestoreRefusal;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Stores;
@@ -244,7 +244,7 @@ public final class TimelineWrites {
                       "the sender is not a member of the conversation, or it is being erased; nothing was written. Join the sender first")
                   .withField(SENDER.toString());
           case AppendResult.Ended _ -> closed();
-          case Restoring _ -> restoring();
+          case Restoring _ -> RestoreRefusal.failure();
           case AppendResult.Backlogged backlog ->
               backlogged(backlog.entries(), backlog.entriesMax());
           case AppendResult.TooManyEntries hot -> Outcomes.toFailure(Refusal.of(hot));
@@ -257,13 +257,6 @@ public final class TimelineWrites {
             ERROR_REASON_CONVERSATION_CLOSED,
             "the conversation is closed, and takes no more members or messages; nothing was written. Begin one with another name")
         .withField("timeline");
-  }
-
-  public static Failure restoring() {
-    return Failure.of(
-            ERROR_REASON_PARTITION_UNAVAILABLE,
-            "the conversation is being restored; retry. If `tideline restore --in-place` was interrupted, repeat that")
-        .withRetryAfterMillis(BACKLOG_RETRY_AFTER_MILLIS);
   }
 
   public static Failure backlogged(long entries, long entriesMax) {
@@ -382,7 +375,7 @@ public final class TimelineWrites {
               .withStore(store.name())
               .withTimeline(request.getTimeline())
               .toException();
-      case Restoring _ -> throw restoring().toException();
+      case Restoring _ -> throw RestoreRefusal.failure().toException();
       case TrimResult.TimelineNotFound missing ->
           throw Failure.of(
                   ERROR_REASON_TIMELINE_NOT_FOUND,

@@ -1,13 +1,13 @@
 package io.tideline.server.service.messenger.device;
 
 import io.tideline.proto.internal.v1.ConversationState;
-import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.ConversationView;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.conversation.UserRows;
+import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.read.TimelineFacts;
 import java.io.IOException;
 import java.util.List;
@@ -16,20 +16,16 @@ import java.util.function.Supplier;
 /** Makes the content of STATE events for one user. Lifetime: one call. */
 record ConversationViews(StoreOptions store, Supplier<UserRows> rows) {
   /** Without the application's fields of the membership. */
-  ConversationView of(
-      TimelineFacts facts,
-      ConversationState state,
-      MemberState member,
-      long storeTtlMillis,
-      Pace pace)
+  ConversationView of(TimelineFacts facts, MemberReader reader, long storeTtlMillis, Pace pace)
       throws IOException, InterruptedException {
-    Sight sight = Sight.of(member);
+    Sight sight = reader.sight();
+    ConversationState state = reader.state();
     ConversationView.Builder view =
         ConversationView.newBuilder()
             .setRow(
                 UserRows.withMembership(
                     rows.get().read(facts.view(), facts.timeline(), pace),
-                    MemberIds.fields(member, store.getDeliveryId())))
+                    MemberIds.fields(reader.member(), store.getDeliveryId())))
             .setMember(sight.isMember())
             .setTtlMs(shorter(storeTtlMillis, state.getTtlMs()))
             .setTimerMs(sight.isMember() ? state.getTimerMs() : 0)

@@ -21,7 +21,6 @@ import io.tideline.server.service.read.TimelineFacts;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.Stores;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,14 +36,11 @@ public final class MemberReads {
   private final Stores stores;
   private final Forwarding forwarding;
   private final Summaries summaries;
-  private final InstantSource clock;
 
-  public MemberReads(
-      Stores stores, Forwarding forwarding, Summaries summaries, InstantSource clock) {
+  public MemberReads(Stores stores, Forwarding forwarding, Summaries summaries) {
     this.summaries = summaries;
     this.stores = stores;
     this.forwarding = forwarding;
-    this.clock = clock;
   }
 
   /** NodeMemberService.ReadAsMember. */
@@ -90,7 +86,6 @@ public final class MemberReads {
     List<byte[]> keys =
         request.getReadsList().stream().map(read -> read.getConversation().toByteArray()).toList();
     byte[] user = request.getUser().toByteArray();
-    long nowMillis = clock.millis();
     ConversationViews views =
         new ConversationViews(
             store.options(), Suppliers.memoize(() -> summaries.rowsOf(store, user, context)));
@@ -126,7 +121,7 @@ public final class MemberReads {
                     view,
                     _ -> new MemberView.Budget(new Room(request.getLimit(), bytes), pace, context));
             TimelineFacts facts = TimelineFacts.read(view, keys.get(place), store);
-            return MemberView.read(facts, user, request.getReads(place), nowMillis, views, budget);
+            return MemberView.read(facts, user, request.getReads(place), views, budget);
           },
           MemberReads::failed);
     }

@@ -25,18 +25,15 @@ import io.tideline.server.command.ChangeIndex;
 import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.SkippedIds;
-import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberNotices;
-import io.tideline.server.command.delivery.ReactionRecords;
 import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.failpoint.SmallLimit;
-import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
-import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.read.RowDecoder;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.read.TimelineFacts;
@@ -44,20 +41,29 @@ import io.tideline.server.service.validate.Identifiers;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns one conversation's rows into a user's events. Rows and member record come from one view.
+ * Turns one conversation's rows into a user's events. {@link MemberReader} says what the user may
+ * see; this class finds what their device lacks.
  *
- * <p>A read ends with the user's last period. It also passes the ids between two periods, so a user
- * who returns learns what became of their earlier messages. Beyond the last period it can look for
- * recalls and deletions, which have a position of their own.
+ * <p><b>The simple case.</b> The device stands at 5. Row 6 is a message, and row 7 announces an
+ * edit of 3. The page has MESSAGE 6 and CHANGED 3, each in its present state, and covers 7.
  *
- * <p>An update's CHANGE entry is swept once a later one has the same target, and that may lie
- * beyond the last period. So before a former member's read passes a missing id, it looks there for
- * updates too.
+ * <p><b>A rejoin.</b> The user left at 5, and row 7 recalls 3. A read ends with the user's last
+ * period, and looks beyond it only for recalls and deletions, which have a position of their own.
+ * If the user returns at 9, the read passes the ids between their periods. It then tells what
+ * became of 3, and nothing of a message 8.
+ *
+ * <p><b>A swept edit.</b> Row 4 announced an edit of 2, and the user left at 5. A reaction to 2 at
+ * 7 has the same target, so row 4 is swept. A device at 3 would miss the edit. So before a former
+ * member's read passes a missing id, it looks beyond their period for updates too.
+ *
+ * <p><b>A restore.</b> The device stands at 12, but a restore has lost the ids after 10, or has
+ * begun another {@link Generation}. Any earlier message may have changed back. The page begins with
+ * REWOUND, and brings the messages again.
  */
 final class MemberView {
   /** What the reads of one partition share. Confined to its thread. */
@@ -92,12 +98,11 @@ final class MemberView {
 
   private final TimelineFacts facts;
   private final TimelineId conversation;
-  private final byte[] user;
+  private final MemberReader reader;
   private final MemberState member;
   private final Sight sight;
 
   private final ConversationState state;
-  private final long nowMillis;
   private final Budget budget;
   private final MemberPage.Builder page = MemberPage.newBuilder().setKnown(true);
 
@@ -107,39 +112,28 @@ final class MemberView {
   /** The messages whose present state is in the page. */
   private final Set<Long> told = new HashSet<>();
 
-  private MemberView(
-      TimelineFacts facts, byte[] user, MemberState member, long nowMillis, Budget budget)
-      throws IOException {
+  private MemberView(TimelineFacts facts, MemberReader reader, Budget budget) throws IOException {
     this.facts = facts;
-    this.user = user;
+    this.reader = reader;
     this.conversation = Identifiers.decode(facts.timeline());
-    this.member = member;
-    this.state =
-        ConversationRecords.state(facts.view(), facts.timeline())
-            .orElse(ConversationState.getDefaultInstance());
-    this.nowMillis = nowMillis;
-    this.budget = budget;
-    this.sight = Sight.of(member);
-
+    this.member = reader.member();
+    this.state = reader.state();
+    this.sight = reader.sight();
     this.top = sight.top();
+    this.budget = budget;
   }
 
   static MemberPage read(
-      TimelineFacts facts,
-      byte[] user,
-      MemberRead read,
-      long nowMillis,
-      ConversationViews views,
-      Budget budget)
+      TimelineFacts facts, byte[] user, MemberRead read, ConversationViews views, Budget budget)
       throws IOException, InterruptedException {
-    Optional<MemberState> member = ConversationRecords.member(facts.view(), facts.timeline(), user);
-    if (member.isPresent() && !Sight.isForgotten(member.get())) {
-      MemberView view = new MemberView(facts, user, member.get(), nowMillis, budget);
+    MemberReader reader = MemberReader.open(facts.view(), facts.timeline(), user);
+    if (!reader.isStranger()) {
+      MemberView view = new MemberView(facts, reader, budget);
       if (!read.hasState()) {
         return view.read(read).build();
       }
       if (!view.state.getClosed()) {
-        return view.readWithState(read, views);
+        return view.readWithState(read, user, views);
       }
     }
     // What the device has is from a membership that was lost, forgotten or erased.
@@ -154,12 +148,11 @@ final class MemberView {
   static void prefetch(TimelineFacts facts, byte[] user, MemberRead read, @Nullable Budget budget)
       throws IOException {
     ReadView view = facts.view();
-    Optional<MemberState> member = ConversationRecords.member(view, facts.timeline(), user);
-    if (member.isEmpty()) {
+    MemberReader reader = MemberReader.open(view, facts.timeline(), user);
+    if (reader.isStranger() || reader.isRestoring()) {
       return;
     }
-    var _ = ConversationRecords.state(view, facts.timeline());
-    long after = Math.max(read.getAfter(), member.get().getPeriods(0).getAfter());
+    long after = Math.max(read.getAfter(), reader.member().getPeriods(0).getAfter());
     long through = Math.min(read.getThrough(), facts.lastSequenceId());
     if (after < through && budget != null && !budget.isSpent()) {
       Prefetch.rows(
@@ -168,7 +161,7 @@ final class MemberView {
     }
   }
 
-  private MemberPage readWithState(MemberRead read, ConversationViews views)
+  private MemberPage readWithState(MemberRead read, byte[] user, ConversationViews views)
       throws IOException, InterruptedException {
     if (read(read).getFollowed()) {
       var head = facts.head();
@@ -183,7 +176,7 @@ final class MemberView {
       ConversationView view =
           budget.room.isFull()
               ? null
-              : views.of(facts, state, member, read.getState().getStoreTtlMs(), budget.pace);
+              : views.of(facts, reader, read.getState().getStoreTtlMs(), budget.pace);
       if (view != null && budget.room.take(view.getSerializedSize())) {
         page.setView(view);
       } else {
@@ -194,14 +187,15 @@ final class MemberView {
   }
 
   private MemberPage.Builder read(MemberRead read) throws IOException, InterruptedException {
-    if (state.getRestoring().getCleared()) {
+    if (reader.isRestoring()) {
       // It has no news until it is whole again. Then every device reads it.
       return page.setGeneration(read.getGeneration())
           .setCoveredThrough(read.getAfter())
           .setLastSequenceId(Long.MAX_VALUE - 1)
           .setFollowed(state.hasLargeAfter());
     }
-    page.setGeneration(generation(isOdd(read.getGeneration()) || missesRemoved(read)));
+    page.setGeneration(
+        generation(generationOf(read).missesRemoved() || missesRemoved(read)).number());
     boolean isComplete =
         read.getTargetSequenceIdsCount() > 0
             ? readWithdrawn(read.getTargetSequenceIdsList())
@@ -249,7 +243,7 @@ final class MemberView {
               : floor(
                   ExpiryRecords.lastRowUntil(facts.view(), facts.timeline(), 1, read.getSinceMs()));
       page.addEvents(rewound(conversation, start))
-          .setGeneration(generation(missesRemoved(read.toBuilder().setAfter(0).build())));
+          .setGeneration(generation(missesRemoved(read.toBuilder().setAfter(0).build())).number());
     }
     page.setCoveredThrough(start);
     long end = Math.max(start, floor(read.getThrough()));
@@ -282,20 +276,19 @@ final class MemberView {
   /** Whether a restore or a recovery has undone anything that the device has got. */
   private boolean isOfAnotherHistory(MemberRead read) throws IOException {
     return floor(read.getAfter()) < read.getAfter()
-        || read.getGeneration() != generation(isOdd(read.getGeneration()))
+        || !generationOf(read).equals(generation(generationOf(read).missesRemoved()))
         || isLost(read.getRemovalsAfter())
         || isLost(read.getSeenThrough());
   }
 
-  /** As {@link MemberPage#getGeneration}. */
-  private long generation(boolean missesRemoved) {
-    return missesRemoved
-        ? 2 * (state.getGeneration() + IdFloor.of(facts.view()).timeMillis()) + 1
-        : 2 * state.getGeneration();
+  private static Generation generationOf(MemberRead read) {
+    return new Generation(read.getGeneration());
   }
 
-  private static boolean isOdd(long generation) {
-    return (generation & 1) != 0;
+  /** The present generation, for a device that misses removed messages or does not. */
+  private Generation generation(boolean missesRemoved) {
+    return Generation.of(
+        state.getGeneration(), IdFloor.of(facts.view()).timeMillis(), missesRemoved);
   }
 
   /** A device without state keeps what it has got, and misses only what goes before it reads. */
@@ -322,27 +315,23 @@ final class MemberView {
   }
 
   /** The id through which a read of {@code (start, end]} leaves everything out. */
-  private long skippedThrough(long start, long end, StateRead asked) throws IOException {
+  private long skippedThrough(long start, long end, StateRead asked)
+      throws IOException, InterruptedException {
     long from = Math.max(start, firstAfter());
     if (asked.hasRecent()
         && end - from > Math.max(asked.getRecent(), asked.getSkipAbove())
         && !budget.isSpent()) {
-      int wanted = asked.getRecent();
-      for (Sight.Range range : sight.ranges().reversed()) {
-        try (RowCursor rows =
-            MessageRows.scan(
-                    facts.view(),
-                    facts.timeline(),
-                    Math.max(from, range.after()) + 1,
-                    Math.min(end, range.through()) + 1,
-                    Direction.BACKWARD)
-                .pacedBy(budget.pace::passRow)) {
-          while (rows.next()) {
-            if (wanted-- == 0) {
-              return rows.sequenceId();
-            }
-          }
-        }
+      AtomicInteger wanted = new AtomicInteger(asked.getRecent());
+      long newestSkipped =
+          reader.walk(
+              from + 1,
+              end + 1,
+              Direction.BACKWARD,
+              0,
+              budget.pace,
+              _ -> wanted.getAndDecrement() > 0);
+      if (newestSkipped != 0) {
+        return newestSkipped;
       }
     }
     // What the device has from a period that is given up gets no more changes.
@@ -463,47 +452,25 @@ final class MemberView {
     return facts.view().scan(facts.timeline(), sequenceId, sequenceId + 1, Direction.FORWARD);
   }
 
-  /**
-   * Null if the conversation's TTL has ended the row. Before cluster version 0.6, the view still
-   * has it.
-   */
+  /** Null if the conversation's TTL has ended the row. */
   private @Nullable DeviceEvent withEntry(DeviceEventKind kind, RowCursor row)
       throws IOException, InterruptedException {
-    long expireMillis = state.getTtlMs() == 0 ? 0 : row.timestampMillis() + state.getTtlMs();
-    if (expireMillis != 0 && expireMillis <= nowMillis) {
+    if (reader.hasEnded(row)) {
       return null;
     }
-    byte[] value = row.value();
-    budget.pace.work(value.length);
-    Entry.Builder entry = decode(value, row.sequenceId()).setAppendTimeMs(row.timestampMillis());
+    long id = row.sequenceId();
+    budget.pace.work(row.valueSize());
+    byte[] value = reader.shown(id, row.value(), budget.pace);
+    budget.context.reserve(RowDecoder.ENTRY.measure(value, value.length));
+    Entry stored = StoredEntry.decode(value, id);
+    long ttlMillis = ConversationViews.shorter(stored.getTtlMs(), state.getTtlMs());
     return DeviceEvent.newBuilder()
         .setKind(kind)
         .setConversation(conversation)
-        .setSequenceId(row.sequenceId())
-        .setEntry(entry)
-        .setExpireTimeMs(
-            entry.getTtlMs() == 0
-                ? expireMillis
-                : row.timestampMillis()
-                    + ConversationViews.shorter(entry.getTtlMs(), state.getTtlMs()))
+        .setSequenceId(id)
+        .setEntry(stored.toBuilder().setSequenceId(id).setAppendTimeMs(row.timestampMillis()))
+        .setExpireTimeMs(ttlMillis == 0 ? 0 : row.timestampMillis() + ttlMillis)
         .build();
-  }
-
-  private Entry.Builder decode(byte[] value, long sequenceId) throws IOException {
-    budget.context.reserve(RowDecoder.ENTRY.measure(value, value.length));
-    Entry.Builder entry =
-        StoredEntry.decode(value, sequenceId).toBuilder().setSequenceId(sequenceId);
-    if (!sight.withholds(entry.getEditSequenceId())) {
-      return entry.getReactionsCount() == 0
-          ? entry
-          : ReactionCounts.withOwn(
-              entry,
-              ReactionRecords.ownKinds(
-                  facts.view(), facts.timeline(), sequenceId, entry.getReactionsList(), user));
-    }
-    // Its memory is taken, but the room does not see it: a megabyte ends the page.
-    budget.rowsLeft -= value.length / (Limits.PAGE_BYTES_DEFAULT / Budget.ROWS_MAX);
-    return sight.told(entry.build()).toBuilder();
   }
 
   private DeviceEvent event(DeviceEventKind kind, long sequenceId) {

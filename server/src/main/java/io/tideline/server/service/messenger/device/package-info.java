@@ -4,7 +4,7 @@
  * calls.
  *
  * <p>Start reading at {@link io.tideline.server.service.messenger.device.Pull}. {@link
- * io.tideline.server.service.messenger.device.MemberView} decides what a user gets of a
+ * io.tideline.server.service.messenger.device.MemberView} finds what a device lacks of a
  * conversation.
  */
 @NullMarked

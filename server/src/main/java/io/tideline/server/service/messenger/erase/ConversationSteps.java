@@ -1,5 +1,6 @@
 package io.tideline.server.service.messenger.erase;
 
+import com.google.common.collect.SetMultimap;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
@@ -14,14 +15,13 @@ import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ReactionChange;
-import io.tideline.proto.v1.ReactionCount;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.error.RestoreRefusal;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.write.TimelineWrites;
 import java.util.List;
 
 /** The steps that read and change the members of one conversation. */
@@ -61,7 +61,7 @@ record ConversationSteps(Steps steps, ByteString key) {
     steps.run(
         context -> {
           if (steps.handlers().rosters().read(request, context).getState().hasRestoring()) {
-            throw TimelineWrites.restoring().toException();
+            throw RestoreRefusal.failure().toException();
           }
         });
   }
@@ -110,7 +110,7 @@ record ConversationSteps(Steps steps, ByteString key) {
             throw Stores.noDelivery(steps.store()).toException();
           }
           if (outcome.getStatus() == ConversationOutcome.Status.RESTORING) {
-            throw TimelineWrites.restoring().toException();
+            throw RestoreRefusal.failure().toException();
           }
           return outcome;
         });
@@ -118,24 +118,19 @@ record ConversationSteps(Steps steps, ByteString key) {
 
   /** Takes back the user's reactions that these entries count. */
   void removeReactions(IdentifierValue user, List<Entry> entries) throws Exception {
-    for (Entry entry :
+    SetMultimap<Long, String> kinds =
         steps.ask(
             context ->
-                steps.handlers().reactions().withOwn(steps.store(), key, user, entries, context))) {
-      for (ReactionCount count : entry.getReactionsList()) {
-        if (count.getMine()) {
-          ConversationWrite.Builder write = ConversationWrite.newBuilder();
-          write
-              .getStepBuilder()
-              .getUpdateBuilder()
-              .setSequenceId(entry.getSequenceId())
-              .setReaction(
-                  ReactionChange.newBuilder()
-                      .setKind(count.getKind())
-                      .setUser(user)
-                      .setRemove(true));
-          writeWithRoom(write, entry.getSerializedSize());
-        }
+                steps.handlers().reactions().kindsOf(steps.store(), key, user, entries, context));
+    for (Entry entry : entries) {
+      for (String kind : kinds.get(entry.getSequenceId())) {
+        ConversationWrite.Builder write = ConversationWrite.newBuilder();
+        write
+            .getStepBuilder()
+            .getUpdateBuilder()
+            .setSequenceId(entry.getSequenceId())
+            .setReaction(ReactionChange.newBuilder().setKind(kind).setUser(user).setRemove(true));
+        writeWithRoom(write, entry.getSerializedSize());
       }
     }
   }

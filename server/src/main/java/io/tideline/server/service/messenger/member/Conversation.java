@@ -30,9 +30,12 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.RequestIds;
+import io.tideline.server.service.error.RestoreRefusal;
+import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.write.TimelineWrites;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -40,7 +43,7 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /** The conversation that a request is about. */
-record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
+public record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
 
   static Conversation of(StoreDescriptor store, TimelineId timeline) {
     return new Conversation(
@@ -75,7 +78,7 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
     return MembershipRecords.key(user, UnsafeByteOperations.unsafeWrap(key));
   }
 
-  PartitionDescriptor partition() {
+  public PartitionDescriptor partition() {
     return store.partitionOf(key);
   }
 
@@ -152,7 +155,7 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
                   .withField("sequence_ids")
                   .withValue(outcome.getChangedCount() + " ranges")
                   .withLimit(MemberPeriods.HIDDEN_MAX + " ranges"));
-      case RESTORING -> throw refuse(TimelineWrites.restoring());
+      case RESTORING -> throw refuse(RestoreRefusal.failure());
       case UNDELIVERED, NOT_RESTORING, TOO_MANY_RECORDS ->
           throw refuse(ConversationRestores.refusal(outcome.getStatus()));
       case UNRECOGNIZED ->
@@ -161,11 +164,21 @@ record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
     };
   }
 
-  FailureException stranger() {
+  /** Refuses a read of a stranger, or of rows that a restore has not put back yet. */
+  public void requireReadable(MemberReader reader) throws IOException {
+    if (reader.isStranger()) {
+      throw stranger();
+    }
+    if (reader.isRestoring()) {
+      throw refuse(RestoreRefusal.failure());
+    }
+  }
+
+  private FailureException stranger() {
     return refuse(
         Failure.of(
                 ERROR_REASON_NOT_A_MEMBER,
-                "the user has never been a member of the conversation, or has forgotten it")
+                "the user has never been a member of the conversation, or has forgotten it; join them first")
             .withField("user"));
   }
 

@@ -22,7 +22,6 @@ import io.tideline.proto.v1.ListReactionsResponse;
 import io.tideline.proto.v1.Reaction;
 import io.tideline.proto.v1.ReactionCount;
 import io.tideline.proto.v1.ReadOptions;
-import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.ReactionRecords;
 import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -33,6 +32,7 @@ import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.PageTokens;
@@ -101,8 +101,11 @@ public record ReactionReads(
         context);
   }
 
-  /** The entries with {@code ReactionCount.mine}. It reads only what their counts do not tell. */
-  public List<Entry> withOwn(
+  /**
+   * The kinds with which a user has reacted to these entries, by id. An erasure asks, so the user
+   * need be no member. It reads only what the counts do not tell.
+   */
+  public SetMultimap<Long, String> kindsOf(
       String store,
       ByteString conversation,
       IdentifierValue user,
@@ -131,14 +134,7 @@ public record ReactionReads(
           .forEach(one -> own.put(one.getSequenceId(), one.getKind()));
     }
 
-    return entries.stream()
-        .map(
-            entry ->
-                entry.getReactionsCount() == 0
-                    ? entry
-                    : ReactionCounts.withOwn(entry.toBuilder(), own.get(entry.getSequenceId()))
-                        .build())
-        .toList();
+    return own;
   }
 
   /** NodeRosterService.ReadReactions. */
@@ -195,18 +191,17 @@ public record ReactionReads(
       throws IOException {
     byte[] key = request.getConversation().toByteArray();
     Conversation conversation = new Conversation(store, Identifiers.decode(key), key);
-    Sight sight = Sight.WHOLE;
-    if (!request.getUser().isEmpty()) {
-      sight =
-          ConversationRecords.member(view, key, request.getUser().toByteArray())
-              .filter(member -> !Sight.isForgotten(member))
-              .map(Sight::of)
-              .orElseThrow(conversation::stranger);
-    }
+    byte[] user = request.getUser().toByteArray();
+    MemberReader reader =
+        MemberReader.open(view, key, user, user.length == 0 ? Sight.WHOLE : Sight.NONE);
+    conversation.requireReadable(reader);
 
     long id = request.getSequenceId();
     try (RowCursor row = view.scan(key, id, id + 1, Direction.FORWARD)) {
-      if (!sight.has(id) || !row.next() || row.kind() == StoredEntry.KIND_CHANGE) {
+      if (!reader.sight().has(id)
+          || !row.next()
+          || row.kind() == StoredEntry.KIND_CHANGE
+          || reader.hasEnded(row)) {
         throw conversation.refuse(
             Failure.of(
                     ERROR_REASON_ENTRY_NOT_FOUND,
@@ -218,8 +213,7 @@ public record ReactionReads(
       }
 
       context.reserve(2L * row.valueSize());
-      return !sight.mayWithhold()
-          || !sight.withholds(StoredEntry.decode(row.value(), id).getEditSequenceId());
+      return !reader.withholds(row.value());
     }
   }
 

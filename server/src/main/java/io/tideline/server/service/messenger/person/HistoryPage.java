@@ -1,159 +1,164 @@
 package io.tideline.server.service.messenger.person;
 
-import io.tideline.proto.v1.Entry;
+import io.tideline.lsm.Direction;
+import io.tideline.lsm.RowCursor;
 import io.tideline.proto.v1.ReadHistoryRequest;
 import io.tideline.proto.v1.ReadHistoryResponse;
-import io.tideline.proto.v1.ScanDirection;
-import io.tideline.proto.v1.ScanRequest;
-import io.tideline.proto.v1.ScanResponse;
-import io.tideline.server.messenger.Sight;
+import io.tideline.server.command.format.WireEntry;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.call.ReplyBuffer;
+import io.tideline.server.service.conversation.FieldFilter;
+import io.tideline.server.service.conversation.FieldParser;
+import io.tideline.server.service.conversation.SmallReservations;
 import io.tideline.server.service.error.Limits;
-import io.tideline.server.service.user.SightedPages;
+import io.tideline.server.service.read.MemberReader;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Fills one page of a user's history, from its start in either direction or in both. A scan stays
- * within one period of membership, so a page may take several.
+ * Fills one page of a user's history, from its start in either direction or in both. Entries stay
+ * in wire form.
  *
- * <p>Lifetime: one attempt of a call.
+ * <p>Lifetime: that of the reader's view.
  */
 final class HistoryPage {
-
-  /**
-   * In one direction. A filter that matches little would else read a whole conversation in one
-   * call.
-   */
-  private static final int FILTERED_SCANS_MAX = 16;
+  /** The tag and the length of an entry in the reply, at most. */
+  private static final int ENTRY_HEADER_BYTES = 6;
 
   private final ReadHistoryRequest request;
-  private final SightedPages pages;
-  private final Sight sight;
-  private final long expiredMillis;
+  private final MemberReader reader;
+  private final Pace pace;
+  private final CallContext context;
+  private final @Nullable FieldFilter filter;
+  private final FieldParser parser;
+  private final SmallReservations memory;
+  private final int limit;
 
-  /** Newest first. */
-  private final Deque<Entry> entries = new ArrayDeque<>();
+  /** Encoded, and the newest first. */
+  private final Deque<byte[]> entries = new ArrayDeque<>();
 
   private int bytes;
 
-  /**
-   * @param expiredMillis messages through this time have ended
-   */
-  HistoryPage(ReadHistoryRequest request, SightedPages pages, Sight sight, long expiredMillis) {
+  HistoryPage(ReadHistoryRequest request, MemberReader reader, Pace pace, CallContext context) {
     this.request = request;
-    this.pages = pages;
-    this.sight = sight;
-    this.expiredMillis = expiredMillis;
+    this.reader = reader;
+    this.pace = pace;
+    this.context = context;
+    this.filter = request.hasFilter() ? FieldFilter.of(request.getFilter()) : null;
+    this.parser = new FieldParser(context);
+    this.memory = new SmallReservations(context);
+    this.limit = request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT;
   }
 
-  ReadHistoryResponse read() throws Exception {
-    int limit = request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT;
-    ReadHistoryResponse.Builder page =
-        switch (request.getStartCase()) {
-          case START_NOT_SET ->
-              ReadHistoryResponse.newBuilder()
-                  .setNextBeforeSequenceId(addOlder(request.getBeforeSequenceId(), limit));
-          case FROM_SEQUENCE_ID ->
-              ReadHistoryResponse.newBuilder()
-                  .setNextFromSequenceId(
-                      addNewer(request.getFromSequenceId(), limit, Limits.PAGE_BYTES_DEFAULT));
-          case AROUND_SEQUENCE_ID -> around(request.getAroundSequenceId(), limit);
-          case AROUND_TIME_MS -> around(firstIdSince(request.getAroundTimeMs()), limit);
-        };
-    boolean isAnchored =
-        request.hasFilter() || request.getStartCase() != ReadHistoryRequest.StartCase.START_NOT_SET;
-    return page.addAllEntries(entries).setIsAnchored(isAnchored).build();
+  /** The messages before an id; with 0, the newest. */
+  Reply before(long id) throws IOException, InterruptedException {
+    return toReply(0, addOlder(id == 0 ? Long.MAX_VALUE : id));
   }
 
-  private ReadHistoryResponse.Builder around(long id, int limit) throws Exception {
-    return ReadHistoryResponse.newBuilder()
-        .setNextFromSequenceId(addNewer(id, Math.ceilDiv(limit, 2), Limits.PAGE_BYTES_DEFAULT / 2))
-        .setNextBeforeSequenceId(addOlder(id, limit));
+  Reply from(long id) throws IOException, InterruptedException {
+    return toReply(addNewer(id, limit, Limits.PAGE_BYTES_DEFAULT), 0);
   }
 
-  private long firstIdSince(long timeMillis) throws Exception {
-    ScanRequest.Builder ask =
-        ScanRequest.newBuilder()
-            .setTimeline(request.getTimeline())
-            .setFromTimeMs(timeMillis)
-            .setLimit(1);
-    ask.getProjectionBuilder().setIdsOnly(true);
-    ScanResponse first = pages.scan(ask.build(), sight);
-    return first.getEntriesCount() > 0
-        ? first.getEntries(0).getSequenceId()
-        : Math.max(1, first.getCoverage().getNextSequenceId());
+  Reply around(long id) throws IOException, InterruptedException {
+    long nextFrom = addNewer(id, Math.ceilDiv(limit, 2), Limits.PAGE_BYTES_DEFAULT / 2);
+    return toReply(nextFrom, addOlder(id));
   }
 
   /** Returns the id from which the next page goes on; 0 at the end. */
-  private long addNewer(long fromId, int limit, int bytesMax) throws Exception {
-    long from = fromId;
-    for (int scans = 0; from != 0 && hasRoom(limit, bytesMax, scans); scans++) {
-      ScanResponse scanned =
-          pages.scan(ask(limit, bytesMax).setFromSequenceId(from).build(), sight);
-      for (Entry entry : scanned.getEntriesList()) {
-        if (entry.getAppendTimeMs() > expiredMillis) {
-          if (!fits(entry, bytesMax)) {
-            return entry.getSequenceId();
-          }
-          entries.addFirst(entry);
-        }
-      }
-      from = scanned.getCoverage().getHasMore() ? scanned.getCoverage().getNextSequenceId() : 0;
-    }
-    return from;
+  private long addNewer(long fromId, int countMax, int bytesMax)
+      throws IOException, InterruptedException {
+    Side side = new Side(Direction.FORWARD, fromId - 1, countMax, bytesMax);
+    return side.fill(fromId, Long.MAX_VALUE) ? side.lastId + 1 : 0;
   }
 
-  /**
-   * Returns the id before which the next page goes on; 0 at the end.
-   *
-   * @param beforeId 0 for the newest
-   */
-  private long addOlder(long beforeId, int limit) throws Exception {
-    int bytesMax = Limits.PAGE_BYTES_DEFAULT;
-    long before = beforeId;
-    for (int scans = 0; hasRoom(limit, bytesMax, scans); scans++) {
-      ScanRequest.Builder ask =
-          ask(limit, bytesMax).setDirection(ScanDirection.SCAN_DIRECTION_BACKWARD);
-      ScanResponse scanned =
-          pages.scan((before == 0 ? ask : ask.setToSequenceId(before)).build(), sight);
-      for (Entry entry : scanned.getEntriesList()) {
-        if (entry.getAppendTimeMs() <= expiredMillis) {
-          return 0;
-        }
-        if (!fits(entry, bytesMax)) {
-          return entry.getSequenceId() + 1;
-        }
+  /** Returns the id before which the next page goes on; 0 at the end. */
+  private long addOlder(long beforeId) throws IOException, InterruptedException {
+    Side side = new Side(Direction.BACKWARD, beforeId, limit, Limits.PAGE_BYTES_DEFAULT);
+    return side.fill(1, beforeId) ? side.lastId : 0;
+  }
+
+  private Reply toReply(long nextFrom, long nextBefore) {
+    context.watch().rowsReturned(entries.size());
+    ReadHistoryResponse rest =
+        ReadHistoryResponse.newBuilder()
+            .setNextFromSequenceId(nextFrom)
+            .setNextBeforeSequenceId(nextBefore)
+            .setIsAnchored(
+                filter != null
+                    || request.getStartCase() != ReadHistoryRequest.StartCase.START_NOT_SET)
+            .build();
+    ReplyBuffer reply = new ReplyBuffer(context);
+    reply.expect(bytes + (entries.size() + 1) * ENTRY_HEADER_BYTES + rest.getSerializedSize());
+    entries.forEach(entry -> reply.encoded(ReadHistoryResponse.ENTRIES_FIELD_NUMBER, entry));
+    reply.append(rest);
+    return reply.toReply();
+  }
+
+  /** Adds the messages on one side of the start, until the page has a count or a size. */
+  private final class Side {
+    private final Direction direction;
+    private final int countMax;
+    private final int bytesMax;
+
+    /** The last id that it has taken or filtered out. */
+    private long lastId;
+
+    // A filter that matches little would else read a whole conversation in one call.
+    private int rowsLeft = Limits.FILTERED_ROWS_MAX;
+    private long bytesLeft = Limits.FILTERED_BYTES_MAX;
+
+    Side(Direction direction, long lastId, int countMax, int bytesMax) {
+      this.direction = direction;
+      this.lastId = lastId;
+      this.countMax = countMax;
+      this.bytesMax = bytesMax;
+    }
+
+    /** Returns whether {@code [low, high)} has more messages. */
+    boolean fill(long low, long high) throws IOException, InterruptedException {
+      return reader.walk(low, high, direction, countMax - entries.size() + 1, pace, this::take)
+          != 0;
+    }
+
+    private boolean take(RowCursor row) throws IOException, InterruptedException {
+      if (entries.size() >= countMax || rowsLeft-- == 0 || bytesLeft <= 0) {
+        return false;
+      }
+      bytesLeft -= row.valueSize();
+      pace.passRow();
+      pace.work(row.valueSize());
+      parser.makeRoomFor(row.valueSize());
+      // The filter sees only what the user does, so no hit tells of withheld content.
+      byte[] value = reader.shown(row.sequenceId(), row.value(), pace);
+      boolean matches = filter == null || filter.matches(WireEntry.messageOf(value), parser, pace);
+      if (matches && !add(row, value)) {
+        return false;
+      }
+      lastId = row.sequenceId();
+      return true;
+    }
+
+    /** False if the entry does not fit. The first of a page always does. */
+    private boolean add(RowCursor row, byte[] value) {
+      int size = WireEntry.headSize(row.sequenceId(), row.timestampMillis()) + value.length;
+      if (!entries.isEmpty() && bytes + size > bytesMax) {
+        return false;
+      }
+      memory.take(size);
+      byte[] entry = new byte[size];
+      int headEnd = WireEntry.writeHead(row.sequenceId(), row.timestampMillis(), entry, 0);
+      System.arraycopy(value, 0, entry, headEnd, value.length);
+      if (direction == Direction.FORWARD) {
+        entries.addFirst(entry);
+      } else {
         entries.addLast(entry);
       }
-      before =
-          scanned.getCoverage().getHasMore() ? scanned.getCoverage().getNextSequenceId() + 1 : 0;
-      if (before == 0) {
-        break;
-      }
+      bytes += size;
+      return true;
     }
-    return before;
-  }
-
-  private boolean hasRoom(int limit, int bytesMax, int scans) {
-    return entries.size() < limit
-        && bytes < bytesMax
-        && (!request.hasFilter() || scans < FILTERED_SCANS_MAX);
-  }
-
-  /** Counts the entry if it does. The first always fits. */
-  private boolean fits(Entry entry, int bytesMax) {
-    boolean fits = entries.isEmpty() || bytes + entry.getSerializedSize() <= bytesMax;
-    bytes += fits ? entry.getSerializedSize() : 0;
-    return fits;
-  }
-
-  private ScanRequest.Builder ask(int limit, int bytesMax) {
-    ScanRequest.Builder ask =
-        ScanRequest.newBuilder()
-            .setTimeline(request.getTimeline())
-            .setMessagesOnly(true)
-            .setLimit(limit - entries.size())
-            .setLimitBytes(bytesMax - bytes);
-    return request.hasFilter() ? ask.setFilter(request.getFilter()) : ask;
   }
 }

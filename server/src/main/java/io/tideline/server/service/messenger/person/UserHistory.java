@@ -1,117 +1,76 @@
 package io.tideline.server.service.messenger.person;
 
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
-
-import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.proto.internal.v1.ReadRosterRequest;
-import io.tideline.proto.internal.v1.ReadRosterResponse;
-import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ReadHistoryRequest;
-import io.tideline.proto.v1.ReadHistoryResponse;
 import io.tideline.proto.v1.ReadOptions;
-import io.tideline.server.messenger.Sight;
+import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
-import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.messenger.member.ReactionReads;
-import io.tideline.server.service.messenger.member.Rosters;
-import io.tideline.server.service.read.TimelineReads;
+import io.tideline.server.service.messenger.member.Conversation;
+import io.tideline.server.service.read.MemberReader;
+import io.tideline.server.service.read.PageReader;
+import io.tideline.server.service.read.TimelineFacts;
+import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.user.SightedPages;
 import io.tideline.server.service.user.UserGate;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.UserValidator;
-import io.tideline.server.service.write.TimelineWrites;
-import java.time.InstantSource;
-import java.util.List;
+import java.io.IOException;
+import java.util.Optional;
 
-/** UserService.ReadHistory. Holds no state. */
-public final class UserHistory {
+/**
+ * UserService.ReadHistory. One view of one replica gives the member and the page. A node without a
+ * replica passes the whole call on, with the user named.
+ */
+public record UserHistory(Stores stores, UserGate gate, Forwarding forwarding) {
   private static final FieldPath USER = FieldPath.of("user");
-
-  private final Stores stores;
-  private final UserGate gate;
-  private final Rosters rosters;
-  private final ReactionReads reactions;
-  private final TimelineReads reads;
-  private final InstantSource clock;
-
-  public UserHistory(
-      Stores stores,
-      UserGate gate,
-      Rosters rosters,
-      ReactionReads reactions,
-      TimelineReads reads,
-      InstantSource clock) {
-    this.stores = stores;
-    this.gate = gate;
-    this.rosters = rosters;
-    this.reactions = reactions;
-    this.reads = reads;
-    this.clock = clock;
-  }
 
   public Reply read(ReadHistoryRequest request, CallContext context) throws Exception {
     UserValidator.validate(request);
     StoreDescriptor store = stores.requireConversations(request.getStore(), context);
     IdentifierValue self = gate.self(store, request.getUser(), context);
     byte[] user = Identifiers.encodeField(USER, self, stores.userField(store));
-    byte[] conversation =
+    byte[] key =
         Identifiers.encode(
             FieldPath.of("timeline"), request.hasTimeline(), request.getTimeline(), store.schema());
-    ReadRosterRequest own =
-        ReadRosterRequest.newBuilder()
-            .setStore(store.name())
-            .setConversation(ByteString.copyFrom(conversation))
-            .setFromUser(ByteString.copyFrom(user))
-            .setLimit(1)
-            .build();
-    ReadRosterResponse roster = rosters.read(own, context);
-    while (true) {
-      Sight sight = sightOf(roster, own.getFromUser(), request);
-      long ttlMillis = roster.getState().getTtlMs();
-      ReadHistoryResponse page =
-          new HistoryPage(
-                  request,
-                  new SightedPages(reads, store, ReadOptions.getDefaultInstance(), context),
-                  sight,
-                  ttlMillis == 0 ? Long.MIN_VALUE : clock.millis() - ttlMillis)
-              .read();
-      // The user may have left meanwhile, and the page may have what was written after that.
-      roster = rosters.read(own, context);
-      if (sightOf(roster, own.getFromUser(), request).equals(sight)) {
-        List<Entry> entries =
-            reactions.withOwn(
-                store.name(), own.getConversation(), self, page.getEntriesList(), context);
-        return Reply.of(page.toBuilder().clearEntries().addAllEntries(entries).build(), context);
-      }
-      context.forgetAttempt();
+    Conversation conversation = new Conversation(store, request.getTimeline(), key);
+    Optional<Reply> elsewhere =
+        forwarding.read(
+            conversation.partition(),
+            UserServiceGrpc.getReadHistoryMethod(),
+            request.toBuilder().setUser(self).build(),
+            context);
+    if (elsewhere.isPresent()) {
+      return elsewhere.get();
+    }
+
+    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
+    try (ReadView view = reads.view(stores.route(store, key));
+        Pace pace = new Pace(context)) {
+      MemberReader reader = MemberReader.open(view, key, user);
+      conversation.requireReadable(reader);
+      HistoryPage page = new HistoryPage(request, reader, pace, context);
+      return switch (request.getStartCase()) {
+        case START_NOT_SET -> page.before(request.getBeforeSequenceId());
+        case FROM_SEQUENCE_ID -> page.from(request.getFromSequenceId());
+        case AROUND_SEQUENCE_ID -> page.around(request.getAroundSequenceId());
+        case AROUND_TIME_MS ->
+            page.around(
+                firstIdSince(
+                    request.getAroundTimeMs(), reader, TimelineFacts.read(view, key, store)));
+      };
     }
   }
 
-  private static Sight sightOf(
-      ReadRosterResponse roster, ByteString user, ReadHistoryRequest request) {
-    if (roster.getMembersCount() == 0
-        || !roster.getMembers(0).getUser().equals(user)
-        || Sight.isForgotten(roster.getMembers(0).getState())) {
-      throw Failure.of(
-              ERROR_REASON_NOT_A_MEMBER,
-              "the user has never been a member of the conversation, or has forgotten it; join them"
-                  + " first")
-          .withStore(request.getStore())
-          .withTimeline(request.getTimeline())
-          .withField(USER.toString())
-          .toException();
-    }
-    if (roster.getState().hasRestoring()) {
-      throw TimelineWrites.restoring()
-          .withStore(request.getStore())
-          .withTimeline(request.getTimeline())
-          .toException();
-    }
-    return Sight.of(roster.getMembers(0).getState());
+  /** The answer is the same for the times of all messages that are hidden from the user. */
+  private static long firstIdSince(long timeMillis, MemberReader reader, TimelineFacts facts)
+      throws IOException {
+    long first = PageReader.firstAtOrAfter(facts.view(), facts.timeline(), facts, timeMillis);
+    return reader.sight().ceiling(first, facts.lastSequenceId());
   }
 }

@@ -108,7 +108,7 @@ final class ArchitectureTest {
               "|",
               "(service.messenger|service.repair|courier|command.delivery)[.].*",
               "command.(Conversations|ConversationWrites|ConversationRestore|Deliveries)",
-              "command.(DeliveredEdits|Expiries|MemberChanges|OwedNotices|Withdrawals)",
+              "command.(Expiries|MemberChanges|OwedNotices|Withdrawals)",
               "command.(Steps|StepEdit|LoadedCounts)",
               "service.read.(MemberReader|MemberStatuses|OriginalEntry)",
               "service.conversation.(Feeds|FeedPlace|Posts|Previews|UserIndexes|UserRows)",
@@ -202,6 +202,24 @@ final class ArchitectureTest {
     assertThat(listed)
         .as("messenger-users.txt; delete the lines that are not needed any more")
         .isSubsetOf(found);
+  }
+
+  @Test
+  void theCommandsOnTimelinesEnterTheMessengerInOneWay() {
+    Set<String> commands =
+        Set.of("TimelineStateMachine", "Appends", "Edits", "FieldUpdates", "Retention", "Loader");
+    List<String> used =
+        MAIN.stream()
+            .filter(type -> commands.contains(outerName(type).replaceFirst("^command[.]", "")))
+            .flatMap(type -> usedOfTheMessenger(type).stream())
+            .distinct()
+            .toList();
+
+    assertThat(used)
+        .containsExactlyInAnyOrder(
+            "command.Conversations",
+            "command.delivery.MembershipRecords",
+            "command.delivery.UnexpiredView");
   }
 
   @Test

@@ -70,7 +70,7 @@ final class ConversationWrites {
       }
       case LOAD_REACTIONS -> {
         context.conversations().noteRestoreStep(conversation);
-        return Loader.loadReactions(context, conversation, write.getLoadReactions());
+        return LoadedCounts.apply(context, conversation, write.getLoadReactions());
       }
       case SWEEP_REACTIONS -> context.conversations().reactionSweep(conversation).deletePart();
       case DOUBT_REACTIONS -> {

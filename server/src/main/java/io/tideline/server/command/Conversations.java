@@ -1,18 +1,24 @@
 package io.tideline.server.command;
 
+import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.DueWork;
+import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.DeliveryOptions;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.EntryKind;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.DeliveryDefaults;
+import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.command.format.ByteKey;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.AppendResult;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.Restoring;
 import java.io.IOException;
 import java.util.HashMap;
@@ -20,8 +26,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What delivery adds to the appends and trims of a conversation store. In other stores it reads and
- * writes nothing.
+ * What the messenger adds to the commands on timelines. They know it only through this class, which
+ * has methods for each moment of a log entry. In other stores it reads and writes nothing.
+ *
+ * <ol>
+ *   <li><b>Before a command,</b> a restore in place may refuse it.
+ *   <li><b>At an append,</b> the sender and the backlog are checked, and the timer is added. That
+ *       follows the look-up of the message key, so a retry gets its first answer.
+ *   <li><b>At an edit,</b> an announcement is made, for delivery learns of edits only from CHANGE
+ *       entries. The row then names it, which tells whether a former member may read the content.
+ *   <li><b>At a removal,</b> copies, kept metas and reactions are set to follow.
+ *   <li><b>At the end of the log entry,</b> all that is due is derived from what the entry has
+ *       written. So no command can forget it.
+ * </ol>
+ *
+ * <p>What these write, and in which order, is part of the format.
  *
  * <p>Invariant: after each log entry, a conversation with a state has a {@link DueWork} unless all
  * its rows, trims and changes of members are settled.
@@ -31,6 +50,9 @@ import org.jspecify.annotations.Nullable;
 final class Conversations {
   private final ApplyContext context;
   private final Map<ByteKey, PendingRecords> records = new HashMap<>();
+
+  /** Null until the entry has a delivery. */
+  private @Nullable Deliveries deliveries;
 
   Conversations(ApplyContext context) {
     this.context = context;
@@ -46,31 +68,25 @@ final class Conversations {
     return areDelivered() || context.state().options().store().getDeliveryId() != 0;
   }
 
-  DeliveryOptions options() {
-    return context.state().options().store().getDelivery();
+  // --- Before a command, and the messenger's own commands ---
+
+  /** The answer to a command that must write nothing; null if it may go on. */
+  @Nullable CommandResult refusalBefore(Command command) throws IOException {
+    return ConversationRestore.refusal(context, command);
   }
 
-  PendingRecords records(byte[] conversation) throws IOException {
-    ByteKey key = new ByteKey(conversation);
-    PendingRecords known = records.get(key);
-    if (known == null) {
-      known = new PendingRecords(context.view, context.out, conversation);
-      records.put(key, known);
-    }
-    return known;
+  CommandResult apply(Command.WriteConversation command) throws IOException {
+    return ConversationWrites.apply(context, command);
   }
 
-  /** What is due. Without a record, all from before this log entry is delivered. */
-  DueWork.Builder due(byte[] conversation) throws IOException {
-    DueWork due = records(conversation).due();
-    if (due != null) {
-      return due.toBuilder();
+  CommandResult apply(Command.Deliver command) throws IOException {
+    if (deliveries == null) {
+      deliveries = new Deliveries(context);
     }
-    ApplyContext.Head before = context.timeline(conversation).before;
-    return DueWork.newBuilder()
-        .setDeliveredThrough(before.lastSequenceId())
-        .setDeliveredCount(before.appendedCount());
+    return deliveries.apply(command.write());
   }
+
+  // --- At an append ---
 
   /** Why an append that repeats none must write nothing; null if it may. */
   @Nullable AppendResult refusal(Command.Append append) throws IOException {
@@ -114,6 +130,38 @@ final class Conversations {
     return areTracked() ? Revision.withTtl(value, records(timeline).state().getTimerMs()) : value;
   }
 
+  // --- At an edit ---
+
+  /** Of an edit that changes something: the given announcement, or one that delivery needs. */
+  Command.@Nullable Announcement announcement(
+      Command.@Nullable Announcement given, long target, ChangeType type) {
+    if (given != null || !areTracked()) {
+      return given;
+    }
+    Entry change =
+        Entry.newBuilder()
+            .setKind(EntryKind.ENTRY_KIND_CHANGE)
+            .setTargetSequenceId(target)
+            .setChangeType(type)
+            .build();
+    return new Command.Announcement(EntryKind.ENTRY_KIND_CHANGE_VALUE, change.toByteArray());
+  }
+
+  /**
+   * The value to write for an edited row, while the old one is still there.
+   *
+   * @param editId of the announcement; 0 if only counters and sets have changed
+   */
+  byte[] edited(byte[] timeline, long sequenceId, byte[] value, long editId) throws IOException {
+    OwedNotices.edited(context, timeline, sequenceId, value);
+    // Of a field that comes twice, protobuf takes the last.
+    return areTracked() && editId != 0
+        ? Bytes.concat(value, Entry.newBuilder().setEditSequenceId(editId).build().toByteArray())
+        : value;
+  }
+
+  // --- At a removal ---
+
   /** Delivery has yet to read the rows above this id, so no cap or sweep may remove them. */
   long removableThrough(byte[] timeline) throws IOException {
     return areDelivered() && isTracked(timeline)
@@ -151,29 +199,17 @@ final class Conversations {
     }
   }
 
-  /** After the last command: notes the conversations that got a row as due. */
-  void noteAppends() throws IOException {
-    if (!areTracked()) {
-      return;
-    }
-    int end = context.out.size();
-    for (int i = 0; i < end; i++) {
-      if (context.out.type(i) != WriteBatch.Type.APPEND) {
-        continue;
-      }
-      if (isRestoring(context.out.key(i))) {
-        noteRestoreStep(context.out.key(i));
-      } else {
-        noteDue(context.out.key(i));
-      }
+  /** What former members keep of a meta goes with it. */
+  void noteMetaDeleted(byte[] timeline) throws IOException {
+    if (areTracked()) {
+      KeptMetas.delete(context.view, context.out, timeline);
     }
   }
 
-  ReactionSweep reactionSweep(byte[] conversation) throws IOException {
-    return new ReactionSweep(context.view, context.out, conversation, records(conversation));
-  }
-
-  /** After the last command and the caps: has the reactions to removed messages swept. */
+  /**
+   * Has the reactions to removed messages swept. It follows the last command and the caps, but not
+   * the sweep of superseded CHANGE entries, whose deletions are of no message.
+   */
   void noteRemovals() throws IOException {
     if (!areTracked() && !context.hasLoaded()) {
       return;
@@ -197,6 +233,69 @@ final class Conversations {
       }
       noteDue(conversation);
     }
+  }
+
+  // --- At the end of the log entry ---
+
+  /**
+   * Follows all that writes rows. Each pass goes by the rows, trims, metas and cursors in the
+   * batch, of which none writes any. The notices come last, because they add to the due work of the
+   * first.
+   */
+  void finishEntry() throws IOException {
+    noteAppends();
+    Expiries.schedule(context);
+    OwedNotices.follow(context);
+  }
+
+  /** Notes the conversations that got a row as due. */
+  private void noteAppends() throws IOException {
+    if (!areTracked()) {
+      return;
+    }
+    int end = context.out.size();
+    for (int i = 0; i < end; i++) {
+      if (context.out.type(i) != WriteBatch.Type.APPEND) {
+        continue;
+      }
+      if (isRestoring(context.out.key(i))) {
+        noteRestoreStep(context.out.key(i));
+      } else {
+        noteDue(context.out.key(i));
+      }
+    }
+  }
+
+  // --- For the messenger's own commands ---
+
+  DeliveryOptions options() {
+    return context.state().options().store().getDelivery();
+  }
+
+  PendingRecords records(byte[] conversation) throws IOException {
+    ByteKey key = new ByteKey(conversation);
+    PendingRecords known = records.get(key);
+    if (known == null) {
+      known = new PendingRecords(context.view, context.out, conversation);
+      records.put(key, known);
+    }
+    return known;
+  }
+
+  /** What is due. Without a record, all from before this log entry is delivered. */
+  DueWork.Builder due(byte[] conversation) throws IOException {
+    DueWork due = records(conversation).due();
+    if (due != null) {
+      return due.toBuilder();
+    }
+    ApplyContext.Head before = context.timeline(conversation).before;
+    return DueWork.newBuilder()
+        .setDeliveredThrough(before.lastSequenceId())
+        .setDeliveredCount(before.appendedCount());
+  }
+
+  ReactionSweep reactionSweep(byte[] conversation) throws IOException {
+    return new ReactionSweep(context.view, context.out, conversation, records(conversation));
   }
 
   void noteDue(byte[] conversation) throws IOException {

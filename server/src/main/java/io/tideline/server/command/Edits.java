@@ -5,7 +5,6 @@ import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.FormatException;
@@ -15,6 +14,7 @@ import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.DeleteTimelineResult;
 import io.tideline.server.command.result.EditResult;
 import io.tideline.server.command.result.Effect;
+import io.tideline.server.fields.UpdateModes;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Optional;
@@ -69,10 +69,9 @@ final class Edits {
     long changeId = announce(context, replace, changes, effect);
     if (changes) {
       byte[] stored =
-          replace.announceOnce() ? value : DeliveredEdits.edited(context, value, changeId);
-      if (!replace.announceOnce()) {
-        OwedNotices.edited(context, timeline, replace.sequenceId(), value);
-      }
+          replace.announceOnce()
+              ? value
+              : context.conversations().edited(timeline, replace.sequenceId(), value, changeId);
       // The time stays that of the append: an edit does not put off expiry.
       context.out.put(
           timeline, replace.sequenceId(), row.timestampMillis(), replace.kind(), stored);
@@ -88,7 +87,7 @@ final class Edits {
     Command.Announcement announcement = replace.announcement();
     if (changes) {
       ChangeType type = isRecall ? ChangeType.CHANGE_TYPE_RECALLED : ChangeType.CHANGE_TYPE_UPDATED;
-      announcement = DeliveredEdits.announcement(context, announcement, replace.sequenceId(), type);
+      announcement = context.conversations().announcement(announcement, replace.sequenceId(), type);
     }
     if (announcement == null) {
       return 0;
@@ -104,7 +103,7 @@ final class Edits {
    * there is none.
    *
    * @param updated with the time of the append: an edit does not put off expiry
-   * @param isReaction as {@link DeliveredEdits#isReaction}
+   * @param isReaction as {@link UpdateModes#onlyReacts}
    */
   static long update(
       ApplyContext context,
@@ -115,14 +114,15 @@ final class Edits {
       boolean isReaction)
       throws IOException {
     Command.Announcement announcement =
-        DeliveredEdits.announcement(context, given, sequenceId, ChangeType.CHANGE_TYPE_UPDATED);
+        context.conversations().announcement(given, sequenceId, ChangeType.CHANGE_TYPE_UPDATED);
     long changeId =
         announcement == null
             ? 0
             : context.append(context.timeline(timeline), announcement.kind(), announcement.value());
-    byte[] value = updated.value();
-    byte[] stored = isReaction ? value : DeliveredEdits.edited(context, value, changeId);
-    OwedNotices.edited(context, timeline, sequenceId, value);
+    byte[] stored =
+        context
+            .conversations()
+            .edited(timeline, sequenceId, updated.value(), isReaction ? 0 : changeId);
     context.out.put(timeline, sequenceId, updated.timestampMillis(), updated.kind(), stored);
     return changeId;
   }
@@ -223,8 +223,10 @@ final class Edits {
       return new EditResult.Done(0, effect);
     }
     Command.Announcement announcement =
-        DeliveredEdits.announcement(
-            context, delete.announcement(), delete.sequenceId(), ChangeType.CHANGE_TYPE_DELETED);
+        context
+            .conversations()
+            .announcement(
+                delete.announcement(), delete.sequenceId(), ChangeType.CHANGE_TYPE_DELETED);
     return new EditResult.Done(announceAndRemember(context, timeline, key, announcement), effect);
   }
 
@@ -289,9 +291,7 @@ final class Edits {
     } else {
       context.deleteMeta(timeline, present);
     }
-    if (context.conversations().areTracked()) {
-      KeptMetas.delete(context.view, context.out, timeline);
-    }
+    context.conversations().noteMetaDeleted(timeline);
   }
 
   private static boolean canAnnounce(

@@ -227,7 +227,7 @@ public final class FieldUpdates {
         command.sequenceId().orElseThrow(),
         new ApplyContext.Row(old.timestampMillis(), old.kind(), value),
         announcement(),
-        DeliveredEdits.isReaction(update));
+        UpdateModes.onlyReacts(update));
   }
 
   /** It fits its room, because all its fields come from the command. */
@@ -283,8 +283,9 @@ public final class FieldUpdates {
     RememberedUpdate.Builder result = RememberedUpdate.newBuilder().setChanged(changes);
     Command.Announcement announcement =
         changes
-            ? DeliveredEdits.announcement(
-                context, announcement(), id, ChangeType.CHANGE_TYPE_RECALLED)
+            ? context
+                .conversations()
+                .announcement(announcement(), id, ChangeType.CHANGE_TYPE_RECALLED)
             : announcement();
     if (announcement != null) {
       result.setChangeSequenceId(

@@ -5,25 +5,17 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
-import io.tideline.proto.internal.v1.ConversationOutcome;
-import io.tideline.proto.internal.v1.LoadedReactions;
-import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
-import io.tideline.proto.v1.Reaction;
 import io.tideline.proto.v1.ReactionCount;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.InsertCount;
 import io.tideline.server.command.format.MetaRecord;
-import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.LoadResult;
-import io.tideline.server.fields.ReactionCounts;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -38,12 +30,6 @@ import org.jspecify.annotations.Nullable;
 final class Loader {
 
   private static final byte[] NO_VALUE = {};
-
-  /**
-   * One log entry counts loaded reactions in rows of so many bytes, and in one more. Part of the
-   * format.
-   */
-  private static final int RECOUNTED_BYTES_MAX = 1 << 20;
 
   private final ApplyContext context;
   private final SequenceMode mode;
@@ -133,66 +119,12 @@ final class Loader {
     return Bytes.concat(loaded, Entry.newBuilder().addAllReactions(counts).build().toByteArray());
   }
 
-  private static Optional<Entry.Builder> parse(ApplyContext.Row row) {
+  static Optional<Entry.Builder> parse(ApplyContext.Row row) {
     try {
       return Optional.of(Entry.newBuilder().mergeFrom(row.value()));
     } catch (InvalidProtocolBufferException _) {
       return Optional.empty(); // It must not stop every replica. The row's readers report it.
     }
-  }
-
-  /** Raises no revision, and announces nothing. Its outcome tells how many it has taken. */
-  static ConversationOutcome.Builder loadReactions(
-      ApplyContext context, byte[] conversation, LoadedReactions loaded) throws IOException {
-    List<Reaction> all = new ArrayList<>(loaded.getRemovedList());
-    all.addAll(loaded.getAddedList());
-    PendingRecords records = context.conversations().records(conversation);
-
-    ConversationOutcome.Builder outcome = ConversationOutcome.newBuilder();
-    int taken = 0;
-    while (taken < all.size() && context.recountedBytes < RECOUNTED_BYTES_MAX) {
-      long id = all.get(taken).getSequenceId();
-      ApplyContext.Row row = context.row(conversation, id);
-      Entry.Builder entry =
-          row == null || MessageRows.isChange(row.kind())
-              ? null
-              : parse(row).filter(one -> !one.getRecalled()).orElse(null);
-
-      for (; taken < all.size() && all.get(taken).getSequenceId() == id; taken++) {
-        if (entry != null
-            && !count(all.get(taken), taken >= loaded.getRemovedCount(), entry, records)) {
-          outcome.getStepBuilder().setFault(StepOutcome.Fault.REACTION_KINDS).setNumber(id);
-        }
-      }
-
-      if (row != null && entry != null) {
-        byte[] value = ProtoFormat.encode(entry.build());
-        context.recountedBytes += (long) conversation.length + value.length;
-        context.out.put(conversation, id, row.timestampMillis(), row.kind(), value);
-      }
-    }
-
-    new Expiries(context, conversation).scheduleReactions();
-    return outcome.setChangedCount(taken);
-  }
-
-  /** False if the message has no room for its kind. */
-  private static boolean count(
-      Reaction reaction, boolean isAdded, Entry.Builder entry, PendingRecords records)
-      throws IOException {
-    if (isAdded && !ReactionCounts.hasRoomFor(entry, reaction.getKind())) {
-      return false;
-    }
-
-    boolean exists = records.hasReaction(reaction);
-    if (isAdded && !exists) {
-      ReactionCounts.add(entry, reaction);
-      records.putReaction(reaction);
-    } else if (!isAdded && exists) {
-      ReactionCounts.remove(entry, reaction);
-      records.deleteReaction(reaction);
-    }
-    return true;
   }
 
   /** The {@link ChangeIndex} relies on an id keeping its kind. */

@@ -23,6 +23,7 @@ import io.tideline.server.fields.FieldOperations;
 import io.tideline.server.fields.FieldTimes;
 import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.fields.Recalls;
+import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.io.IOException;
 import java.util.Objects;
@@ -189,7 +190,7 @@ record StepEdit(
       }
     } else if (!change.getRecall()) {
       boolean isReaction =
-          DeliveredEdits.isReaction(
+          UpdateModes.onlyReacts(
               FieldUpdate.newBuilder().putAllOperations(change.getOperationsMap()).build());
       var updated = new ApplyContext.Row(row.timestampMillis(), row.kind(), value);
       var _ = Edits.update(context, conversation, id, updated, null, isReaction);
@@ -197,7 +198,7 @@ record StepEdit(
       context.out.put(conversation, id, row.timestampMillis(), row.kind(), value);
       Command.Announcement announcement =
           Objects.requireNonNull(
-              DeliveredEdits.announcement(context, null, id, ChangeType.CHANGE_TYPE_RECALLED));
+              context.conversations().announcement(null, id, ChangeType.CHANGE_TYPE_RECALLED));
       var _ = Edits.announceRecall(context, conversation, id, announcement, Effect.CHANGED);
     }
   }

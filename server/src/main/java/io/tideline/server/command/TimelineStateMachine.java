@@ -338,11 +338,10 @@ public final class TimelineStateMachine implements StateMachine {
   private static List<CommandResult> applyAll(ApplyContext context, List<Command> commands)
       throws IOException {
     List<CommandResult> results = new ArrayList<>(commands.size());
-    Deliveries deliveries = new Deliveries(context);
     for (Command command : commands) {
       Appends.prefetch(context, commands, results.size());
       context.startCommand(results.size());
-      results.add(apply(context, deliveries, command));
+      results.add(apply(context, command));
     }
     Appends.writeReceipts(context);
     context.timeIds.write(context.out);
@@ -355,16 +354,13 @@ public final class TimelineStateMachine implements StateMachine {
       }
       context.conversations().noteRemovals();
       changes.finish();
-      context.conversations().noteAppends();
-      Expiries.schedule(context);
-      OwedNotices.follow(context);
+      context.conversations().finishEntry();
     }
     return results;
   }
 
-  private static CommandResult apply(ApplyContext context, Deliveries deliveries, Command command)
-      throws IOException {
-    CommandResult refusal = ConversationRestore.refusal(context, command);
+  private static CommandResult apply(ApplyContext context, Command command) throws IOException {
+    CommandResult refusal = context.conversations().refusalBefore(command);
     if (refusal != null) {
       return refusal;
     }
@@ -383,8 +379,8 @@ public final class TimelineStateMachine implements StateMachine {
       case Command.CommitCursors commit -> Cursors.commit(context, commit);
       case Command.SetCursors set -> Cursors.set(context, set);
       case Command.RemoveCursors remove -> ReaderRecords.remove(context, remove);
-      case Command.Deliver deliver -> deliveries.apply(deliver.write());
-      case Command.WriteConversation write -> ConversationWrites.apply(context, write);
+      case Command.Deliver deliver -> context.conversations().apply(deliver);
+      case Command.WriteConversation write -> context.conversations().apply(write);
       case Command.WriteConsumer c ->
           new CommandResult.ConsumerWritten(
               ConsumerRecords.apply(

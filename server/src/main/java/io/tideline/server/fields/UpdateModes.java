@@ -1,5 +1,6 @@
 package io.tideline.server.fields;
 
+import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.v1.UpdateMode;
 
 /** Reads a validated {@link UpdateMode}, whose parts have defaults. */
@@ -13,6 +14,13 @@ public final class UpdateModes {
 
   public static boolean deletes(UpdateMode mode) {
     return mode.getEffect() == UpdateMode.Effect.EFFECT_DELETE;
+  }
+
+  /** Whether an update changes only counters and sets. That is no edit of the content. */
+  public static boolean onlyReacts(FieldUpdate update) {
+    return !replaces(update.getMode())
+        && update.getOperationsMap().values().stream()
+            .allMatch(one -> one.hasIncrement() || one.hasAddToSet() || one.hasRemoveFromSet());
   }
 
   public static boolean allowsAbsent(UpdateMode mode) {

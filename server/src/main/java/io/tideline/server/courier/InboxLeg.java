@@ -121,7 +121,7 @@ final class InboxLeg extends Leg {
   /** Passes ids that hold nothing for any inbox, unless it has other work. */
   void skip(long after, long through) {
     if (round == null && done.delivered() == after) {
-      done = done.withDelivered(through);
+      advance(done.withDelivered(through));
     }
   }
 
@@ -354,7 +354,7 @@ final class InboxLeg extends Leg {
       }
       position = turnThrough;
       if (nextPage == null) {
-        done = done.withDelivered(position);
+        advance(done.withDelivered(position));
       }
       if (position >= due.lastId()) {
         endPage(due);
@@ -362,6 +362,11 @@ final class InboxLeg extends Leg {
     } else {
       endPage(due);
     }
+  }
+
+  private void advance(Progress further) {
+    assert withdrawal.isEmpty() && outbox.isEmpty() : "progress before a withdrawal has ended";
+    done = further;
   }
 
   private void endPage(Due due) {
@@ -373,7 +378,7 @@ final class InboxLeg extends Leg {
     if (next.isPresent()) {
       begin(next.get());
     } else {
-      done = done.max(due.goal());
+      advance(done.max(due.goal()));
       waitingSinceMillis = roundMillis;
       round = null;
       if (urgency == Urgency.HIGH && !isForerunner && conversation.hasNothingUrgentAfter(due)) {

@@ -3,10 +3,10 @@ package io.tideline.server.simulation;
 import static io.tideline.server.node.TestNode.timeline;
 import static io.tideline.server.simulation.SimulatedNode.CONVERSATIONS;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.proto.v1.Conversation;
 import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.ListReactionsRequest;
 import io.tideline.proto.v1.ListUserConversationsRequest;
@@ -86,7 +86,8 @@ final class InPlaceRestores {
             () ->
                 users.readFeed(
                     ReadFeedRequest.newBuilder().setStore(CONVERSATIONS).setLimit(1_000).build()));
-    reads.forEach(read -> assertThatThrownBy(read::run).hasMessageContaining("being restored"));
+    reads.forEach(
+        read -> Refusals.assertRefused(ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE, read));
     assertThat(
             users
                 .listUserConversations(

@@ -87,6 +87,19 @@ public final class MemberPeriods {
     return member;
   }
 
+  /** Whether there are periods, they ascend, and only the last may be open. */
+  static boolean areInOrder(MemberState member) {
+    long end = 0;
+    for (MemberPeriod period : member.getPeriodsList()) {
+      long through = period.hasThrough() ? period.getThrough() : Long.MAX_VALUE;
+      if (period.getAfter() < end || through < period.getAfter()) {
+        return false;
+      }
+      end = through;
+    }
+    return member.getPeriodsCount() > 0;
+  }
+
   private static void add(MemberState.Builder member, MemberPeriod.Builder period) {
     int last = member.getPeriodsCount() - 1;
     if (last >= 0 && member.getPeriods(last).getThrough() >= period.getAfter()) {

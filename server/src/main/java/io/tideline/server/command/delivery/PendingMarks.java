@@ -46,6 +46,8 @@ public final class PendingMarks {
   }
 
   public void put(byte[] inbox, byte[] key, InboxMark before, InboxMark mark) throws IOException {
+    assert mark.getThrough() >= before.getThrough()
+        : "delivery lowers a mark from " + before.getThrough() + " to " + mark.getThrough();
     if (mark.equals(before)) {
       return;
     }

@@ -186,6 +186,7 @@ public final class PendingRecords {
 
   /** Writes a member's record, and notes it as unpublished. */
   public void putMember(ByteString user, MemberState member) {
+    assert MemberPeriods.areInOrder(member) : "periods out of order: " + member.getPeriodsList();
     members.put(user, Optional.of(member));
     byte[] key = TaggedKeys.member(conversation, user.toByteArray());
     put(RecordTables.TAGGED, key, member);

@@ -79,7 +79,7 @@ final class Excerpt {
         state.outdate(conversation);
       }
       if (rewinds) {
-        position.rewind(conversation);
+        position.rewind(conversation, next.getSequenceId());
         position.takeFrom(conversation, read);
       }
       if (isAfterLeaving) {

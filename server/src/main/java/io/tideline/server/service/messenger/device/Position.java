@@ -319,9 +319,10 @@ final class Position {
     }
   }
 
-  /** The device has dropped all that it had of a conversation. */
-  void rewind(ByteString conversation) {
+  /** The device has dropped all that it had of a conversation, and goes on after an id. */
+  void rewind(ByteString conversation, long afterId) {
     Places all = placesOf(conversation);
+    move(all.messages(), afterId);
     List.of(all.removals(), all.seen()).forEach(place -> keep(place, 0));
   }
 
@@ -345,6 +346,8 @@ final class Position {
 
   void move(ByteString conversation, long id) {
     Places all = placesOf(conversation);
+    assert id >= all.messages().id
+        : "an id falls without REWOUND or GONE, from " + all.messages().id + " to " + id;
     move(all.messages(), id);
     if (all.seen().id <= id) {
       keep(all.seen(), 0);

@@ -104,6 +104,11 @@ public final class DeviceState {
    * sent before the user joined.
    */
   public synchronized List<Entry> messages(String conversation) {
+    return fullMessages(conversation).stream().map(FullEntry::entry).toList();
+  }
+
+  /** As {@link #messages}, with reactions, edit history and the mark for withheld content. */
+  public synchronized List<FullEntry> fullMessages(String conversation) {
     return find(conversation).map(one -> one.messages(clock.instant())).orElse(List.of());
   }
 

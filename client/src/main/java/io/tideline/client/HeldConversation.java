@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -20,9 +21,10 @@ final class HeldConversation {
   /** Where the server stops counting. */
   private static final int UNREAD_MAX = 1_000;
 
-  private record Held(Entry entry, Optional<Duration> ttl) {
+  /** {@code full} is null for a row's last message, which is only a preview. */
+  private record Held(Entry entry, Optional<Duration> ttl, @Nullable FullEntry full) {
     Held(DeviceEvent event) {
-      this(event.entry().orElseThrow(), event.ttl());
+      this(event.entry().orElseThrow(), event.ttl(), event.fullEntry().orElseThrow());
     }
 
     boolean hasReached(Optional<Duration> age, Instant now) {
@@ -46,7 +48,7 @@ final class HeldConversation {
   void set(ConversationView next) {
     Entry lastMessage = next.row().lastMessage();
     state = next;
-    last = lastMessage == null ? null : new Held(lastMessage, next.lastMessageTtl());
+    last = lastMessage == null ? null : new Held(lastMessage, next.lastMessageTtl(), null);
     unreadCount = next.row().unreadCount();
     next.removed().forEach(ids -> drop(ids.after(), ids.through()));
   }
@@ -82,10 +84,10 @@ final class HeldConversation {
     messages.headMap(through, true).clear();
   }
 
-  List<Entry> messages(Instant now) {
+  List<FullEntry> messages(Instant now) {
     return messages.values().stream()
         .filter(one -> !hasExpired(one, now))
-        .map(Held::entry)
+        .map(one -> Objects.requireNonNull(one.full()))
         .toList();
   }
 

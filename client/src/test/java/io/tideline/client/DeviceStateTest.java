@@ -54,6 +54,20 @@ class DeviceStateTest {
   }
 
   @Test
+  void fullMessagesKeepReactionsEditHistoryAndTheMarkForWithheldContent() {
+    var liked = message("a", 1, "bob").setKind(DEVICE_EVENT_KIND_CHANGED);
+    liked.getEntryBuilder().addReactionsBuilder().setKind("like").setCount(2);
+    liked.getEntryBuilder().addEarlierBuilder().setRevision(0);
+    var withheld = message("a", 2, "bob");
+    withheld.getEntryBuilder().clearMessage().setWithheld(true);
+    apply(message("a", 1, "bob"), liked, withheld);
+
+    assertThat(device.fullMessages("a"))
+        .map(one -> one.reactions().keySet() + " " + one.earlier().size() + " " + one.isWithheld())
+        .containsExactly("[like] 1 false", "[] 0 true");
+  }
+
+  @Test
   void removalsDropTheirIds() {
     LongStream.rangeClosed(1, 6).forEach(id -> apply(message("a", id, "bob")));
     apply(

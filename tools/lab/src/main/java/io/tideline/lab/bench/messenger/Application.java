@@ -106,6 +106,7 @@ final class Application {
       case SEND_2 -> send(people.pair(random), random);
       case SEND_50 -> send(people.group(random), random);
       case PULL -> devicesBehind[(int) (number % people.users())].pullHistory();
+      case HISTORY -> readHistory(people.group(random), random);
       case LIST -> ledger.checkList(random.nextInt(people.users()), backend::list);
       case LIST_FROM_INBOX ->
           ledger.checkList(random.nextInt(people.users()), backend::listFromInbox);
@@ -131,6 +132,11 @@ final class Application {
       lastSent[sender] = line;
     }
     return line;
+  }
+
+  private void readHistory(int conversation, RandomGenerator random) {
+    int user = people.member(conversation, random);
+    ledger.checkHistory(user, conversation, () -> backend.history(user, conversation));
   }
 
   private void search(RandomGenerator random) {

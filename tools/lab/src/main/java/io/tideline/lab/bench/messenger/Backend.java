@@ -55,6 +55,11 @@ interface Backend {
   /** Returns the id through which the user has now read. */
   long markRead(int conversation, int user, long id);
 
+  /** The newest {@link #PAGE} of what a member may see, newest first. */
+  default List<Line> history(int user, int conversation) {
+    throw new UnsupportedOperationException("it knows no members' histories");
+  }
+
   /** Newest first. */
   List<Listed> list(int user);
 

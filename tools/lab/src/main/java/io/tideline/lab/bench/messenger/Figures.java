@@ -19,6 +19,7 @@ final class Figures {
    *
    * @param calls with the time until all was delivered and indexed
    * @param messages that the system holds afterwards
+   * @param pause since its previous turn
    */
   record Measured(
       Turn.Result calls,
@@ -28,14 +29,23 @@ final class Figures {
       long messages,
       Histogram toDeviceMicros,
       Map<RaftWork, Double> workBefore,
-      Map<RaftWork, Double> workAfter) {}
+      Map<RaftWork, Double> workAfter,
+      Pause pause) {}
+
+  /** The time between two turns of a system, and the CPU that its servers have used in it. */
+  record Pause(long nanos, long cpuMillis) {}
 
   private final Tally tally = new Tally();
   private final Histogram toDeviceMicros = new Histogram(3);
   private final Map<RaftWork, Double> work = new EnumMap<>(RaftWork.class);
 
+  private long pauseNanos;
+  private long pauseCpuMillis;
+
   Figures(List<Measured> turns) {
     for (Measured turn : turns) {
+      pauseNanos += turn.pause.nanos;
+      pauseCpuMillis += turn.pause.cpuMillis;
       tally.add(turn.calls, turn.before, turn.after, turn.clientNanos, turn.messages);
       toDeviceMicros.add(turn.toDeviceMicros);
       turn.workAfter.forEach(
@@ -60,6 +70,9 @@ final class Figures {
       json.put("to_device_p50_ms", rounded(toDeviceMicros.getValueAtPercentile(50) / 1e3))
           .put("to_device_p99_ms", rounded(toDeviceMicros.getValueAtPercentile(99) / 1e3))
           .put("to_device_samples", toDeviceMicros.getTotalCount());
+    }
+    if (pauseNanos > 0) {
+      json.put("cores_between_turns", rounded(pauseCpuMillis * 1e6 / pauseNanos));
     }
     long operations = json.path("operations").asLong();
     work.forEach((kind, total) -> json.put(kind.field(), rounded(total / operations)));

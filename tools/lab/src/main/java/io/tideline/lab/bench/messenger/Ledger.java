@@ -6,6 +6,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -90,6 +91,23 @@ final class Ledger {
     if (rows.size() != lastIds.length || slots.cardinality() != lastIds.length) {
       throw new WrongAnswerException(
           "user %d has %d conversations, not %s", user, lastIds.length, rows);
+    }
+  }
+
+  /** Asks for a page of history, which must begin with the newest message and have no gap. */
+  void checkHistory(int user, int conversation, Supplier<List<Line>> call) {
+    long lastId = transcripts.get(conversation).lastId();
+    List<Line> page = call.get();
+    long newest = page.isEmpty() ? 0 : page.getFirst().id();
+    boolean isWhole = newest >= lastId && page.size() == Math.min(Backend.PAGE, newest);
+    for (int i = 0; i < page.size(); i++) {
+      Line line = page.get(i);
+      var _ = witness(user, line);
+      isWhole &= line.conversation() == conversation && line.id() == newest - i;
+    }
+    if (!isWhole) {
+      throw new WrongAnswerException(
+          "%s is not the newest page of conversation %d, which has %d", page, conversation, lastId);
     }
   }
 

@@ -169,6 +169,14 @@ final class OneCallBackend implements Backend {
   }
 
   @Override
+  public List<Line> history(int user, int conversation) {
+    String name = name(conversation);
+    return messenger.history(userName(user), name, 0, PAGE).entries().stream()
+        .map(entry -> Conversations.line(name, entry.sequenceId(), entry.message()))
+        .toList();
+  }
+
+  @Override
   public List<Listed> list(int user) {
     return Conversations.listed(messenger.conversations(userName(user), AS_DELIVERED));
   }

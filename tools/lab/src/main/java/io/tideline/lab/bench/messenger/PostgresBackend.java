@@ -104,6 +104,11 @@ final class PostgresBackend implements Backend {
   }
 
   @Override
+  public List<Line> history(int user, int conversation) {
+    return database.query("history", PostgresBackend::line, conversation, conversation, user);
+  }
+
+  @Override
   public List<Listed> list(int user) {
     return database.query(
         "list",

@@ -34,6 +34,11 @@ final class Side {
   private final Map<Workload, List<Figures.Measured>> turns = new EnumMap<>(Workload.class);
   private long operations;
 
+  /** At the end of the last turn; null before the first. */
+  private @Nullable ProcessSample lastSample;
+
+  private long lastEndNanos;
+
   /** Null while writes are not counted. */
   private @Nullable DeviceWrites device;
 
@@ -76,6 +81,10 @@ final class Side {
     server.resume();
     long clientBefore = ProcessUse.ownCpuNanos();
     long start = nanoClock.getAsLong();
+    Figures.Pause pause =
+        lastSample == null || workload == Workload.FIRST_MINUTE
+            ? new Figures.Pause(0, 0)
+            : new Figures.Pause(start - lastEndNanos, before.cpuMillis() - lastSample.cpuMillis());
     application.beginTurn(workload);
     Turn.Result calls = load.run(number -> application.operate(workload, first + number));
     if (workload.writes()) {
@@ -85,17 +94,20 @@ final class Side {
         new Turn.Result(calls.operations(), nanoClock.getAsLong() - start, calls.latencyMicros());
     long clientNanos = ProcessUse.ownCpuNanos() - clientBefore;
     server.halt();
+    lastSample = server.sample();
+    lastEndNanos = nanoClock.getAsLong();
     turns(workload)
         .add(
             new Figures.Measured(
                 settled,
                 before,
-                server.sample(),
+                lastSample,
                 clientNanos,
                 application.messages(),
                 application.takeToDeviceMicros(),
                 workBefore,
-                raftWork(workload)));
+                raftWork(workload),
+                pause));
     writtenBytes += deviceBytes() - writtenBefore;
     operations += calls.operations();
     return calls.operations();

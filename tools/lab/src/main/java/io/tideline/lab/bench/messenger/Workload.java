@@ -11,6 +11,8 @@ enum Workload {
   SEND_50,
   /** A device that is behind gets a full page. */
   PULL,
+  /** The newest page of a group's messages, as one of its members. */
+  HISTORY,
   /** A user's conversations, with last messages and unread counts. */
   LIST,
   /** The same from the user's inbox. */

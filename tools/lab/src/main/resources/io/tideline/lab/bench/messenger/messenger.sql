@@ -148,6 +148,11 @@ ORDER BY position
 UPDATE members SET read_through = greatest(read_through, ?) WHERE conversation = ? AND member = ?
 RETURNING read_through
 
+-- name: history
+SELECT conversation, id, sender, body, sent_at FROM messages
+WHERE conversation = ? AND id > (SELECT joined_after FROM members WHERE conversation = ? AND member = ?)
+ORDER BY id DESC LIMIT 20
+
 -- name: list
 SELECT m.conversation, newest.id, newest.sender, newest.body, newest.sent_at, m.read_through,
   (SELECT count(*) FROM (

@@ -29,7 +29,7 @@ export const NOT_OF_MEMBER_UPDATE = Object.keys(UPDATE);
 export const ROSTER = { ...FILTERED, at: ["atSequenceId"], unread: ["unreadOnly"] };
 export const DEVICE_SYNC = { position: [], fromNow: [] };
 export const HISTORY = { before: [] };
-export const AROUND = { whereMessage: ["where", "filter"] };
+export const AROUND = { whereMessage: ["filter"] };
 export const FEED = { ...FILTERED, whereMember: ["membershipFilter"] };
 export const REACTIONS = { kind: [], seenBy: [] };
 /** They belong to the step, and beside it they would be lost. */

@@ -1,8 +1,9 @@
 // What JavaScript can pass, and the types would refuse.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { query, Tideline } from "@tideline/client";
-import { connect, fakeNode } from "./fake-node.js";
+import { filter, query, Tideline } from "@tideline/client";
+import { UserService } from "../dist/gen/tideline/v1/inbox_pb.js";
+import { connect, fakeNode, fakeServices } from "./fake-node.js";
 
 const unknown = (value: string, field = "options") => ({ reason: "INVALID_NAME", field, value });
 
@@ -88,4 +89,30 @@ test("a class with its own members may implement the options of an inbox sync", 
   const tideline = connect(t, await fakeNode(t, {}));
 
   assert.doesNotThrow(() => tideline.inboxSync(new Device()));
+});
+
+test("a user's reads obey each name of a filter", async (t) => {
+  const asked: unknown[] = [];
+  const answering = <R>(reply: R, ...filters: unknown[]) => {
+    asked.push(filters);
+    return reply;
+  };
+  const node = await fakeServices(t, (router) =>
+    router.service(UserService, {
+      readHistory: (request) => answering({ isAnchored: true }, request.filter),
+      readFeed: (request) => answering({}, request.filter, request.membershipFilter),
+      totalUnread: (request) => answering({}, request.membershipFilter),
+      listUserConversations: (request) => answering({}, request.membershipFilter),
+    }),
+  );
+  const chat = connect(t, node).messenger("chat");
+  const [one, other] = [filter.exists("one"), filter.exists("other")];
+
+  await chat.history("ana", "team", { where: one }).toArray();
+  await chat.around("ana", "team", 1, { where: one, whereMessage: other });
+  await chat.feed("ana", { whereMessage: one, whereMember: other }).toArray();
+  await chat.unread("ana", { whereMember: one });
+  await chat.conversations("ana", { where: one, whereMember: other }).toArray();
+
+  assert.deepEqual(asked, [[one], [filter.and(other, one)], [one, other], [one], [filter.and(one, other)]]);
 });

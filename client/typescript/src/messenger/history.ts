@@ -7,6 +7,7 @@ import { decodeTimeline, encodeTimeline, encodeUser } from "../data/timelines.js
 import { invalid, ofOlderNode, promised } from "../errors.js";
 import { UserService } from "../gen/tideline/v1/inbox_pb.js";
 import { decodePageToken, encodePageToken, invalidPageToken, type Page, type PageOptions, Pages } from "../pages.js";
+import { both, type MemberFilters, type MessageFilters } from "./selection.js";
 
 export interface HistoryOptions extends PageOptions {
   /** Only smaller ids. */
@@ -15,6 +16,8 @@ export interface HistoryOptions extends PageOptions {
   from?: Int64;
   /** Only messages that match, such as a thread. A page may then be short, and not be the last. */
   whereMessage?: Filter;
+  /** The same as `whereMessage`. */
+  where?: Filter;
 }
 
 export type AroundOptions = Omit<HistoryOptions, "before" | "from">;
@@ -27,11 +30,9 @@ export interface HistoryWindow<M> {
   from: bigint | undefined;
 }
 
-export interface FeedOptions extends PageOptions {
-  /** Only messages that match. A page may then be short, and not be the last. */
+export interface FeedOptions extends PageOptions, MessageFilters, MemberFilters {
+  /** The same as `whereMessage`. A page may then be short, and not be the last. */
   where?: Filter;
-  /** Only conversations in which the user's fields match, such as those without "muted". */
-  whereMember?: Filter;
 }
 
 export interface ReactionOptions extends PageOptions {
@@ -60,7 +61,7 @@ async function read<M>(
   place: { start?: Start; beforeSequenceId?: bigint },
   options: AroundOptions,
 ): Promise<HistoryWindow<M>> {
-  const { whereMessage: filter, pageSize: limit } = options;
+  const [filter, limit] = [both(options.whereMessage, options.where), options.pageSize];
   const request = { store, user: encodeUser(user), timeline: encodeTimeline(conversation), limit, filter, ...place };
   const reply = await caller.call("read", method.readHistory, request, options);
   if ((place.start ?? filter) && !reply.isAnchored) {
@@ -110,7 +111,8 @@ export function around<M>(
 }
 
 export function feed<M>({ caller, store }: Target, user: string, options: FeedOptions): Pages<Entry<M>> {
-  const { where: filter, whereMember: membershipFilter, pageSize: limit } = options;
+  const { whereMember: membershipFilter, pageSize: limit } = options;
+  const filter = both(options.where, options.whereMessage);
   const request = { store, user: encodeUser(user), filter, membershipFilter, limit };
   return new Pages(async (token) => {
     const reply = await caller.call(

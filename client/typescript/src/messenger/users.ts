@@ -10,9 +10,10 @@ import { UserService } from "../gen/tideline/v1/inbox_pb.js";
 import { encodePageToken, type PageOptions, Pages } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { withKey } from "../rpc/keys.js";
+import { both, type MemberFilters } from "./selection.js";
 
-export interface MembershipFilter {
-  /** Only conversations whose membership record matches, such as those without the field "muted". */
+export interface MembershipFilter extends MemberFilters {
+  /** The same as `whereMember`. */
   where?: Filter;
 }
 
@@ -87,7 +88,8 @@ export async function unread(
 }
 
 function encodeSelection(user: string, options: UserListOptions) {
-  const { where, whereMessage, counts = {} } = options;
+  const { whereMessage, counts = {} } = options;
+  const where = both(options.where, options.whereMember);
   const asDelivered = options.fromInbox === true || options.asDelivered;
   const named = encodeMap(counts, "counts", (filter) => filter as Filter);
   return { user: encodeUser(user), membershipFilter: where, asDelivered, messageFilter: whereMessage, counts: named };

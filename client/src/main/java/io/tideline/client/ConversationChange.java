@@ -21,7 +21,8 @@ import java.util.Set;
  * }</pre>
  *
  * <p>The parts take effect in this order, however they were given: join, share, meta, the change of
- * an earlier message, the new message, leave, close.
+ * an earlier message, the new message, leave, close. From cluster version 0.7, those who leave get
+ * the new message, but neither the meta nor the edit.
  */
 public final class ConversationChange {
   /** Without store and timeline. */

@@ -322,6 +322,102 @@ final class GuardedStepsTest {
   }
 
   @Test
+  void aClosedGroupTakesWhatOnlyTakesAway() {
+    create("shut");
+    long second = chat.send("shut", "cy", HELLO).sequenceId();
+    chat.addReaction("shut", 1, "cy", "like");
+    chat.change("shut", by("ana").close().build());
+
+    assertRefused(
+        "shut",
+        ErrorCode.CONDITION_FAILED,
+        "update.only_own",
+        () -> chat.change("shut", by("cy").recall(1).onlyOwn().build()));
+    for (ConversationChange.Builder step :
+        List.of(
+            by("cy").recall(1),
+            by("bob").removeReaction(1, "cy", "like"),
+            by("ana").edit(1, HELLO).onlyOwn(),
+            by("ana").recall(1).onlyOwn().message(HELLO))) {
+      assertRefused(
+          "shut",
+          ErrorCode.CONVERSATION_CLOSED,
+          "timeline",
+          () -> chat.change("shut", step.build()));
+    }
+    chat.change("shut", by("cy").removeReaction(1, "cy", "like").build());
+    assertThat(entry("shut", 1).reactions()).isEmpty();
+    chat.change("shut", by("ana").recall(1).onlyOwn().build());
+    chat.change("shut", ConversationChange.builder().delete(second).build());
+
+    assertThat(chat.history("bob", "shut").entries())
+        .map(one -> one.sequenceId() + " " + one.recalled())
+        .containsExactly("1 true");
+  }
+
+  @Test
+  void anEditInAUsersNameKeepsTheSender() {
+    create("forged");
+    long id = chat.send("forged", "cy", HELLO).sequenceId();
+
+    for (EntryUpdate.Builder forgery :
+        List.of(
+            EntryUpdate.builder().set("sender", "ana"), EntryUpdate.builder().remove("sender"))) {
+      assertRefused(
+          "forged",
+          ErrorCode.CONDITION_FAILED,
+          "update.operations",
+          () -> chat.change("forged", by("cy").edit(id, forgery.build()).onlyOwn().build()));
+    }
+    Message whole = Message.builder().put("sender", "cy").put("text", "moderated").build();
+    chat.change("forged", by("ana").ifMember(IS_ADMIN).edit(id, whole).build());
+
+    assertThat(entry("forged", id).entry().message()).isEqualTo(whole);
+  }
+
+  @Test
+  void aUserReactsOnlyToWhatTheyWereGiven() {
+    create("late");
+    chat.join("late", "dora");
+    EntryUpdate toSet = EntryUpdate.builder().addToSet("reaction:like", "dora").build();
+
+    for (ConversationChange.Builder step :
+        List.of(by("dora").addReaction(1, "dora", "like"), by("dora").edit(1, toSet))) {
+      assertRefused(
+          "late",
+          ErrorCode.ENTRY_NOT_FOUND,
+          "update.sequence_id",
+          () -> chat.change("late", step.build()));
+    }
+    chat.change("late", by("ana").join("dora").withHistory().build());
+
+    assertThat(chat.addReaction("late", 1, "dora", "like").isReactionChanged()).isTrue();
+  }
+
+  @Test
+  void aRemovedUserGetsTheStepsMessageButNeitherItsMetaNorItsEdit() {
+    create("code");
+    Message secret = Message.of("title", "new code");
+
+    chat.change(
+        "code",
+        by("ana")
+            .leave("cy")
+            .meta(secret)
+            .edit(1, secret)
+            .message(Message.of("text", "bye"))
+            .build());
+    chat.awaitDelivery("code");
+
+    assertThat(row("bob", "code").meta()).isEqualTo(secret);
+    assertThat(row("cy", "code").meta()).isEqualTo(Message.of("title", "Hikers"));
+    assertThat(chat.history("cy", "code").fullEntries())
+        .map(one -> one.entry().message().getString("text").orElse("") + " " + one.isWithheld())
+        .containsExactly("bye false", " true");
+    assertThat(events("cy", "code").toString()).contains("bye").doesNotContain("new code");
+  }
+
+  @Test
   void allMembersOfALargeGroupLeaveWhenItIsDissolved() {
     create("crowd");
     chat.join("crowd", IntStream.range(0, 2_100).mapToObj(i -> "fan-" + i).toList());

@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import com.google.protobuf.ByteString;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationStep;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.internal.v1.StepOutcome;
@@ -8,9 +9,11 @@ import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.EarlierVersion;
 import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.MessageChange;
 import io.tideline.proto.v1.Reaction;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.delivery.StepChecks;
@@ -25,6 +28,7 @@ import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.fields.Recalls;
 import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.messenger.Sight;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.Optional;
@@ -54,8 +58,13 @@ record StepEdit(
     if (row == null || MessageRows.isChange(row.kind()) || hasExpired(context, conversation, row)) {
       throw new Refused(Fault.MESSAGE_MISSING);
     }
+    ByteString user = step.getGuard().getUser();
+    boolean limitsUser = !user.isEmpty() && context.isActive(ClusterVersion.V0_7);
+    if (limitsUser && reacts(change) && !wasGiven(context, conversation, user, change)) {
+      throw new Refused(Fault.MESSAGE_UNSEEN);
+    }
     Entry present = checks.parse(Entry.parser(), row.value());
-    if (change.getOnlyOwn() && !isSentBy(step.getGuard().getUser(), present, context)) {
+    if (change.getOnlyOwn() && !isSentBy(user, present, context)) {
       throw new Refused(present.getRecalled() ? Fault.MESSAGE_RECALLED : Fault.MESSAGE_NOT_OWN);
     }
     if (change.hasCondition()) {
@@ -81,6 +90,9 @@ record StepEdit(
     }
     FieldUpdate update = checks.update(change.getOperationsMap());
     Entry edited = updated(present, update, change.getKeepEarlier(), context.stamp);
+    if (limitsUser && !Objects.equals(senderOf(present, context), senderOf(edited, context))) {
+      throw new Refused(Fault.SENDER_CHANGED);
+    }
     checks.requireRoom(edited.getSerializedSize());
     StepOutcome told =
         StepOutcome.newBuilder()
@@ -89,10 +101,41 @@ record StepEdit(
     return new StepEdit(context, conversation, change, row, edited, told);
   }
 
+  static IdentifierValue nameOf(ByteString encodedUser) {
+    return IdentifierCodec.decode(encodedUser.toByteArray()).getFirst();
+  }
+
   private static boolean isSentBy(ByteString user, Entry entry, ApplyContext context) {
-    String senderField = context.conversations().options().getSenderField();
-    return InboxRows.valueOf(IdentifierCodec.decode(user.toByteArray()).getFirst())
-        .equals(entry.getMessage().getFieldsMap().get(senderField));
+    return InboxRows.valueOf(nameOf(user)).equals(senderOf(entry, context));
+  }
+
+  private static @Nullable Value senderOf(Entry entry, ApplyContext context) {
+    return entry
+        .getMessage()
+        .getFieldsMap()
+        .get(context.conversations().options().getSenderField());
+  }
+
+  /** Whether it adds a reaction, as a record or to a set. */
+  private static boolean reacts(MessageChange change) {
+    return (change.hasReaction() && !change.getReaction().getRemove())
+        || change.getOperationsMap().entrySet().stream()
+            .anyMatch(
+                one ->
+                    one.getKey().startsWith(ReactionCounts.SET_PREFIX)
+                        && one.getValue().hasAddToSet());
+  }
+
+  /** A message that the user has hidden counts too. */
+  private static boolean wasGiven(
+      ApplyContext context, byte[] conversation, ByteString user, MessageChange change)
+      throws IOException {
+    return context
+        .conversations()
+        .records(conversation)
+        .member(user)
+        .filter(member -> Sight.granted(member).has(change.getSequenceId()))
+        .isPresent();
   }
 
   /** Readers have lost it already, although the courier has yet to remove it. */

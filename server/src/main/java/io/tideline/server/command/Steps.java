@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import com.google.protobuf.ByteString;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationOutcome.Status;
 import io.tideline.proto.internal.v1.ConversationStep;
@@ -13,6 +14,7 @@ import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.Ending;
 import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.MessageChange;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.delivery.SharedFields;
@@ -24,6 +26,7 @@ import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.fields.FieldOperations;
+import io.tideline.server.messenger.Sight;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -115,14 +118,25 @@ final class Steps {
     }
   }
 
-  /** A dissolution, and a reaction that is taken back, as an erasure does. */
+  /** Whether the step only takes away, and in a user's name only what is theirs. */
   private boolean mayFollowTheEnd() {
-    boolean onlyTakesBack =
-        step.getUpdate().getReaction().getRemove()
-            && step.getJoinCount() + step.getMembersCount() + step.getMetaCount() == 0
+    MessageChange update = step.getUpdate();
+    boolean addsNothingElse =
+        step.getJoinCount() + step.getMembersCount() + step.getMetaCount() == 0
             && step.getEntry().isEmpty();
-    return step.getGuard().getUser().isEmpty()
-        && (step.getEnding() == Ending.ENDING_DISSOLVE || onlyTakesBack);
+    boolean takesReactionBack = addsNothingElse && update.getReaction().getRemove();
+    boolean removesMessage =
+        addsNothingElse
+            && (update.getRecall() || update.getDelete())
+            && context.isActive(ClusterVersion.V0_7);
+    ByteString user = step.getGuard().getUser();
+    if (user.isEmpty()) {
+      return step.getEnding() == Ending.ENDING_DISSOLVE || takesReactionBack || removesMessage;
+    }
+    return (removesMessage && update.getOnlyOwn())
+        || (takesReactionBack
+            && context.isActive(ClusterVersion.V0_7)
+            && update.getReaction().getUser().equals(StepEdit.nameOf(user)));
   }
 
   private void checkGuard() throws IOException, Refused {
@@ -137,7 +151,7 @@ final class Steps {
       MemberState member =
           records
               .member(guard.getUser())
-              .filter(MemberIds::isPresent)
+              .filter(this::mayAct)
               .orElseThrow(() -> new Refused(Fault.USER_IS_NO_MEMBER));
       if (guard.hasMemberFilter() && !SeededBug.GUARD_SKIPPED.isPlanted()) {
         checks.require(guard.getMemberFilter(), SharedFields.of(member), Fault.MEMBER_FILTER);
@@ -146,6 +160,11 @@ final class Steps {
     if (guard.hasMetaFilter()) {
       checks.require(guard.getMetaFilter(), meta(), Fault.META_FILTER);
     }
+  }
+
+  /** Once the conversation has ended, all its members are former ones. */
+  private boolean mayAct(MemberState member) {
+    return records.state().hasEnded() ? !Sight.isForgotten(member) : MemberIds.isPresent(member);
   }
 
   private Message meta() throws IOException, Refused {
@@ -203,18 +222,19 @@ final class Steps {
     for (Map.Entry<ByteString, ByteString> one : shared.entrySet()) {
       members.share(one.getKey(), one.getValue());
     }
-    if (meta != null) {
-      writeMeta(meta);
-    }
-    if (edit != null) {
-      edit.write();
-      outcome.mergeFrom(edit.told());
+    // Those who leave get the message, but keep the meta and the earlier messages as they were.
+    boolean editsLast = step.getRemoveCount() > 0 && context.isActive(ClusterVersion.V0_7);
+    if (!editsLast) {
+      writeEdits(meta, edit);
     }
     if (!step.getEntry().isEmpty()) {
       members.append(step.getEntry());
       outcome.setAppendTimeMs(context.head(conversation).lastMillis());
     }
     members.remove(step.getRemoveList());
+    if (editsLast) {
+      writeEdits(meta, edit);
+    }
     if (step.getEnding() == Ending.ENDING_DISSOLVE) {
       var _ = Edits.deleteTimeline(context, new Command.DeleteTimeline(conversation));
     }
@@ -222,6 +242,16 @@ final class Steps {
       members.end();
     }
     members.finish(last);
+  }
+
+  private void writeEdits(@Nullable Message meta, @Nullable StepEdit edit) throws IOException {
+    if (meta != null) {
+      writeMeta(meta);
+    }
+    if (edit != null) {
+      edit.write();
+      outcome.mergeFrom(edit.told());
+    }
   }
 
   private void writeMeta(Message fields) throws IOException {

@@ -13,6 +13,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.ReaderRecords;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
+import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.UserNames;
 import java.io.IOException;
@@ -28,7 +29,7 @@ import java.util.Set;
  */
 public final class ErasedUsers {
   /** Of the sets of reactions, unless an erasure names another. */
-  public static final String REACTION_PREFIX = "reaction:";
+  public static final String REACTION_PREFIX = ReactionCounts.SET_PREFIX;
 
   private final Erasures inboxes;
   private final Erasures memberships;

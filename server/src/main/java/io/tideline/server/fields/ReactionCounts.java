@@ -16,6 +16,9 @@ public final class ReactionCounts {
   /** With the other two limits, an entry's counts have at most 72 KiB. */
   public static final int KINDS_MAX = 64;
 
+  /** The clients' other form of a reaction is a set of users, in a field whose name begins so. */
+  public static final String SET_PREFIX = "reaction:";
+
   private static final int LATEST_MAX = 3;
   private static final int LATEST_USER_BYTES_MAX = 256;
 

@@ -119,6 +119,11 @@ final class GuardedSteps {
     }
     conversation.isLarge |= conversation.members.size() > run.node.fanOutMembersMax;
 
+    String sent = step.getMessage().getFieldsOrThrow(Content.TEXT).getStringValue();
+    conversation.add(
+        new MessageModel(id, step.getGuard().getUser().getStringValue(), run.node.millis(), sent));
+    // Those who are removed get the message, but neither the title nor the edit.
+    step.getRemoveList().forEach(user -> conversation.leave(user.getStringValue()));
     if (step.containsMeta(MemberSteps.TITLE)) {
       conversation.title = step.getMetaOrThrow(MemberSteps.TITLE).getSet().getStringValue();
     }
@@ -130,11 +135,6 @@ final class GuardedSteps {
               edit.getOperationsOrThrow(Content.TEXT).getSet().getStringValue(),
               edit.getKeepEarlier());
     }
-
-    String sent = step.getMessage().getFieldsOrThrow(Content.TEXT).getStringValue();
-    conversation.add(
-        new MessageModel(id, step.getGuard().getUser().getStringValue(), run.node.millis(), sent));
-    step.getRemoveList().forEach(user -> conversation.leave(user.getStringValue()));
   }
 
   /** Closes or dissolves a conversation. An erasure then frees its name for the other steps. */

@@ -153,7 +153,9 @@ final class Simulation {
     }
     Collections.shuffle(deck, random);
     deck.addAll(0, Collections.nCopies(6, Step.JOIN));
-    deck.addAll(List.of(Step.CHECK_ALL, Step.CHECK_CHANGES));
+    deck.addAll(
+        List.of(
+            Step.CHECK_ALL, Step.RESTORE_IN_PLACE, Step.SEND, Step.CHECK_ALL, Step.CHECK_CHANGES));
 
     for (Step step : deck) {
       take(step);

@@ -52,7 +52,6 @@ enum Step {
   EXPIRE_INBOXES(1, ClusterSteps::expireInboxes),
   SPLIT(4, ClusterSteps::split),
   BACK_UP_OR_RESTORE(2, Restores::backUpOrRestore),
-  RESTORE_IN_PLACE(2, InPlaceRestores::restore),
   ERASE_USER(1, Erasures::eraseUser),
   ERASE_CONVERSATION(1, Erasures::eraseConversation),
   END_CONVERSATION(1, GuardedSteps::end),
@@ -71,7 +70,8 @@ enum Step {
   CHECK_STARS(4, ReactionSteps::checkListing),
   CHECK_USER(3, run -> run.check(run.anyUser())),
   CHECK_DELIVERED(5, run -> run.checkDelivered(List.of(run.anyUser()))),
-  /** Only at the end. */
+  /** Only at the end, as the next. */
+  RESTORE_IN_PLACE(0, InPlaceRestores::restore),
   CHECK_ALL(0, run -> run.checkDelivered(Simulation.USERS));
 
   final int count;

@@ -64,6 +64,17 @@ final class StepRefusals {
                   "update.sequence_id",
                   "is " + id + ", which is no message, or was deleted, trimmed or has expired")
               .withValue(id);
+      case MESSAGE_UNSEEN ->
+          failure(
+                  ERROR_REASON_ENTRY_NOT_FOUND,
+                  "update.sequence_id",
+                  "is " + id + ", which guard.user cannot see; join them with history first")
+              .withValue(id);
+      case SENDER_CHANGED ->
+          failed(
+                  "update.operations",
+                  "would change who has sent message " + id + "; leave that field out")
+              .withValue(store.options().getDelivery().getSenderField());
       case MESSAGE_CONDITION -> failed("update.condition", "does not match message " + id);
       case MESSAGE_NOT_OWN ->
           failed("update.only_own", "is set, but guard.user has not sent message " + id);

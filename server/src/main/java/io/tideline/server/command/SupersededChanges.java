@@ -1,6 +1,5 @@
 package io.tideline.server.command;
 
-
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.RowCursor;

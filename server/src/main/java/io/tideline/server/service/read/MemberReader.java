@@ -1,6 +1,5 @@
 package io.tideline.server.service.read;
 
-
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
@@ -158,15 +157,15 @@ public final class MemberReader {
   }
 
   /** Whether a row's content was edited after the user had left. */
-  public boolean withholds(byte[] value) throws IOException {
-    return sight().mayWithhold() && sight().withholds(WireEntry.of(value).editId());
+  public boolean withholds(long sequenceId, byte[] value) throws IOException {
+    return sight().mayWithhold() && sight().withholds(StoredEntry.view(value, sequenceId).editId());
   }
 
   /** A row's value as the user gets it: withheld, or with their own reactions marked. */
   public byte[] shown(long sequenceId, byte[] value, Pace pace)
       throws IOException, InterruptedException {
     assert sight().has(sequenceId) : "message " + sequenceId + " is not the user's";
-    WireEntry entry = WireEntry.of(value);
+    WireEntry entry = StoredEntry.view(value, sequenceId);
     if (sight().withholds(entry.editId())) {
       return entry.withheld();
     }

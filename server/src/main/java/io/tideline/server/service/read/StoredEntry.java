@@ -11,6 +11,7 @@ import io.tideline.proto.v1.Message;
 import io.tideline.server.command.format.FormatException;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.Revision;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.json.JsonValues;
 import java.nio.file.Path;
 
@@ -82,6 +83,15 @@ public final class StoredEntry {
   public static Entry decode(byte[] value, long sequenceId) throws CorruptionException {
     try {
       return Entry.parseFrom(value);
+    } catch (InvalidProtocolBufferException e) {
+      throw damaged(sequenceId, e);
+    }
+  }
+
+  /** The same without parsing its message. */
+  static WireEntry view(byte[] value, long sequenceId) throws CorruptionException {
+    try {
+      return WireEntry.of(value);
     } catch (InvalidProtocolBufferException e) {
       throw damaged(sequenceId, e);
     }

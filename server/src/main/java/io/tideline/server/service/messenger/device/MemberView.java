@@ -33,6 +33,7 @@ import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.read.RowDecoder;
 import io.tideline.server.service.read.StoredEntry;
@@ -461,6 +462,9 @@ final class MemberView {
     long id = row.sequenceId();
     budget.pace.work(row.valueSize());
     byte[] value = reader.shown(id, row.value(), budget.pace);
+    // The room does not see withheld content, so a megabyte of it ends the page here.
+    budget.rowsLeft -=
+        Math.max(0, row.valueSize() - value.length) / (Limits.PAGE_BYTES_DEFAULT / Budget.ROWS_MAX);
     budget.context.reserve(RowDecoder.ENTRY.measure(value, value.length));
     Entry stored = StoredEntry.decode(value, id);
     long ttlMillis = ConversationViews.shorter(stored.getTtlMs(), state.getTtlMs());

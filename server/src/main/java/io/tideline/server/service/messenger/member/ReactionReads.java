@@ -213,7 +213,7 @@ public record ReactionReads(
       }
 
       context.reserve(2L * row.valueSize());
-      return !reader.withholds(row.value());
+      return !reader.withholds(id, row.value());
     }
   }
 

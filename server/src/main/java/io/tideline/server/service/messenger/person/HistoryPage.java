@@ -29,6 +29,8 @@ final class HistoryPage {
   /** The tag and the length of an entry in the reply, at most. */
   private static final int ENTRY_HEADER_BYTES = 6;
 
+  private static final byte[] NO_CONTENT = {};
+
   private final ReadHistoryRequest request;
   private final MemberReader reader;
   private final Pace pace;
@@ -132,14 +134,20 @@ final class HistoryPage {
       pace.passRow();
       pace.work(row.valueSize());
       parser.makeRoomFor(row.valueSize());
-      // The filter sees only what the user does, so no hit tells of withheld content.
-      byte[] value = reader.shown(row.sequenceId(), row.value(), pace);
-      boolean matches = filter == null || filter.matches(WireEntry.messageOf(value), parser, pace);
-      if (matches && !add(row, value)) {
+      byte[] value = row.value();
+      if (matches(row.sequenceId(), value)
+          && !add(row, reader.shown(row.sequenceId(), value, pace))) {
         return false;
       }
       lastId = row.sequenceId();
       return true;
+    }
+
+    /** The filter sees only what the user does, so no hit tells of withheld content. */
+    private boolean matches(long id, byte[] value) throws IOException, InterruptedException {
+      return filter == null
+          || filter.matches(
+              WireEntry.messageOf(reader.withholds(id, value) ? NO_CONTENT : value), parser, pace);
     }
 
     /** False if the entry does not fit. The first of a page always does. */

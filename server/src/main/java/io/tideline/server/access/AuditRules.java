@@ -21,9 +21,11 @@ import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.MessengerRules;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UserServiceGrpc;
@@ -118,6 +120,7 @@ final class AuditRules {
     reads(MetaServiceGrpc.getGetMetaMethod(), get -> ContentUse.of(get.getProjection()));
     reads(MetaServiceGrpc.getBatchGetMetaMethod(), get -> ContentUse.of(get.getProjection()));
     reads(MemberServiceGrpc.getQueryMembersMethod(), _ -> READ);
+    reads(HistoryServiceGrpc.getReadMemberExtrasMethod(), _ -> READ);
     reads(SearchServiceGrpc.getAggregateMethod(), _ -> READ);
     reads(UserServiceGrpc.getReadHistoryMethod(), _ -> READ);
     reads(UserServiceGrpc.getListReactionsMethod(), _ -> READ);
@@ -141,13 +144,13 @@ final class AuditRules {
   }
 
   private void declareChanges() {
+    isSummarized(StoreServiceGrpc.getCreateStoreMethod(), AuditRules::printWithoutRules);
+    isSummarized(StoreServiceGrpc.getAlterStoreMethod(), AuditRules::printWithoutRules);
+    isSummarized(StoreServiceGrpc.getEstimateRemovalMethod(), AuditRules::printWithoutRules);
     isPrintedWhole(
-        StoreServiceGrpc.getCreateStoreMethod(),
-        StoreServiceGrpc.getAlterStoreMethod(),
         StoreServiceGrpc.getDropStoreMethod(),
         StoreServiceGrpc.getRecoverStoreMethod(),
         StoreServiceGrpc.getPurgeStoreMethod(),
-        StoreServiceGrpc.getEstimateRemovalMethod(),
         ConsumerServiceGrpc.getDeleteConsumerMethod(),
         HistoryServiceGrpc.getRestoreConversationMethod(),
         AdminServiceGrpc.getFlushPartitionsMethod(),
@@ -258,6 +261,17 @@ final class AuditRules {
     return NamedIdentifiers.isUser(field)
         || UNREDACTABLE.contains(field.getName())
         || field.getContainingType().equals(Value.getDescriptor());
+  }
+
+  /** Of a request with a store's options. A rule may name a user, whom no erasure would find. */
+  private static String printWithoutRules(Message request) {
+    FieldDescriptor field = request.getDescriptorForType().findFieldByName("options");
+    if (request.getField(field) instanceof StoreOptions options && options.hasRules()) {
+      StoreOptions shown =
+          options.toBuilder().setRules(MessengerRules.getDefaultInstance()).build();
+      return print(request.toBuilder().setField(field, shown).build());
+    }
+    return print(request);
   }
 
   private static String print(Message request) {

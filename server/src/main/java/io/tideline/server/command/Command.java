@@ -433,6 +433,8 @@ public sealed interface Command {
           + write.getChange().getRemoveCount()
           + write.getStep().getJoinCount()
           + write.getStep().getRemoveCount()
+          + write.getStep().getBanCount()
+          + write.getStep().getUnbanCount()
           + write.getStep().getMembersCount()
           + write.getLoadReactions().getAddedCount()
           + write.getLoadReactions().getRemovedCount()

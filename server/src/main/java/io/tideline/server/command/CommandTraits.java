@@ -140,12 +140,17 @@ public final class CommandTraits {
         step.getEnding() == Ending.ENDING_UNSPECIFIED ? EnumSet.of(CHANGES_ENTRIES) : ofDeletion();
     MessageChange update = step.getUpdate();
     boolean edits =
-        update.getOperationsCount() > 0
+        (update.getOperationsCount() > 0 && !step.hasErasing())
             || (update.hasReaction() && !update.getReaction().getRemove());
     if (step.hasUpdate()) {
-      traits.addAll(ofEdit(update.getRecall() || update.getDelete()));
+      traits.addAll(
+          ofEdit(
+              update.getRecall()
+                  || update.getDelete()
+                  || update.getPurgeEarlier()
+                  || step.hasErasing()));
     }
-    if (step.getMetaCount() > 0) {
+    if (step.getMetaCount() + step.getBanCount() + step.getUnbanCount() > 0) {
       traits.add(CHANGES_STATE);
     }
     if (!step.getEntry().isEmpty()) {

@@ -92,7 +92,7 @@ final class ConversationWrites {
   }
 
   private void end(MemberChanges members) throws IOException {
-    members.end();
+    members.end(false);
     members.finish(context.head(conversation).lastSequenceId());
   }
 

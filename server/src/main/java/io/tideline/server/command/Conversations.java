@@ -6,6 +6,9 @@ import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.DueWork;
+import io.tideline.proto.internal.v1.FieldUpdate;
+import io.tideline.proto.internal.v1.FieldUpdateOutcome;
+import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.Entry;
@@ -16,10 +19,12 @@ import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.command.format.ByteKey;
+import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.Restoring;
+import io.tideline.server.fields.Withholding;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -31,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li><b>Before a command,</b> a restore in place may refuse it.
- *   <li><b>At an append,</b> the sender and the backlog are checked, and the timer is added. That
- *       follows the look-up of the message key, so a retry gets its first answer.
+ *   <li><b>At an append,</b> the sender, the rules and the backlog are checked, and the timer is
+ *       added. That follows the look-up of the message key, so a retry gets its first answer.
  *   <li><b>At an edit,</b> an announcement is made, for delivery learns of edits only from CHANGE
  *       entries. The row then names it, which tells whether a former member may read the content.
  *   <li><b>At a removal,</b> copies, kept metas and reactions are set to follow.
@@ -49,6 +54,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Conversations {
   private final ApplyContext context;
+  private final RuleChecks rules;
   private final Map<ByteKey, PendingRecords> records = new HashMap<>();
 
   /** Null until the entry has a delivery. */
@@ -56,6 +62,7 @@ final class Conversations {
 
   Conversations(ApplyContext context) {
     this.context = context;
+    this.rules = new RuleChecks(context);
   }
 
   /** Whether the store has delivery, at this place in the log. */
@@ -106,6 +113,12 @@ final class Conversations {
         || (append.hasSender() && !known.isPresent(ByteString.copyFrom(append.sender())))) {
       return new AppendResult.NotAMember();
     }
+    if (append.hasSender() && context.state().options().store().hasRules()) {
+      StepOutcome broken = rules.check(conversation, ByteString.copyFrom(append.sender()), true);
+      if (broken != null) {
+        return new AppendResult.AgainstRules(broken.getFault() == StepOutcome.Fault.META_RULE);
+      }
+    }
     return backlog(conversation);
   }
 
@@ -150,14 +163,39 @@ final class Conversations {
   /**
    * The value to write for an edited row, while the old one is still there.
    *
-   * @param editId of the announcement; 0 if only counters and sets have changed
+   * @param changeId of the announcement
    */
-  byte[] edited(byte[] timeline, long sequenceId, byte[] value, long editId) throws IOException {
+  byte[] edited(
+      byte[] timeline, long sequenceId, byte[] value, long changeId, Withholding withholding)
+      throws IOException {
     OwedNotices.edited(context, timeline, sequenceId, value);
+    if (!areTracked()) {
+      return value;
+    }
+    Entry marks = withholding.marks(changeId);
+    if (!context.isActive(ClusterVersion.V0_7)) {
+      marks = Withholding.CONTENT.marks(marks.getEditSequenceId());
+    }
     // Of a field that comes twice, protobuf takes the last.
-    return areTracked() && editId != 0
-        ? Bytes.concat(value, Entry.newBuilder().setEditSequenceId(editId).build().toByteArray())
-        : value;
+    return Bytes.concat(value, ProtoFormat.encode(marks));
+  }
+
+  /** Why an update must not add its users to sets of reactions; null if it may. */
+  FieldUpdateOutcome.@Nullable Refusal refusalOfReactions(byte[] timeline, FieldUpdate update)
+      throws IOException {
+    StepOutcome refused =
+        areDelivered() ? rules.checkSets(timeline, update.getOperationsMap(), true) : null;
+    return refused == null ? null : refused.getRefusal();
+  }
+
+  /** Has former members' devices load the conversation again, for a change of this message. */
+  void notePurged(byte[] conversation, long sequenceId) throws IOException {
+    if (isTracked(conversation)) {
+      PendingRecords known = records(conversation);
+      long changeId = context.head(conversation).lastSequenceId();
+      known.putState(known.state().toBuilder().setPurgeId(changeId));
+      OwedNotices.toMembers(context, conversation, sequenceId - 1);
+    }
   }
 
   // --- At a removal ---
@@ -267,6 +305,10 @@ final class Conversations {
   }
 
   // --- For the messenger's own commands ---
+
+  RuleChecks rules() {
+    return rules;
+  }
 
   DeliveryOptions options() {
     return context.state().options().store().getDelivery();

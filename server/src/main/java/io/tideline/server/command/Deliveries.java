@@ -324,7 +324,13 @@ final class Deliveries {
   private void putMembership(
       byte[] key, @Nullable MetaRecord present, MemberState member, DeliveryWrite write)
       throws IOException {
-    Message merged = MembershipRecords.merge(fields(present), member, write.getDeliveryId());
+    Message record = fields(present);
+    if (context.isActive(ClusterVersion.V0_7)
+        && record.containsFields(MembershipRecords.EXTRAS_FIELD)
+        && MembershipRecords.version(record, write.getDeliveryId()) == MembershipRecords.FOREIGN) {
+      record = record.toBuilder().removeFields(MembershipRecords.EXTRAS_FIELD).build();
+    }
+    Message merged = MembershipRecords.merge(record, member, write.getDeliveryId());
     var _ = context.putNextMeta(key, present, ProtoFormat.encode(merged));
   }
 

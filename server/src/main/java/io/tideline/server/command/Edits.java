@@ -14,7 +14,7 @@ import io.tideline.server.command.format.Revision;
 import io.tideline.server.command.result.DeleteTimelineResult;
 import io.tideline.server.command.result.EditResult;
 import io.tideline.server.command.result.Effect;
-import io.tideline.server.fields.UpdateModes;
+import io.tideline.server.fields.Withholding;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Optional;
@@ -71,7 +71,9 @@ final class Edits {
       byte[] stored =
           replace.announceOnce()
               ? value
-              : context.conversations().edited(timeline, replace.sequenceId(), value, changeId);
+              : context
+                  .conversations()
+                  .edited(timeline, replace.sequenceId(), value, changeId, Withholding.CONTENT);
       // The time stays that of the append: an edit does not put off expiry.
       context.out.put(
           timeline, replace.sequenceId(), row.timestampMillis(), replace.kind(), stored);
@@ -103,7 +105,6 @@ final class Edits {
    * there is none.
    *
    * @param updated with the time of the append: an edit does not put off expiry
-   * @param isReaction as {@link UpdateModes#onlyReacts}
    */
   static long update(
       ApplyContext context,
@@ -111,7 +112,7 @@ final class Edits {
       long sequenceId,
       ApplyContext.Row updated,
       Command.@Nullable Announcement given,
-      boolean isReaction)
+      Withholding withholding)
       throws IOException {
     Command.Announcement announcement =
         context.conversations().announcement(given, sequenceId, ChangeType.CHANGE_TYPE_UPDATED);
@@ -122,7 +123,7 @@ final class Edits {
     byte[] stored =
         context
             .conversations()
-            .edited(timeline, sequenceId, updated.value(), isReaction ? 0 : changeId);
+            .edited(timeline, sequenceId, updated.value(), changeId, withholding);
     context.out.put(timeline, sequenceId, updated.timestampMillis(), updated.kind(), stored);
     return changeId;
   }

@@ -29,6 +29,7 @@ import io.tideline.server.fields.FieldOperations;
 import io.tideline.server.fields.FieldTimes;
 import io.tideline.server.fields.Recalls;
 import io.tideline.server.fields.UpdateModes;
+import io.tideline.server.fields.Withholding;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.OptionalLong;
@@ -136,6 +137,11 @@ public final class FieldUpdates {
     if (UpdateModes.deletes(mode)) {
       return delete();
     }
+    FieldUpdateOutcome.Refusal barred =
+        row == null ? null : context.conversations().refusalOfReactions(command.timeline(), update);
+    if (barred != null) {
+      return FieldUpdateOutcome.newBuilder().setRefusal(barred).build();
+    }
     boolean startsAnew = !exists || UpdateModes.replaces(mode);
     try {
       Message fields = FieldOperations.apply(startsAnew ? NO_FIELDS : present.getMessage(), update);
@@ -210,7 +216,8 @@ public final class FieldUpdates {
         MembershipRecords.noteFieldsChanged(context.out, timeline);
       }
     } else {
-      result.setChangeSequenceId(replace(row, value));
+      result.setChangeSequenceId(
+          replace(row, value, Withholding.of(update, present.getMessage(), fields)));
       result.setRevision(Integer.toUnsignedLong(entryRevision));
     }
     if (update.hasMode()) {
@@ -220,14 +227,15 @@ public final class FieldUpdates {
   }
 
   /** Returns the id of the announcement, 0 if there is none. */
-  private long replace(ApplyContext.Row old, byte[] value) throws IOException {
+  private long replace(ApplyContext.Row old, byte[] value, Withholding withholding)
+      throws IOException {
     return Edits.update(
         context,
         command.timeline(),
         command.sequenceId().orElseThrow(),
         new ApplyContext.Row(old.timestampMillis(), old.kind(), value),
         announcement(),
-        UpdateModes.onlyReacts(update));
+        withholding);
   }
 
   /** It fits its room, because all its fields come from the command. */

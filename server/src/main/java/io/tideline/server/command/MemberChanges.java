@@ -12,6 +12,8 @@ import io.tideline.proto.internal.v1.MemberPeriod;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.MembersChange;
 import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.internal.v1.StepOutcome;
+import io.tideline.proto.v1.Departure;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.server.command.delivery.DeliveryDefaults;
 import io.tideline.server.command.delivery.KeptMetas;
@@ -39,6 +41,9 @@ final class MemberChanges {
   /** Members that one command of an ending looks at. Part of the format. */
   static final int ENDED_MAX = 1_000;
 
+  /** No meta has this version, not even one that the same command writes. */
+  private static final long NO_KEPT_META = Long.MAX_VALUE;
+
   private final ApplyContext context;
   private final byte[] conversation;
   private final PendingRecords records;
@@ -46,6 +51,8 @@ final class MemberChanges {
   private long memberCount;
   private int changedCount;
   private long sequenceId;
+  private boolean hasBanned;
+  private boolean hasJoined;
 
   MemberChanges(ApplyContext context, byte[] conversation, PendingRecords records) {
     this.context = context;
@@ -93,6 +100,10 @@ final class MemberChanges {
     if (records.state().hasEnded() && (change.getJoinCount() > 0 || !change.getEntry().isEmpty())) {
       return outcome().setStatus(ConversationOutcome.Status.ENDED);
     }
+    ConversationOutcome.Builder barred = refusalOfJoins(change.getJoinList());
+    if (barred != null) {
+      return barred;
+    }
     long last = context.head(conversation).lastSequenceId();
     join(change.getJoinList(), change.getWithHistory());
     Map<ByteString, MemberState> leavers = present(change.getRemoveList());
@@ -102,11 +113,24 @@ final class MemberChanges {
     if (!change.getEntry().isEmpty()) {
       append(change.getEntry());
     }
-    remove(leavers);
+    remove(leavers, Departure.DEPARTURE_REMOVED);
     finish(last);
     return outcome();
   }
 
+  /** The answer if one of these users is banned; null if all may join. */
+  ConversationOutcome.@Nullable Builder refusalOfJoins(Iterable<ByteString> users)
+      throws IOException {
+    for (ByteString user : users) {
+      StepOutcome banned = context.conversations().rules().check(conversation, user, false);
+      if (banned != null) {
+        return outcome().setStatus(ConversationOutcome.Status.BANNED).setStep(banned);
+      }
+    }
+    return null;
+  }
+
+  /** A join lifts a ban, so ask {@link #refusalOfJoins} first. */
   void join(List<ByteString> users, boolean withHistory) throws IOException {
     long last = context.head(conversation).lastSequenceId();
     for (ByteString user : users) {
@@ -118,10 +142,50 @@ final class MemberChanges {
   void share(ByteString user, ByteString fields) throws IOException {
     MemberState member = Objects.requireNonNull(current(user));
     if (!member.getShared().equals(fields)) {
-      changedCount -=
-          member.getVersion() == context.commandNumber() ? 1 : 0; // Counted at the join.
-      put(user, member.toBuilder().setShared(fields));
+      putAgain(user, member, member.toBuilder().setShared(fields));
     }
+  }
+
+  /** Removes those who are members, and keeps all of them out. */
+  void ban(List<ByteString> users) throws IOException {
+    remove(users);
+    for (ByteString user : users) {
+      MemberState member = current(user);
+      if (member == null) {
+        put(user, MemberPeriods.bannedStranger(context.commandNumber(), context.stamp));
+      } else if (!member.getBanned()) {
+        putAgain(user, member, ofFormer(member, NO_KEPT_META).setBanned(true));
+      }
+      hasBanned = true;
+    }
+  }
+
+  void unban(List<ByteString> users) throws IOException {
+    for (ByteString user : users) {
+      MemberState member = current(user);
+      if (member != null && member.getBanned()) {
+        put(user, ofFormer(member, NO_KEPT_META).clearBanned());
+      }
+    }
+  }
+
+  /**
+   * A former member's record for a new version, in which they keep what they had.
+   *
+   * @param none a version under which no meta is kept
+   */
+  private MemberState.Builder ofFormer(MemberState before, long none) throws IOException {
+    MemberState.Builder member = before.toBuilder();
+    if (Sight.isForgotten(before)) {
+      return member.setForgottenVersion(context.commandNumber());
+    }
+    if (before.getKeptMetaVersion() == 0) {
+      // Their version will no longer tell when they left.
+      MetaRecord meta = context.meta(conversation);
+      member.setKeptMetaVersion(
+          meta != null && KeptMetas.standsIn(meta.version(), before) ? keepMeta() : none);
+    }
+    return member;
   }
 
   /** Appends a message, by the value of its row. */
@@ -134,7 +198,7 @@ final class MemberChanges {
   }
 
   void remove(List<ByteString> users) throws IOException {
-    remove(present(users));
+    remove(present(users), Departure.DEPARTURE_REMOVED);
   }
 
   private Map<ByteString, MemberState> present(List<ByteString> users) throws IOException {
@@ -147,25 +211,34 @@ final class MemberChanges {
     return present;
   }
 
-  private void remove(Map<ByteString, MemberState> leavers) throws IOException {
+  private void remove(Map<ByteString, MemberState> leavers, Departure why) throws IOException {
+    Departure departure =
+        context.isActive(ClusterVersion.V0_7) ? why : Departure.DEPARTURE_UNSPECIFIED;
     long keptMeta = leavers.isEmpty() ? 0 : keepMeta();
     long through = context.head(conversation).lastSequenceId();
     leavers.forEach(
         (user, member) ->
-            put(user, MemberPeriods.left(member, through).setKeptMetaVersion(keptMeta)));
+            put(user, MemberPeriods.left(member, through, departure).setKeptMetaVersion(keptMeta)));
     memberCount -= leavers.size();
   }
 
   /** Ends the conversation, and removes its next members. The courier asks for further parts. */
-  void end() throws IOException {
-    ConversationState state = records.state();
-    if (state.hasEnded() && !state.getEnded().hasNextUser()) {
+  void end(boolean dissolves) throws IOException {
+    boolean hasEnded = records.state().hasEnded() && !records.state().getEnded().hasNextUser();
+    Ended.Builder ended = records.state().getEnded().toBuilder();
+    if (dissolves && !ended.getDissolved() && context.isActive(ClusterVersion.V0_7)) {
+      records.putState(records.state().toBuilder().setEnded(ended.setDissolved(true)));
+      OwedNotices.toMembers(context, conversation, OwedNotices.ALL);
+    }
+    if (hasEnded) {
       return;
     }
     int count = SmallLimit.FORMER_MEMBERS.or(ENDED_MAX);
-    List<ByteString> users = records.users(state.getEnded().getNextUser(), count + 1);
-    remove(users.subList(0, Math.min(count, users.size())));
-    Ended.Builder ended = Ended.newBuilder();
+    List<ByteString> users = records.users(ended.getNextUser(), count + 1);
+    remove(
+        present(users.subList(0, Math.min(count, users.size()))),
+        ended.getDissolved() ? Departure.DEPARTURE_DISSOLVED : Departure.DEPARTURE_CLOSED);
+    ended.clearNextUser();
     if (users.size() > count && memberCount > 0) {
       ended.setNextUser(users.getLast());
     }
@@ -174,7 +247,7 @@ final class MemberChanges {
   }
 
   /**
-   * After {@link #join}, {@link #share}, {@link #remove} and {@link #end}.
+   * After the joins, removals, bans and endings of a step.
    *
    * @param last the conversation's last id before the command
    */
@@ -215,25 +288,40 @@ final class MemberChanges {
     }
     put(user, withHistory ? member.setHistoryThrough(last) : member);
     memberCount++;
+    hasJoined = true;
   }
 
   void adopt(MemberList recorded) throws IOException {
     long last = context.head(conversation).lastSequenceId();
+    long purgeId = records.state().getPurgeId();
     for (NamedMember one : recorded.getMembersList()) {
       if (records.member(one.getUser()).isEmpty()) {
-        put(
-            one.getUser(),
-            MemberPeriods.adopted(one.getState(), last).setJoinTimeMs(context.stamp));
-        memberCount += MemberIds.isPresent(one.getState()) ? 1 : 0;
+        put(one.getUser(), adopted(one, last));
+        hasBanned |= one.getState().getBanned();
+        hasJoined |= one.getState().getPeriodsCount() > 0;
+        purgeId = Math.max(purgeId, Math.min(one.getPurgeId(), last));
+        memberCount += records.isPresent(one.getUser()) ? 1 : 0;
       }
     }
     if (changedCount > 0) {
-      ConversationState.Builder state = changedState().setAdoptedThrough(last);
+      ConversationState.Builder state = changedState().setAdoptedThrough(last).setPurgeId(purgeId);
       if (state.hasEnded() && memberCount > 0) {
         state.getEndedBuilder().setNextUser(ByteString.EMPTY); // It was dumped while it ended.
       }
       finish(state, last);
     }
+  }
+
+  private MemberState.Builder adopted(NamedMember recorded, long last) throws IOException {
+    if (recorded.getState().getPeriodsCount() == 0) {
+      return MemberPeriods.bannedStranger(context.commandNumber(), context.stamp);
+    }
+    MemberState.Builder member =
+        MemberPeriods.adopted(recorded.getState(), last).setJoinTimeMs(context.stamp);
+    return recorded.getKeptMeta().isEmpty()
+        ? member
+        : member.setKeptMetaVersion(
+            KeptMetas.putAdopted(context.out, conversation, recorded.getKeptMeta().toByteArray()));
   }
 
   void forget(MemberList users) throws IOException {
@@ -274,14 +362,8 @@ final class MemberChanges {
             .setAfter(Math.min(known.getAfter(), range.getAfter()))
             .setThrough(Math.max(known.getThrough(), range.getThrough()));
       }
-      if (!MemberIds.isPresent(before) && before.getKeptMetaVersion() == 0) {
-        // Their version will no longer tell when they left. No meta is kept under this command's
-        // number.
-        MetaRecord meta = context.meta(conversation);
-        member.setKeptMetaVersion(
-            meta != null && KeptMetas.standsIn(meta.version(), before)
-                ? keepMeta()
-                : context.commandNumber());
+      if (!MemberIds.isPresent(before)) {
+        member.setKeptMetaVersion(ofFormer(before, context.commandNumber()).getKeptMetaVersion());
       }
       put(hiding.getUser(), member);
       finish(changedState(), last);
@@ -314,9 +396,19 @@ final class MemberChanges {
     changedCount++;
   }
 
+  /** As {@link #put}, of a member whom this command may have counted already. */
+  private void putAgain(ByteString user, MemberState before, MemberState.Builder member) {
+    changedCount -= before.getVersion() == context.commandNumber() ? 1 : 0;
+    put(user, member);
+  }
+
   private ConversationState.Builder changedState() {
-    return records.state().toBuilder()
+    ConversationState before = records.state();
+    boolean beginsWithBans = hasBanned && before.getMembersVersion() == 0;
+    return before.toBuilder()
         .setMemberCount(memberCount)
+        .setHasBans(hasBanned || before.getHasBans())
+        .setHasOnlyBans((beginsWithBans || before.getHasOnlyBans()) && !hasJoined)
         .setMembersVersion(context.commandNumber());
   }
 

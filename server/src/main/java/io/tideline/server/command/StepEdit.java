@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationStep;
 import io.tideline.proto.internal.v1.FieldUpdate;
+import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.ChangeType;
@@ -16,6 +17,7 @@ import io.tideline.proto.v1.Reaction;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.PendingRecords;
+import io.tideline.server.command.delivery.SharedFields;
 import io.tideline.server.command.delivery.StepChecks;
 import io.tideline.server.command.delivery.StepChecks.Refused;
 import io.tideline.server.command.format.ProtoFormat;
@@ -26,7 +28,7 @@ import io.tideline.server.fields.FieldOperations;
 import io.tideline.server.fields.FieldTimes;
 import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.fields.Recalls;
-import io.tideline.server.fields.UpdateModes;
+import io.tideline.server.fields.Withholding;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.Sight;
 import java.io.IOException;
@@ -41,14 +43,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param edited what the entry becomes; null if it is deleted
  * @param told what the step answers of it
+ * @param withholding what former members lose by an edit or a reaction
  */
 record StepEdit(
     ApplyContext context,
     byte[] conversation,
-    MessageChange change,
+    ConversationStep step,
     ApplyContext.Row row,
     @Nullable Entry edited,
-    StepOutcome told) {
+    StepOutcome told,
+    Withholding withholding) {
 
   static StepEdit plan(
       ApplyContext context, byte[] conversation, ConversationStep step, StepChecks checks)
@@ -64,7 +68,13 @@ record StepEdit(
       throw new Refused(Fault.MESSAGE_UNSEEN);
     }
     Entry present = checks.parse(Entry.parser(), row.value());
-    if (change.getOnlyOwn() && !isSentBy(user, present, context)) {
+    if (step.getErasing().hasExpectedRevision()
+        && step.getErasing().getExpectedRevision() != present.getRevision()) {
+      throw new Refused(Fault.MESSAGE_CONDITION);
+    }
+    if (change.getOnlyOwn()
+        && !isSentBy(user, present, context)
+        && !mayChangeOthers(context, conversation, step, checks)) {
       throw new Refused(present.getRecalled() ? Fault.MESSAGE_RECALLED : Fault.MESSAGE_NOT_OWN);
     }
     if (change.hasCondition()) {
@@ -72,10 +82,17 @@ record StepEdit(
     }
     StepOutcome nothing = StepOutcome.getDefaultInstance();
     if (change.getDelete()) {
-      return new StepEdit(context, conversation, change, row, null, nothing);
+      return new StepEdit(context, conversation, step, row, null, nothing, Withholding.NOTHING);
     }
     if (change.getRecall()) {
-      return new StepEdit(context, conversation, change, row, recalled(present, change), nothing);
+      return new StepEdit(
+          context,
+          conversation,
+          step,
+          row,
+          recalled(present, change),
+          nothing,
+          Withholding.NOTHING);
     }
     if (change.hasReaction()) {
       Entry edited = reacted(context, conversation, change, present);
@@ -86,19 +103,74 @@ record StepEdit(
               .setReactionCount(
                   ReactionCounts.of(edited, change.getReaction().getKind()).getCount())
               .build();
-      return new StepEdit(context, conversation, change, row, edited, told);
+      Withholding withholding =
+          change.getReaction().getRemove() ? Withholding.NOTHING : Withholding.REACTIONS;
+      return new StepEdit(context, conversation, step, row, edited, told, withholding);
+    }
+    if (change.getOperationsCount() == 0) {
+      return new StepEdit(
+          context, conversation, step, row, purged(present), nothing, Withholding.NOTHING);
     }
     FieldUpdate update = checks.update(change.getOperationsMap());
-    Entry edited = updated(present, update, change.getKeepEarlier(), context.stamp);
+    Entry edited =
+        updated(
+            change.getPurgeEarlier() ? present.toBuilder().clearEarlier().build() : present,
+            update,
+            change.getKeepEarlier(),
+            context.stamp);
     if (limitsUser && !Objects.equals(senderOf(present, context), senderOf(edited, context))) {
       throw new Refused(Fault.SENDER_CHANGED);
+    }
+    if (followsTheEnd(context, conversation)
+        && edited.getMessage().equals(present.getMessage())
+        && edited.getEarlierCount() == present.getEarlierCount()) {
+      edited = present; // A change would have every device load the conversation again.
     }
     checks.requireRoom(edited.getSerializedSize());
     StepOutcome told =
         StepOutcome.newBuilder()
             .setUpdateSums(StepChecks.sums(edited.getMessage(), update))
             .build();
-    return new StepEdit(context, conversation, change, row, edited, told);
+    Withholding withholding =
+        step.hasErasing() || followsTheEnd(context, conversation)
+            ? Withholding.NOTHING
+            : Withholding.of(update, present.getMessage(), edited.getMessage());
+    return new StepEdit(context, conversation, step, row, edited, told, withholding);
+  }
+
+  /** Whether the acting user has sent the message that the step changes. */
+  static boolean isOwn(
+      ApplyContext context, byte[] conversation, ConversationStep step, StepChecks checks)
+      throws IOException, Refused {
+    ApplyContext.Row row = context.row(conversation, step.getUpdate().getSequenceId());
+    return row != null
+        && isSentBy(step.getGuard().getUser(), checks.parse(Entry.parser(), row.value()), context);
+  }
+
+  /** After the end all readers are former members, and a step only takes away. */
+  private static boolean followsTheEnd(ApplyContext context, byte[] conversation)
+      throws IOException {
+    return context.isActive(ClusterVersion.V0_7)
+        && context.conversations().records(conversation).state().hasEnded();
+  }
+
+  private static boolean mayChangeOthers(
+      ApplyContext context, byte[] conversation, ConversationStep step, StepChecks checks)
+      throws IOException, Refused {
+    if (!step.getUpdate().hasOrMember()) {
+      return false;
+    }
+    Optional<MemberState> member =
+        context.conversations().records(conversation).member(step.getGuard().getUser());
+    return member.isPresent()
+        && checks.matches(step.getUpdate().getOrMember(), SharedFields.of(member.get()));
+  }
+
+  /** The same entry if it has no edit history. */
+  private static Entry purged(Entry present) {
+    return present.getEarlierCount() == 0
+        ? present
+        : present.toBuilder().clearEarlier().setRevision(present.getRevision() + 1).build();
   }
 
   static IdentifierValue nameOf(ByteString encodedUser) {
@@ -221,34 +293,37 @@ record StepEdit(
   }
 
   void write() throws IOException {
+    MessageChange change = step.getUpdate();
     long id = change.getSequenceId();
     if (edited == null) {
       var _ = Edits.delete(context, new Command.DeleteEntry(conversation, id, null, new byte[0]));
       return;
     }
+    if (edited.getRevision() == Revision.of(row.value())) {
+      return;
+    }
     byte[] value = ProtoFormat.encode(edited);
-    if (change.hasReaction()) {
-      if (told.getReactionChanged()) {
-        writeReaction(new ApplyContext.Row(row.timestampMillis(), row.kind(), value));
-      }
-    } else if (!change.getRecall()) {
-      boolean isReaction =
-          UpdateModes.onlyReacts(
-              FieldUpdate.newBuilder().putAllOperations(change.getOperationsMap()).build());
-      var updated = new ApplyContext.Row(row.timestampMillis(), row.kind(), value);
-      var _ = Edits.update(context, conversation, id, updated, null, isReaction);
-    } else if (edited.getRevision() != Revision.of(row.value())) {
+    if (change.getRecall()) {
       context.out.put(conversation, id, row.timestampMillis(), row.kind(), value);
       Command.Announcement announcement =
           Objects.requireNonNull(
               context.conversations().announcement(null, id, ChangeType.CHANGE_TYPE_RECALLED));
       var _ = Edits.announceRecall(context, conversation, id, announcement, Effect.CHANGED);
+      return;
+    }
+    var updated = new ApplyContext.Row(row.timestampMillis(), row.kind(), value);
+    var _ = Edits.update(context, conversation, id, updated, null, withholding);
+    if (change.hasReaction()) {
+      writeReaction(change);
+    }
+    if (step.hasErasing()
+        || followsTheEnd(context, conversation)
+        || (change.getPurgeEarlier() && Revision.hasEarlier(row.value()))) {
+      context.conversations().notePurged(conversation, id);
     }
   }
 
-  private void writeReaction(ApplyContext.Row counted) throws IOException {
-    var _ = Edits.update(context, conversation, change.getSequenceId(), counted, null, true);
-
+  private void writeReaction(MessageChange change) throws IOException {
     PendingRecords records = context.conversations().records(conversation);
     if (change.getReaction().getRemove()) {
       records.deleteReaction(reactionOf(change, context));

@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import com.google.common.collect.Collections2;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationOutcome;
@@ -14,7 +15,6 @@ import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.Ending;
 import io.tideline.proto.v1.Message;
-import io.tideline.proto.v1.MessageChange;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.delivery.SharedFields;
@@ -24,9 +24,7 @@ import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.result.AppendResult;
-import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.fields.FieldOperations;
-import io.tideline.server.messenger.Sight;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -45,6 +43,7 @@ final class Steps {
   private final ConversationStep step;
   private final PendingRecords records;
   private final StepChecks checks;
+  private final StepGuards guards;
   private final StepOutcome.Builder outcome = StepOutcome.newBuilder();
 
   Steps(ApplyContext context, byte[] conversation, MemberChanges members, ConversationStep step)
@@ -55,6 +54,7 @@ final class Steps {
     this.step = step;
     this.records = context.conversations().records(conversation);
     this.checks = new StepChecks(step);
+    this.guards = new StepGuards(context, conversation, records, step, checks);
   }
 
   ConversationOutcome.Builder applyOnce() throws IOException {
@@ -92,17 +92,24 @@ final class Steps {
     ConversationStep.Builder asked = step.toBuilder().clearBytesMax().clearRoomBytes();
     asked.setGuard(StepGuard.newBuilder().setUser(step.getGuard().getUser()));
     if (step.hasUpdate()) {
-      asked.getUpdateBuilder().clearCondition();
+      asked.getUpdateBuilder().clearCondition().clearOrMember();
     }
     return DedupRecord.fingerprint(0, ProtoFormat.encode(asked.build()));
   }
 
   private ConversationOutcome.Builder apply() throws IOException {
-    if (records.state().hasEnded() && !mayFollowTheEnd()) {
-      return members.outcome().setStatus(Status.ENDED);
-    }
     try {
-      checkGuard();
+      if (records.state().hasEnded() && !guards.mayFollowTheEnd()) {
+        return members.outcome().setStatus(Status.ENDED);
+      }
+      guards.check();
+      Set<ByteString> unbanned = Set.copyOf(step.getUnbanList());
+      ConversationOutcome.Builder barred =
+          members.refusalOfJoins(
+              Collections2.filter(step.getJoinList(), user -> !unbanned.contains(user)));
+      if (barred != null) {
+        return barred;
+      }
       Map<ByteString, ByteString> shared = sharedFields();
       Message meta = step.getMetaCount() == 0 ? null : newMeta();
       StepEdit edit = step.hasUpdate() ? StepEdit.plan(context, conversation, step, checks) : null;
@@ -116,62 +123,6 @@ final class Steps {
     } catch (Refused refused) {
       return members.outcome().setStep(refused.outcome());
     }
-  }
-
-  /** Whether the step only takes away, and in a user's name only what is theirs. */
-  private boolean mayFollowTheEnd() {
-    MessageChange update = step.getUpdate();
-    boolean addsNothingElse =
-        step.getJoinCount() + step.getMembersCount() + step.getMetaCount() == 0
-            && step.getEntry().isEmpty();
-    boolean takesReactionBack = addsNothingElse && update.getReaction().getRemove();
-    boolean removesMessage =
-        addsNothingElse
-            && (update.getRecall() || update.getDelete())
-            && context.isActive(ClusterVersion.V0_7);
-    ByteString user = step.getGuard().getUser();
-    if (user.isEmpty()) {
-      return step.getEnding() == Ending.ENDING_DISSOLVE || takesReactionBack || removesMessage;
-    }
-    return (removesMessage && update.getOnlyOwn())
-        || (takesReactionBack
-            && context.isActive(ClusterVersion.V0_7)
-            && update.getReaction().getUser().equals(StepEdit.nameOf(user)));
-  }
-
-  private void checkGuard() throws IOException, Refused {
-    StepGuard guard = step.getGuard();
-    if (guard.getIsNew()) {
-      if (records.state().getMembersVersion() != 0
-          || context.head(conversation).exists()
-          || context.meta(conversation) != null) {
-        throw new Refused(Fault.NOT_NEW);
-      }
-    } else if (!guard.getUser().isEmpty()) {
-      MemberState member =
-          records
-              .member(guard.getUser())
-              .filter(this::mayAct)
-              .orElseThrow(() -> new Refused(Fault.USER_IS_NO_MEMBER));
-      if (guard.hasMemberFilter() && !SeededBug.GUARD_SKIPPED.isPlanted()) {
-        checks.require(guard.getMemberFilter(), SharedFields.of(member), Fault.MEMBER_FILTER);
-      }
-    }
-    if (guard.hasMetaFilter()) {
-      checks.require(guard.getMetaFilter(), meta(), Fault.META_FILTER);
-    }
-  }
-
-  /** Once the conversation has ended, all its members are former ones. */
-  private boolean mayAct(MemberState member) {
-    return records.state().hasEnded() ? !Sight.isForgotten(member) : MemberIds.isPresent(member);
-  }
-
-  private Message meta() throws IOException, Refused {
-    MetaRecord meta = context.meta(conversation);
-    return meta == null
-        ? Message.getDefaultInstance()
-        : checks.parse(Message.parser(), meta.value());
   }
 
   /** The encoded fields by user, in the order of the request. */
@@ -205,7 +156,7 @@ final class Steps {
     FieldUpdate update = checks.update(step.getMetaMap());
     Message fields;
     try {
-      fields = FieldOperations.applyToAny(meta(), update);
+      fields = FieldOperations.applyToAny(guards.meta(), update);
     } catch (FieldOperations.Refused why) {
       throw StepChecks.refusal(why, Fault.META_OPERATIONS, 0);
     }
@@ -219,11 +170,14 @@ final class Steps {
       throws IOException {
     long last = context.head(conversation).lastSequenceId();
     members.join(step.getJoinList(), step.getWithHistory());
+    members.unban(step.getUnbanList());
     for (Map.Entry<ByteString, ByteString> one : shared.entrySet()) {
       members.share(one.getKey(), one.getValue());
     }
     // Those who leave get the message, but keep the meta and the earlier messages as they were.
-    boolean editsLast = step.getRemoveCount() > 0 && context.isActive(ClusterVersion.V0_7);
+    boolean editsLast =
+        step.getBanCount() > 0
+            || (step.getRemoveCount() > 0 && context.isActive(ClusterVersion.V0_7));
     if (!editsLast) {
       writeEdits(meta, edit);
     }
@@ -232,6 +186,7 @@ final class Steps {
       outcome.setAppendTimeMs(context.head(conversation).lastMillis());
     }
     members.remove(step.getRemoveList());
+    members.ban(step.getBanList());
     if (editsLast) {
       writeEdits(meta, edit);
     }
@@ -239,7 +194,7 @@ final class Steps {
       var _ = Edits.deleteTimeline(context, new Command.DeleteTimeline(conversation));
     }
     if (step.getEnding() != Ending.ENDING_UNSPECIFIED) {
-      members.end();
+      members.end(step.getEnding() == Ending.ENDING_DISSOLVE);
     }
     members.finish(last);
   }

@@ -3,10 +3,12 @@ package io.tideline.server.courier;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
+import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.CopyWithdrawal;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
+import io.tideline.server.command.delivery.ConversationRecords;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -133,7 +135,12 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Sent
         view.scan(conversation, change.target, change.target + 1, Direction.FORWARD)) {
       if (row.next()) {
         Entry entry = Entry.parseFrom(row.value());
-        return entry.getRecalled() || entry.getEditSequenceId() > after
+        ConversationState state =
+            ConversationRecords.state(view, conversation)
+                .orElse(ConversationState.getDefaultInstance());
+        // An edit after the end leaves no id in its row.
+        boolean hasLostFields = state.hasEnded() && state.getPurgeId() > after;
+        return entry.getRecalled() || entry.getEditSequenceId() > after || hasLostFields
             ? Optional.of(new Sent(row.timestampMillis(), row.timestampMillis()))
             : Optional.empty();
       }

@@ -32,6 +32,7 @@ import io.tideline.server.command.delivery.ReactionRecords;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.TaggedKeys;
+import io.tideline.server.fields.FieldTimes;
 import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.fields.Recalls;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -257,7 +258,9 @@ public final class ErasedTraces {
         });
     return message.getFieldsMap().equals(fields)
         ? entry
-        : entry.toBuilder().setMessage(message).setRevision(entry.getRevision() + 1).build();
+        : FieldTimes.withFields(entry, message.build())
+            .setRevision(entry.getRevision() + 1)
+            .build();
   }
 
   /** Of a text in {@link ImportedReaction#FIELD}; empty if nobody is left. */

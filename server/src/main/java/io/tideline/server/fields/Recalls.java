@@ -1,5 +1,6 @@
 package io.tideline.server.fields;
 
+import com.google.common.collect.Maps;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Message;
 import java.util.Collection;
@@ -30,7 +31,11 @@ public final class Recalls {
             .setTtlMs(present.getTtlMs())
             .setRecalled(true);
     if (kept.getFieldsCount() > 0) {
-      recalled.setMessage(kept).setEditSequenceId(present.getEditSequenceId());
+      recalled
+          .setMessage(kept)
+          .setEditSequenceId(present.getEditSequenceId())
+          .putAllAdditionSequenceIds(
+              Maps.filterKeys(present.getAdditionSequenceIdsMap(), kept::containsFields));
     }
     return recalled.build();
   }

@@ -276,18 +276,42 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole, List<
     return top() != OPEN;
   }
 
-  /** An entry that it {@link #shows}; without content if that was edited after the last range. */
+  /**
+   * An entry that it {@link #shows}, without what was written after the last range. An edit takes
+   * the whole content away. A counter, a set and the reactions each go alone.
+   */
   public Entry told(Entry entry) {
-    return withholds(entry.getEditSequenceId())
-        ? entry.toBuilder()
-            .clearMessage()
-            .clearEarlier()
-            .clearReactions()
-            .clearFieldTimesMs()
-            .clearEditSequenceId()
-            .setWithheld(true)
-            .build()
-        : entry;
+    if (!mayWithhold()) {
+      return entry;
+    }
+    Entry.Builder told = entry.toBuilder();
+
+    if (withholds(entry.getEditSequenceId())) {
+      return told.clearMessage()
+          .clearReactions()
+          .clearReactionSequenceId()
+          .clearEarlier()
+          .clearFieldTimesMs()
+          .clearAdditionSequenceIds()
+          .clearEditSequenceId()
+          .setWithheld(true)
+          .build();
+    }
+    if (withholds(entry.getReactionSequenceId())) {
+      told.clearReactions().clearReactionSequenceId().setAdditionsWithheld(true);
+    }
+    entry
+        .getAdditionSequenceIdsMap()
+        .forEach(
+            (name, changeId) -> {
+              if (withholds(changeId)) {
+                told.setAdditionsWithheld(true)
+                    .removeAdditionSequenceIds(name)
+                    .getMessageBuilder()
+                    .removeFields(name);
+              }
+            });
+    return told.build();
   }
 
   /** Whether the edit with this id came after the last range; 0 stands for no edit. */

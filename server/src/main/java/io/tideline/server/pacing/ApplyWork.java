@@ -62,6 +62,10 @@ public record ApplyWork(long bytes, long roomBytes) {
     long room = step.getRoomBytes();
     long filtered =
         comparisons(step.getGuard().getMemberFilter()) * SharedFields.BYTES_MAX
+            + comparisons(step.getUpdate().getOrMember()) * SharedFields.BYTES_MAX
+            + comparisons(step.getGuard().getTargetFilter())
+                * (step.getRemoveCount() + step.getBanCount() + step.getMembersCount())
+                * SharedFields.BYTES_MAX
             + comparisons(step.getGuard().getMetaFilter()) * room
             + comparisons(step.getUpdate().getCondition()) * room;
     long paths =

@@ -26,12 +26,15 @@ public final class Projector {
           .clearMessage()
           .clearEarlier()
           .clearReactions()
+          .clearReactionSequenceId()
           .clearFieldTimesMs()
+          .clearAdditionSequenceIds()
           .build();
     }
     return FieldTimes.withFields(entry, apply(projection, entry.getMessage()))
         .clearEarlier()
         .clearReactions()
+        .clearReactionSequenceId()
         .build();
   }
 

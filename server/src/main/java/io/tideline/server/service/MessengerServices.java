@@ -186,6 +186,7 @@ final class MessengerServices {
     Handlers handlers =
         new Handlers(
             shared.stores,
+            shared.versions,
             erasures,
             shared.compactions,
             rosters,
@@ -206,7 +207,8 @@ final class MessengerServices {
             node.eraser(),
             shared.cluster,
             node.monotonic()));
-    UserHistory userHistory = new UserHistory(shared.stores, shared.gate, shared.forwarding);
+    UserHistory userHistory =
+        new UserHistory(shared.stores, shared.gate, shared.versions, shared.forwarding);
     UserLists userLists =
         new UserLists(
             shared.stores,

@@ -10,6 +10,7 @@ import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.service.conversation.Posts;
 import io.tideline.server.service.delivery.DeliveryCalls;
 import io.tideline.server.service.messenger.member.ConversationRestores;
+import io.tideline.server.service.messenger.member.MemberExtrasReads;
 import io.tideline.server.service.messenger.member.Rosters;
 import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.read.BatchReads;
@@ -78,6 +79,9 @@ final class TimelineServices {
                         shared.versions,
                         node.controller()::noteConversationRestored)
                     ::step)
+            .on(
+                HistoryServiceGrpc.getReadMemberExtrasMethod(),
+                new MemberExtrasReads(shared.stores, shared.versions, shared.inspections)::read)
             .build(),
         new ServiceTable(NodeConversationServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeConversationServiceGrpc.getSummarizeMethod(), shared.summaries::summarize)

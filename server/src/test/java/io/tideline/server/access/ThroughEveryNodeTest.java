@@ -120,6 +120,9 @@ final class ThroughEveryNodeTest {
       TailCursors {$D,"timelines":[$I]}
       CountUnread {$D,"reader":"ana","timelines":[$I]}
       DescribeStore {"name":"$P_chat"}
+      ReadHistory {$D,$T,"user":{"stringValue":"guest"},"asVisitor":true}
+      ReadMemberExtras {"store":"$P_of","timelines":[{"fields":[$U,{"stringValue":"z"}]}]}
+      SyncInbox {$D,"user":$U,"withState":true,"messageFilter":{"exists":"thread"}}
       ChangeMembers {$D,$T,"remove":[$U]}
       ForgetConversation {$D,$T,"user":$U}
       AlterConsumer {$D,"consumer":"mail","create":"CHANGE_START_NOW"}

@@ -12,12 +12,14 @@ import com.google.protobuf.TextFormat;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.testing.Golden;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ConversationStep;
 import io.tideline.proto.internal.v1.LoadedReactions;
 import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.MessageChange;
+import io.tideline.proto.v1.MessengerRules;
 import io.tideline.proto.v1.Reaction;
 import io.tideline.proto.v1.ReactionChange;
 import io.tideline.server.command.delivery.ExpiryRecords;
@@ -160,6 +162,43 @@ final class ReactionRecordsTest {
 
   @Test
   void stepsTheirResultsAndRecordsKeepTheirBytes() throws Exception {
+    try (ConversationFixture of06 = new ConversationFixture(ClusterVersion.V0_6)) {
+      of06.apply(join("ana"));
+      Golden.assertSame("conversation-steps-v1", sampleOfSteps(of06));
+    }
+    Golden.assertSame("conversation-steps-v2", sampleOfSteps(team));
+  }
+
+  @Test
+  void bansPurgesAndRefusalsByRulesKeepTheirBytes() throws Exception {
+    team.alter(
+        options()
+            .setRules(
+                TextFormat.parse(
+                    "meta_filter { not { exists: 'locked' } }", MessengerRules.class)));
+    List<Command> commands = new ArrayList<>(List.of(send("ana", "")));
+    for (String step :
+        List.of(
+            "update { sequence_id: 1 keep_earlier: 1 operations { key: 'text' value { set { string_value: 'new' } } } }",
+            "update { sequence_id: 1 operations { key: 'n' value { increment { int64_value: 1 } } } }",
+            "update { sequence_id: 1 purge_earlier: true } meta { key: 'locked' value { set { bool_value: true } } }")) {
+      ConversationStep.Builder parsed =
+          TextFormat.parse(step + " room_bytes: 1000 bytes_max: 1000", ConversationStep.class)
+              .toBuilder();
+      commands.add(write(w -> w.setStep(parsed.addBan(name("eve")))));
+    }
+    commands.addAll(List.of(join("eve"), send("ana", "")));
+    byte[] logged = CommandFormat.encode(new CommandBatch(2_000, commands));
+
+    List<CommandResult> results = team.machine.apply(CommandFormat.decode(logged));
+
+    assertThat(ResultFormat.decode(ResultFormat.encode(results)))
+        .isEqualTo(results)
+        .endsWith(new AppendResult.AgainstRules(true));
+    Golden.assertSame("conversation-bans-v1", withRecords(team, logged, results));
+  }
+
+  private static byte[] sampleOfSteps(ConversationFixture team) throws Exception {
     ConversationStep step =
         TextFormat.parse(
             """
@@ -189,6 +228,15 @@ final class ReactionRecordsTest {
                     send("ana", ""))));
     List<CommandResult> results = team.machine.apply(CommandFormat.decode(logged));
 
+    assertThat(team.entries().getFirst().getReactionsCount()).isEqualTo(2);
+    assertThat(ResultFormat.decode(ResultFormat.encode(results)))
+        .isEqualTo(results)
+        .endsWith(new AppendResult.Ended());
+    return withRecords(team, logged, results);
+  }
+
+  private static byte[] withRecords(
+      ConversationFixture team, byte[] logged, List<CommandResult> results) throws IOException {
     BinaryWriter all = new BinaryWriter().putBytes(logged).putBytes(ResultFormat.encode(results));
     all.putBytes(ProtoFormat.encode(team.entries().getFirst()));
     for (int table : List.of(RecordTables.TAGGED, RecordTables.DEDUP)) {
@@ -199,12 +247,7 @@ final class ReactionRecordsTest {
         }
       }
     }
-
-    assertThat(team.entries().getFirst().getReactionsCount()).isEqualTo(2);
-    assertThat(ResultFormat.decode(ResultFormat.encode(results)))
-        .isEqualTo(results)
-        .endsWith(new AppendResult.Ended());
-    Golden.assertSame("conversation-steps-v1", all.toByteArray());
+    return all.toByteArray();
   }
 
   private static Command like(long id, String user) {

@@ -46,7 +46,7 @@ final class ArchivedMessenger {
     node.call("CreateStore", "name: 'chat_of' " + FIELD + FIELD, "user", "conversation");
     node.call(
         "CreateStore",
-        "name: 'chat' options { changes { retention_ms: 86400000 } delivery { inbox_store: 'chat_in' membership_store: 'chat_of' } } "
+        "name: 'chat' options { rules { meta_filter { not { exists: 'locked' } } } changes { retention_ms: 86400000 } delivery { inbox_store: 'chat_in' membership_store: 'chat_of' } } "
             + FIELD,
         "conversation");
     streamPosition =
@@ -136,6 +136,24 @@ final class ArchivedMessenger {
           user);
     }
     node.call("ChangeMembers", AT + "join { string_value: 'dora' }", conversation + "-closed");
+    node.call(
+        "ChangeConversation",
+        AT
+            + "ban { string_value: 'mal' } guard { ignore_rules: true target_filter { not { exists: 'role' } } }"
+            + " update { sequence_id: 1 operations { key: 'replies' value { increment { int64_value: 1 } } } }",
+        conversation);
+    join(conversation + "-purged");
+    node.call(
+        "ChangeConversation",
+        AT
+            + "update { sequence_id: 1 keep_earlier: 1 operations { key: 'text' value { set { string_value: 'new' } } } }",
+        conversation + "-purged");
+    node.call("ChangeConversation", AT + "ban { string_value: 'bob' }", conversation + "-purged");
+    node.call(
+        "ChangeConversation",
+        AT + "update { sequence_id: 1 purge_earlier: true }",
+        conversation + "-purged");
+    node.call("AwaitDelivery", AT, conversation + "-purged");
     node.call("ChangeConversation", AT + "ending: ENDING_CLOSE", conversation + "-closed");
     node.call("AwaitDelivery", AT, conversation);
   }
@@ -167,6 +185,12 @@ final class ArchivedMessenger {
       node.call("RestoreConversation", AT + "step: STEP_FINISH", conversation + "-frozen");
       node.call("ChangeConversation", STEP, conversation);
       node.call("QueryMembers", AT, conversation);
+      node.call("QueryMembers", AT + "banned: true", conversation);
+      node.call("ReadHistory", AT + "user { string_value: 'bob' }", conversation);
+      node.call(
+          "ReadMemberExtras",
+          "store: 'chat_of' timelines { fields { string_value: 'bob' } fields { string_value: '?' } }",
+          conversation + "-purged");
       node.call("ListReactions", AT, conversation);
       node.call("ReadHistory", AT + "user { string_value: 'ana' }", conversation);
       node.call("DeleteConsumer", "store: 'chat' consumer: '?'", conversation);

@@ -76,6 +76,9 @@ public final class SampleRequests {
       TailInbox {$D,"user":$U}
       ReadHistory {$D,$T,"user":$U}
       ReadHistory {$D,$T,"user":$U,"aroundSequenceId":2}
+      ChangeConversation {$D,$T,"ban":[{"stringValue":"eve"}],"guard":{"targetFilter":{"not":{"exists":"role"}}}}
+      QueryMembers {$D,$T,"banned":true}
+      ReadMemberExtras {$D}
       ReadFeed {$D,"user":$U}
       ListUserConversations {$D,"user":$U,"counts":{"texts":{"exists":"text"}}}
       TotalUnread {$D,"user":$U}

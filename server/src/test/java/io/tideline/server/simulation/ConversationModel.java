@@ -2,6 +2,7 @@ package io.tideline.server.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.proto.v1.Departure;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,12 @@ final class ConversationModel {
 
   /** With the title at which each has left. */
   final Map<String, String> formerMembers = new TreeMap<>();
+
+  /** Why each former member has left. */
+  final Map<String, Departure> departures = new TreeMap<>();
+
+  /** Only within a step, so that the others need not know of bans. */
+  final Set<String> banned = new TreeSet<>();
 
   /** Those who have ever forgotten it. The roster keeps their names. */
   final Set<String> forgetters = new TreeSet<>();
@@ -56,6 +63,7 @@ final class ConversationModel {
     other.messages.forEach((id, message) -> messages.put(id, new MessageModel(message)));
     members.addAll(other.members);
     formerMembers.putAll(other.formerMembers);
+    departures.putAll(other.departures);
     muted.addAll(other.muted);
     admins.addAll(other.admins);
     forgetters.addAll(other.forgetters);
@@ -71,6 +79,7 @@ final class ConversationModel {
   void join(String user, boolean withHistory) {
     members.add(user);
     formerMembers.remove(user);
+    departures.remove(user);
     for (MessageModel message : messages.values()) {
       message.joined(user);
       if (withHistory) {
@@ -83,6 +92,7 @@ final class ConversationModel {
     admins.remove(user);
     if (members.remove(user)) {
       formerMembers.put(user, title);
+      departures.put(user, Departure.DEPARTURE_REMOVED);
       messages.values().forEach(message -> message.left(user));
     }
   }

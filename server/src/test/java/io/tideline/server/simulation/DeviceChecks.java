@@ -2,6 +2,7 @@ package io.tideline.server.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.proto.v1.Departure;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.DeviceEventKind;
 import java.util.ArrayList;
@@ -87,7 +88,10 @@ record DeviceChecks(
       if (!isExcused && (isOwed || content != null)) {
         assertThat(content)
             .as("%s %d on %s", conversation, message.id, device)
-            .isIn(message.finallyShownTo(device.user));
+            .isIn(
+                device.kind == Device.Kind.SWITCHING
+                    ? message.finallyShownTo(device.user)
+                    : message.finallyShownWithState(device.user));
       }
     }
     assertThat(shown).as("removed messages of %s on %s", conversation, device).isEmpty();
@@ -109,6 +113,13 @@ record DeviceChecks(
 
     boolean isMember = conversation.members.contains(device.user);
     assertThat(chat.view.getMember()).as("membership in %s", what).isEqualTo(isMember);
+    assertThat(chat.view.getDeparture())
+        .as("the departure in %s", what)
+        .isEqualTo(
+            conversation.departures.getOrDefault(device.user, Departure.DEPARTURE_UNSPECIFIED));
+    assertThat(chat.view.getBanned())
+        .as("the ban in %s", what)
+        .isEqualTo(conversation.banned.contains(device.user));
     assertThat(chat.view.getTimerMs())
         .as("the timer in %s", what)
         .isEqualTo(isMember ? conversation.timerMillis : 0);

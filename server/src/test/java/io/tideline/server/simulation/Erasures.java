@@ -47,10 +47,12 @@ final class Erasures {
         } else if (message.content().likes().contains(user)) {
           run.transcript.reached(Rare.ERASED_REACTION, true);
           message.toggleLike(user);
+          message.notePurge();
         }
         if (message.stars.contains(user)) {
           run.transcript.reached(Rare.ERASED_STAR, true);
           message.toggleStar(user);
+          message.notePurge();
         }
       }
     }

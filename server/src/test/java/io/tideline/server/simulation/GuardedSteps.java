@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.TextFormat;
 import io.tideline.proto.v1.ChangeConversationRequest;
 import io.tideline.proto.v1.ChangeConversationResponse;
+import io.tideline.proto.v1.Departure;
 import io.tideline.proto.v1.Ending;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.MemberServiceGrpc;
@@ -137,6 +138,59 @@ final class GuardedSteps {
     }
   }
 
+  /** Gives a message an edit history, lets a reader leave, and purges it. */
+  static void purge(Simulation run, ConversationModel conversation, MessageModel message) {
+    String text = run.newText();
+    run.transcript.add("edit and purge", conversation, message.id, text);
+    ChangeConversationRequest.Builder request = ChangeConversationRequest.newBuilder();
+    MessageChange.Builder update = request.getUpdateBuilder().setSequenceId(message.id);
+    update.putOperations(Content.TEXT, set(text)).setKeepEarlier(2);
+    var _ = change(run, conversation, request);
+    message.edit(text, 2);
+    String user = run.likelyMember(conversation);
+    run.awaitDelivery(conversation);
+    MemberSteps.leave(run, conversation, user);
+    run.deviceOf(user, Device.Kind.STATE).pullAll(run);
+    run.transcript.reached(Rare.PURGE_AFTER_LEAVING, message.readers.contains(user));
+
+    update.clearOperations().clearKeepEarlier().setPurgeEarlier(true);
+    var _ = change(run, conversation, request);
+    message.purgeEarlier();
+    run.checkDelivered(List.of(user));
+  }
+
+  /** Bans any user, who cannot join while others go on, and lifts the ban. */
+  static void banForAWhile(Simulation run) {
+    ConversationModel conversation = run.anyConversation();
+    String user = run.anyUser();
+    ban(run, conversation, user);
+    Refusals.assertRefused(
+        ERROR_REASON_CONDITION_FAILED,
+        () ->
+            change(
+                run, conversation, ChangeConversationRequest.newBuilder().addJoin(userId(user))));
+    List.of(Step.EDIT, Step.RENAME, Step.CHANGE_LEADER).forEach(run::take);
+    run.checkDelivered(List.of(user));
+    unban(run, conversation, user);
+  }
+
+  static void ban(Simulation run, ConversationModel conversation, String user) {
+    run.transcript.add("ban", conversation, user);
+    var _ = change(run, conversation, ChangeConversationRequest.newBuilder().addBan(userId(user)));
+    conversation.leave(user);
+    conversation.banned.add(user);
+    if (!conversation.knows(user)) {
+      conversation.forgetters.add(user);
+    }
+  }
+
+  static void unban(Simulation run, ConversationModel conversation, String user) {
+    run.transcript.add("unban", conversation, user);
+    var _ =
+        change(run, conversation, ChangeConversationRequest.newBuilder().addUnban(userId(user)));
+    conversation.banned.remove(user);
+  }
+
   /** Closes or dissolves a conversation. An erasure then frees its name for the other steps. */
   static void end(Simulation run) {
     ConversationModel conversation = run.anyConversation();
@@ -148,7 +202,14 @@ final class GuardedSteps {
     var _ = change(run, conversation, ChangeConversationRequest.newBuilder().setEnding(ending));
     run.courier.skipWaits(false);
     ClusterSteps.changeLeader(run);
-    List.copyOf(conversation.members).forEach(conversation::leave);
+    for (String user : List.copyOf(conversation.members)) {
+      conversation.leave(user);
+      conversation.departures.put(
+          user,
+          ending == Ending.ENDING_CLOSE
+              ? Departure.DEPARTURE_CLOSED
+              : Departure.DEPARTURE_DISSOLVED);
+    }
     if (ending == Ending.ENDING_DISSOLVE) {
       conversation.trimmedThrough = conversation.messages.isEmpty() ? 0 : Long.MAX_VALUE;
       conversation.deleteMeta();

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 
 /** A message with all its versions, and who may see which. */
 final class MessageModel {
@@ -54,6 +56,9 @@ final class MessageModel {
   /** For each former member, the index of the version at which they left. */
   private final Map<String, Integer> leftAt = new HashMap<>();
 
+  /** The index of the last version that a purge or an erasure has made. */
+  private int purgedAt;
+
   MessageModel(long id, String sender, long timeMillis, String text) {
     this.id = id;
     this.sender = sender;
@@ -70,6 +75,7 @@ final class MessageModel {
     this.ttlMillis = other.ttlMillis;
     this.isExpired = other.isExpired;
     this.mayKeepCopies = other.mayKeepCopies;
+    this.purgedAt = other.purgedAt;
     hiders.addAll(other.hiders);
     stars.addAll(other.stars);
     formerReaders.addAll(other.formerReaders);
@@ -104,6 +110,18 @@ final class MessageModel {
       earlier = earlier.subList(Math.max(0, earlier.size() - keptMax), earlier.size());
     }
     versions.add(new Content(text, content().likes(), stars.size(), earlier));
+  }
+
+  void purgeEarlier() {
+    if (!content().earlier().isEmpty()) {
+      versions.add(new Content(content().text(), content().likes(), stars.size(), List.of()));
+      notePurge();
+    }
+  }
+
+  /** No device with state may keep an earlier version. */
+  void notePurge() {
+    purgedAt = versions.size() - 1;
   }
 
   void toggleStar(String user) {
@@ -151,7 +169,7 @@ final class MessageModel {
 
   /** What a reader is shown now. */
   Content shownTo(String user) {
-    return shown(content(), user);
+    return shown(versions.size() - 1, user);
   }
 
   /** What a reader's device may get while delivery is behind. */
@@ -167,16 +185,35 @@ final class MessageModel {
     return shownSince(isRecalled() ? last : leftAt.getOrDefault(user, last), user);
   }
 
-  private List<Content> shownSince(int index, String user) {
-    return versions.stream().skip(index).map(version -> shown(version, user)).toList();
+  /** As {@link #finallyShownTo}, on a device that always asks for state. */
+  List<Content> finallyShownWithState(String user) {
+    List<Content> shown = finallyShownTo(user);
+    return shown.subList(Math.max(0, shown.size() - (versions.size() - purgedAt)), shown.size());
   }
 
-  /** A text that was written after the user left is withheld. */
-  private Content shown(Content version, String user) {
-    boolean isTheirs =
-        versions.stream()
-            .limit(leftAt.getOrDefault(user, versions.size()) + 1L)
-            .anyMatch(own -> own.text().equals(version.text()));
-    return isTheirs || version.equals(Content.RECALLED) ? version : Content.WITHHELD;
+  private List<Content> shownSince(int first, String user) {
+    return IntStream.range(first, versions.size()).mapToObj(index -> shown(index, user)).toList();
+  }
+
+  /** A text that was written after the user left is withheld, and so are reactions that grew. */
+  private Content shown(int index, String user) {
+    Content version = versions.get(index);
+    int left = leftAt.getOrDefault(user, index);
+    if (version.equals(Content.RECALLED)) {
+      return version;
+    }
+    if (versions.stream().limit(left + 1L).noneMatch(own -> own.text().equals(version.text()))) {
+      return Content.WITHHELD;
+    }
+    return new Content(
+        version.text(),
+        hasGrown(left, index, one -> one.likes().size()) ? List.of() : version.likes(),
+        hasGrown(left, index, Content::stars) ? 0 : version.stars(),
+        version.earlier());
+  }
+
+  private boolean hasGrown(int after, int through, ToLongFunction<Content> size) {
+    return IntStream.range(after, through)
+        .anyMatch(i -> size.applyAsLong(versions.get(i + 1)) > size.applyAsLong(versions.get(i)));
   }
 }

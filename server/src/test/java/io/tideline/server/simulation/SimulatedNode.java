@@ -35,16 +35,18 @@ import org.awaitility.Awaitility;
 /** A real secured node with a messenger's stores. Its clock and its courier move only when told. */
 final class SimulatedNode implements AutoCloseable {
 
-  static final String CONVERSATIONS = "conversations";
-  static final String INBOXES = "inboxes";
-  static final String MEMBERSHIPS = TestIssuer.MEMBERSHIPS;
+  static final String PREFIX = "chat";
+  static final String CONVERSATIONS = PREFIX + "_conversations";
+  static final String INBOXES = PREFIX + "_inboxes";
+  static final String MEMBERSHIPS = PREFIX + "_memberships";
   static final List<String> STORES = List.of(CONVERSATIONS, INBOXES, MEMBERSHIPS);
 
   static final long INBOX_TTL_MILLIS = 3_600_000;
+  static final long START_MILLIS = 1_700_000_000_000L;
 
   final int fanOutMembersMax;
 
-  private final AtomicLong millis = new AtomicLong(1_700_000_000_000L);
+  private final AtomicLong millis = new AtomicLong(START_MILLIS);
   private final InstantSource clock = () -> Instant.ofEpochMilli(millis.get());
   private final CompletableFuture<SimulatedCourier> courier = new CompletableFuture<>();
   private final Map<String, Channel> userChannels = new HashMap<>();
@@ -74,7 +76,7 @@ final class SimulatedNode implements AutoCloseable {
               node,
               "app",
               clock,
-              TestIssuer.member(CONVERSATIONS),
+              TestIssuer.member(CONVERSATIONS).toBuilder().setMembershipStore(MEMBERSHIPS).build(),
               TestIssuer.own(INBOXES),
               TestIssuer.own(MEMBERSHIPS));
     } catch (RuntimeException | AssertionError e) {
@@ -139,6 +141,11 @@ final class SimulatedNode implements AutoCloseable {
   /** Calls with all permissions. */
   TestNode application() {
     return node;
+  }
+
+  /** The certificates with which a program calls as the administrator. */
+  Path adminFolder() {
+    return callers.certificates().account("admin");
   }
 
   /** Calls with an end user's token. */

@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
@@ -103,6 +104,11 @@ final class Simulation {
 
   /** Runs in a new folder of {@code parent}. A failure prints the whole transcript. */
   static Transcript run(long seed, Path parent) throws Exception {
+    return run(seed, parent, _ -> {});
+  }
+
+  /** As {@link #run(long, Path)}, with a further step in the middle and before the last ones. */
+  static Transcript run(long seed, Path parent, Consumer<Simulation> further) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     Transcript transcript = new Transcript();
     Path directory = Files.createTempDirectory(parent, "run");
@@ -110,7 +116,7 @@ final class Simulation {
     transcript.add("limits", limits);
     SmallLimit.lower(limits);
     try (SimulatedNode node = new SimulatedNode(directory, random.split(), transcript)) {
-      new Simulation(seed, directory, node, random, transcript).play();
+      new Simulation(seed, directory, node, random, transcript).play(further);
       return transcript;
     } catch (RuntimeException | AssertionError e) {
       List<String> lines = transcript.lines();
@@ -140,7 +146,7 @@ final class Simulation {
     return limits;
   }
 
-  private void play() {
+  private void play(Consumer<Simulation> further) {
     for (String name : QUIET) {
       for (int i = 0; i < 3; i++) {
         advance(2);
@@ -153,10 +159,16 @@ final class Simulation {
     }
     Collections.shuffle(deck, random);
     deck.addAll(0, Collections.nCopies(6, Step.JOIN));
-    deck.addAll(
+    play(deck.subList(0, deck.size() / 2));
+    further.accept(this);
+    play(deck.subList(deck.size() / 2, deck.size()));
+    further.accept(this);
+    play(
         List.of(
             Step.CHECK_ALL, Step.RESTORE_IN_PLACE, Step.SEND, Step.CHECK_ALL, Step.CHECK_CHANGES));
+  }
 
+  private void play(List<Step> deck) {
     for (Step step : deck) {
       take(step);
 

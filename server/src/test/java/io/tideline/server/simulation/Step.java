@@ -11,6 +11,8 @@ enum Step {
   REACT(20, MessageSteps.onAny(MessageSteps::react)),
   STAR(10, MessageSteps.onAny(ReactionSteps::star)),
   GUARDED_STEP(18, GuardedSteps::take),
+  PURGE(2, MessageSteps.onAny(GuardedSteps::purge)),
+  BAN_FOR_A_WHILE(2, GuardedSteps::banForAWhile),
   RECALL(8, MessageSteps.onAny(MessageSteps::recall)),
   DELETE(5, MessageSteps.onAny(MessageSteps::delete)),
   TRIM(2, MessageSteps::trim),

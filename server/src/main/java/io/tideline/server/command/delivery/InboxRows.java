@@ -38,8 +38,8 @@ public record InboxRows(List<String> identifierFields) {
 
   /**
    * The row for a message: a copy, or a reference if the message is large, has its own TTL or
-   * counted reactions, was edited or recalled, or has a field that a copy needs for itself. So a
-   * copy is right for former members too.
+   * counted reactions, was edited, added to or recalled, or has a field that a copy needs for
+   * itself. So a copy is right for former members too.
    *
    * @param stored the original's row value
    * @param origin whose kind is ignored
@@ -50,13 +50,15 @@ public record InboxRows(List<String> identifierFields) {
         || stored.getEditSequenceId() != 0
         || stored.getTtlMs() != 0
         || stored.getReactionsCount() > 0
+        || stored.getAdditionSequenceIdsCount() > 0
         || stored.getSerializedSize() > COPY_BYTES_MAX
         || message.containsFields(SEQUENCE_ID_FIELD)
         || identifierFields.stream().anyMatch(message::containsFields)) {
       return reference(origin);
     }
     return encode(
-        stored.toBuilder(), origin.toBuilder().setKind(OriginKind.ORIGIN_KIND_COPY).build());
+        stored.toBuilder().clearReactionSequenceId(),
+        origin.toBuilder().setKind(OriginKind.ORIGIN_KIND_COPY).build());
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.tideline.server.command.delivery;
 
 import com.google.common.base.Utf8;
+import com.google.common.hash.Hashing;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.WriteBatch;
@@ -34,13 +35,26 @@ public final class KeptMetas {
 
   public static void put(WriteBatch out, byte[] conversation, long version, byte[] meta)
       throws IOException {
-    byte[] fields =
-        meta.length <= BYTES_MAX
-            ? meta
-            : ProtoFormat.encode(smallestFields(Message.parseFrom(meta)));
-
     out.putRecord(
-        RecordTables.TAGGED, TaggedKeys.keptMeta(conversation, version), fields, WriteBatch.NEVER);
+        RecordTables.TAGGED,
+        TaggedKeys.keptMeta(conversation, version),
+        shortened(meta),
+        WriteBatch.NEVER);
+  }
+
+  /** Returns its version: a hash above all command numbers, so that equal metas share a record. */
+  public static long putAdopted(WriteBatch out, byte[] conversation, byte[] meta)
+      throws IOException {
+    long version = (Hashing.sha256().hashBytes(meta).asLong() >>> 3) | (1L << 62);
+    put(out, conversation, version, meta);
+    return version;
+  }
+
+  /** What a former member keeps of an encoded meta. */
+  public static byte[] shortened(byte[] meta) throws IOException {
+    return meta.length <= BYTES_MAX
+        ? meta
+        : ProtoFormat.encode(smallestFields(Message.parseFrom(meta)));
   }
 
   private static Message smallestFields(Message meta) {

@@ -89,7 +89,7 @@ public final class MemberIds {
           HIDDEN_FIELD,
           strings(Lists.transform(Sight.rangesOf(member.getHiddenList()), Sight.Range::text)));
     }
-    if (!member.getShared().isEmpty()) {
+    if (isPresent(member) && !member.getShared().isEmpty()) {
       Map<String, Value> shared = new TreeMap<>(SharedFields.of(member).getFieldsMap());
       fields.putAll(shared);
       fields.put(SharedFields.NAMES_FIELD, strings(List.copyOf(shared.keySet())));

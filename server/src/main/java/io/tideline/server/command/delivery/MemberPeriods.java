@@ -1,8 +1,10 @@
 package io.tideline.server.command.delivery;
 
 import com.google.common.collect.Lists;
+import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.MemberPeriod;
 import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.v1.Departure;
 import io.tideline.server.messenger.Sight;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +26,8 @@ public final class MemberPeriods {
    * @param deliveredThrough no period that ends later is forgotten
    */
   public static MemberState.Builder joined(MemberState before, long after, long deliveredThrough) {
-    MemberState.Builder member = before.toBuilder().clearKeptMetaVersion();
+    MemberState.Builder member =
+        before.toBuilder().clearKeptMetaVersion().clearBanned().clearDeparture();
     if (Sight.isForgotten(before)) {
       member.clearPeriods();
     }
@@ -36,11 +39,37 @@ public final class MemberPeriods {
     return member;
   }
 
-  /** A present member, who gets nothing after an id. */
-  public static MemberState.Builder left(MemberState before, long through) {
-    MemberState.Builder member = before.toBuilder().clearShared();
+  /** A present member, who gets nothing after an id. After a closing, guards need their role. */
+  public static MemberState.Builder left(MemberState before, long through, Departure why) {
+    MemberState.Builder member = before.toBuilder().setDeparture(why);
+    if (why != Departure.DEPARTURE_CLOSED) {
+      member.clearShared();
+    }
     member.getPeriodsBuilder(member.getPeriodsCount() - 1).setThrough(through);
     return member;
+  }
+
+  /** In a conversation that has ended: whether the user was a member until then. */
+  public static boolean stayedToTheEnd(MemberState member) {
+    return MemberIds.isPresent(member)
+        || member.getDeparture() == Departure.DEPARTURE_CLOSED
+        || member.getDeparture() == Departure.DEPARTURE_DISSOLVED;
+  }
+
+  /** Why the user is no member, as they are told. */
+  public static Departure departure(MemberState member, ConversationState conversation) {
+    return member.getDeparture() == Departure.DEPARTURE_CLOSED
+            && conversation.getEnded().getDissolved()
+        ? Departure.DEPARTURE_DISSOLVED
+        : member.getDeparture();
+  }
+
+  /** A banned user who has never been a member. They count as one who has forgotten it. */
+  public static MemberState.Builder bannedStranger(long version, long timeMillis) {
+    return MembershipRecords.STRANGER.toBuilder()
+        .setForgottenVersion(version)
+        .setJoinTimeMs(timeMillis)
+        .setBanned(true);
   }
 
   /** A member who has hidden these ranges too. */
@@ -67,6 +96,7 @@ public final class MemberPeriods {
         .setAdoptedThrough(Math.max(last, before.getAdoptedThrough()))
         .setNewlyHidden(new Sight.Range(0, last).toPeriod())
         .setJoinTimeMs(before.getJoinTimeMs())
+        .setBanned(before.getBanned())
         .setForgottenVersion(version)
         .setForgottenThrough(Math.max(lastRead, before.getForgottenThrough()));
   }
@@ -74,7 +104,12 @@ public final class MemberPeriods {
   /** A member as an application has recorded them, without bounds above the last id. */
   public static MemberState.Builder adopted(MemberState recorded, long last) {
     MemberState.Builder member =
-        MemberState.newBuilder().setAdoptedThrough(last).setShared(recorded.getShared());
+        MemberState.newBuilder()
+            .setAdoptedThrough(last)
+            .setShared(recorded.getShared())
+            .setHistoryThrough(Math.min(recorded.getHistoryThrough(), last))
+            .setBanned(recorded.getBanned())
+            .setDeparture(recorded.getDeparture());
     for (MemberPeriod range : recorded.getHiddenList()) {
       if (range.getAfter() < last) {
         member.addHidden(range.toBuilder().setThrough(Math.min(range.getThrough(), last)));
@@ -88,7 +123,7 @@ public final class MemberPeriods {
   }
 
   /** Whether there are periods, they ascend, and only the last may be open. */
-  static boolean areInOrder(MemberState member) {
+  public static boolean areInOrder(MemberState member) {
     long end = 0;
     for (MemberPeriod period : member.getPeriodsList()) {
       long through = period.hasThrough() ? period.getThrough() : Long.MAX_VALUE;

@@ -21,6 +21,9 @@ public final class MembershipRecords {
   /** The version of a record that was not written for this conversation store. */
   public static final long FOREIGN = -1;
 
+  /** In a copied record, until its member is adopted: their encoded {@code MemberExtras}. */
+  public static final String EXTRAS_FIELD = "tideline.member";
+
   /** The fields that only the cluster writes. */
   public static final List<String> CLUSTER_FIELDS =
       Stream.concat(

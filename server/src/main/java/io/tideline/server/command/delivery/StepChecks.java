@@ -62,9 +62,13 @@ public final class StepChecks {
   }
 
   public void require(Filter filter, Message fields, Fault otherwise) throws Refused {
-    if (!FilterEvaluator.<Refused>matches(filter, fields, this::count)) {
+    if (!matches(filter, fields)) {
       throw new Refused(otherwise);
     }
+  }
+
+  public boolean matches(Filter filter, Message fields) throws Refused {
+    return FilterEvaluator.<Refused>matches(filter, fields, this::count);
   }
 
   private void count(long bytes) throws Refused {

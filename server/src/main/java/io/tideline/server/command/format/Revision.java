@@ -17,6 +17,7 @@ public final class Revision {
   private static final int TAG = 5 << 3;
   private static final int RECALLED_TAG = 6 << 3;
   private static final int TTL_TAG = 24 << 3;
+  private static final int EARLIER_TAG = 26 << 3 | 2;
   private static final int REACTIONS_TAG = 27 << 3 | 2;
   private static final int VARINT_BYTES_MAX = 10;
 
@@ -40,6 +41,11 @@ public final class Revision {
   /** Whether the entry was recalled, and keeps no field. */
   public static boolean isWhollyRecalled(byte[] value) throws FormatException {
     return isRecalled(value) && new Revision(value).read(MESSAGE_TAG) == 0;
+  }
+
+  /** Whether the entry keeps versions that edits have replaced. */
+  public static boolean hasEarlier(byte[] value) throws FormatException {
+    return new Revision(value).read(EARLIER_TAG) != 0;
   }
 
   /** Whether the entry counts any reaction that is a record. */

@@ -11,7 +11,7 @@ import io.tideline.server.identifier.IdentifierCodec;
 import java.util.Arrays;
 
 /**
- * The keys of {@link RecordTables#TAGGED}. On disk, never renumbered.
+ * The keys of {@link RecordTables#TAGGED}, whose tags {@link RecordKind} gives.
  *
  * <pre>
  *   timeline      0xF0  log index i64    ChangeNote
@@ -33,25 +33,13 @@ import java.util.Arrays;
  * partition.
  */
 public final class TaggedKeys {
-  private static final int CONSUMER = 0x00;
-  private static final int NOTE = 0xF0;
-  private static final int STATE = 0xF1;
-  private static final int MEMBER = 0xF2;
-  private static final int MARK = 0xF3;
-  private static final int KEPT_META = 0xF4;
-  private static final int NEXT_EXPIRY = 0xF5;
-  private static final int EXPIRY = 0xF6;
-  private static final int ACTIVE_MEMBER = 0xF7;
-  private static final int USER_INDEX = 0xF8;
-  private static final int REACTION = 0xF9;
-  private static final int RESTORE_STEP = 0xFA;
   private static final int HASH_BYTES = 16;
   private static final byte[] NONE = {};
 
   private TaggedKeys() {}
 
   public static byte[] note(byte[] timeline, long logIndex) {
-    return key(timeline, NOTE, Longs.toByteArray(logIndex));
+    return key(timeline, RecordKind.CHANGE_NOTE, Longs.toByteArray(logIndex));
   }
 
   /** The log index in the key of a note. */
@@ -62,65 +50,65 @@ public final class TaggedKeys {
 
   /** Above all keys of a timeline. */
   public static byte[] end(byte[] timeline) {
-    return key(timeline, 0xFF, NONE);
+    return key(timeline, (byte) 0xFF, NONE);
   }
 
   public static byte[] state(byte[] conversation) {
-    return key(conversation, STATE, NONE);
+    return key(conversation, RecordKind.CONVERSATION, NONE);
   }
 
   /** With an empty user, the lower bound of a conversation's members. */
   public static byte[] member(byte[] conversation, byte[] user) {
-    return key(conversation, MEMBER, user);
+    return key(conversation, RecordKind.MEMBER, user);
   }
 
   /** Above all members of a conversation. */
   public static byte[] membersEnd(byte[] conversation) {
-    return key(conversation, MEMBER + 1, NONE);
+    return key(conversation, (byte) (RecordKind.MEMBER.tag() + 1), NONE);
   }
 
   /** As {@link #member}. */
   public static byte[] activeMember(byte[] conversation, byte[] user) {
-    return key(conversation, ACTIVE_MEMBER, user);
+    return key(conversation, RecordKind.ACTIVE_MEMBER, user);
   }
 
   public static byte[] nextExpiry(byte[] conversation) {
-    return key(conversation, NEXT_EXPIRY, NONE);
+    return key(conversation, RecordKind.NEXT_EXPIRY, NONE);
   }
 
   public static boolean isNextExpiry(byte[] conversation, byte[] key) {
-    return key[conversation.length] == (byte) NEXT_EXPIRY;
+    return key[conversation.length] == RecordKind.NEXT_EXPIRY.tag();
   }
 
   public static byte[] restoreStep(byte[] conversation) {
-    return key(conversation, RESTORE_STEP, NONE);
+    return key(conversation, RecordKind.RESTORE_STEP, NONE);
   }
 
   public static boolean isRestoreStep(byte[] conversation, byte[] key) {
-    return key[conversation.length] == (byte) RESTORE_STEP;
+    return key[conversation.length] == RecordKind.RESTORE_STEP.tag();
   }
 
   public static byte[] expiry(byte[] conversation, long timeMillis, long sequenceId) {
     return key(
         conversation,
-        EXPIRY,
+        RecordKind.EXPIRY,
         Bytes.concat(Longs.toByteArray(timeMillis), Longs.toByteArray(sequenceId)));
   }
 
   public static byte[] userIndex(byte[] inbox, byte[] rest) {
-    return key(inbox, USER_INDEX, rest);
+    return key(inbox, RecordKind.USER_INDEX, rest);
   }
 
   public static byte[] reaction(byte[] conversation, byte[] rest) {
-    return key(conversation, REACTION, rest);
+    return key(conversation, RecordKind.REACTION, rest);
   }
 
   public static boolean isReaction(byte[] conversation, byte[] key) {
-    return key[conversation.length] == (byte) REACTION;
+    return key[conversation.length] == RecordKind.REACTION.tag();
   }
 
   public static boolean isMark(byte[] inbox, byte[] key) {
-    return key[inbox.length] == (byte) MARK;
+    return key[inbox.length] == RecordKind.INBOX_MARK.tag();
   }
 
   /** The hash in the key of a mark. */
@@ -129,11 +117,11 @@ public final class TaggedKeys {
   }
 
   public static byte[] keptMeta(byte[] conversation, long version) {
-    return key(conversation, KEPT_META, Longs.toByteArray(version));
+    return key(conversation, RecordKind.KEPT_META, Longs.toByteArray(version));
   }
 
   public static boolean isMember(byte[] conversation, byte[] key) {
-    return key[conversation.length] == (byte) MEMBER;
+    return key[conversation.length] == RecordKind.MEMBER.tag();
   }
 
   /** The user in the key of a conversation's member. */
@@ -143,7 +131,7 @@ public final class TaggedKeys {
 
   /** The key of an inbox's mark for the conversation with this {@link #hash}. */
   public static byte[] mark(byte[] inbox, HashCode conversation) {
-    return key(inbox, MARK, Arrays.copyOf(conversation.asBytes(), HASH_BYTES));
+    return key(inbox, RecordKind.INBOX_MARK, Arrays.copyOf(conversation.asBytes(), HASH_BYTES));
   }
 
   /** Stands for an identifier where its erasure does not reach. */
@@ -153,12 +141,12 @@ public final class TaggedKeys {
 
   /** With an empty name, the lower bound of all consumers. */
   public static byte[] consumer(String name) {
-    return key(NONE, CONSUMER, name.getBytes(UTF_8));
+    return key(NONE, RecordKind.CONSUMER, name.getBytes(UTF_8));
   }
 
   /** Above all consumers, and below all other keys. */
   public static byte[] consumersEnd() {
-    return key(NONE, CONSUMER + 1, NONE);
+    return key(NONE, (byte) (RecordKind.CONSUMER.tag() + 1), NONE);
   }
 
   /** The timeline that a key begins with, also of {@link RecordTables#DUE}. Not for consumers. */
@@ -166,9 +154,13 @@ public final class TaggedKeys {
     return Arrays.copyOf(key, IdentifierCodec.length(key));
   }
 
-  private static byte[] key(byte[] timeline, int tag, byte[] rest) {
+  private static byte[] key(byte[] timeline, RecordKind kind, byte[] rest) {
+    return key(timeline, kind.tag(), rest);
+  }
+
+  private static byte[] key(byte[] timeline, byte tag, byte[] rest) {
     byte[] key = Arrays.copyOf(timeline, timeline.length + 1 + rest.length);
-    key[timeline.length] = (byte) tag;
+    key[timeline.length] = tag;
     System.arraycopy(rest, 0, key, timeline.length + 1, rest.length);
     return key;
   }

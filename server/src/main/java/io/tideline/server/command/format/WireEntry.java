@@ -14,9 +14,12 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.ReactionCount;
+import io.tideline.server.messenger.Sight;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +48,8 @@ public final class WireEntry {
   private long editId;
   private boolean isRecalled;
   private boolean hasReactions;
+  private boolean hasAdditions;
+  private long reactionId;
 
   /** Whether it has a field beside head, kind and message. */
   private boolean hasMore;
@@ -116,6 +121,9 @@ public final class WireEntry {
       case Entry.EDIT_SEQUENCE_ID_FIELD_NUMBER ->
           editId = CodedInputStream.decodeZigZag64(field.bits());
       case Entry.REACTIONS_FIELD_NUMBER -> hasReactions = true;
+      case Entry.ADDITION_SEQUENCE_IDS_FIELD_NUMBER -> hasAdditions = true;
+      case Entry.REACTION_SEQUENCE_ID_FIELD_NUMBER ->
+          reactionId = CodedInputStream.decodeZigZag64(field.bits());
       default -> {}
     }
   }
@@ -136,6 +144,18 @@ public final class WireEntry {
 
   public long editId() {
     return editId;
+  }
+
+  public long reactionId() {
+    return reactionId;
+  }
+
+  /** As {@link Entry#getAdditionSequenceIdsMap}. */
+  public Map<String, Long> additionIds() throws InvalidProtocolBufferException {
+    return hasAdditions
+        ? Entry.parseFrom(only(number -> number == Entry.ADDITION_SEQUENCE_IDS_FIELD_NUMBER))
+            .getAdditionSequenceIdsMap()
+        : Map.of();
   }
 
   public boolean isRecalled() {
@@ -195,6 +215,7 @@ public final class WireEntry {
           Entry.CHANGE_TYPE_FIELD_NUMBER,
           Entry.ORIGIN_FIELD_NUMBER,
           Entry.WITHHELD_FIELD_NUMBER,
+          Entry.ADDITIONS_WITHHELD_FIELD_NUMBER,
           Entry.TTL_MS_FIELD_NUMBER,
           Entry.TARGET_EXPIRED_FIELD_NUMBER ->
           true;
@@ -202,8 +223,19 @@ public final class WireEntry {
     };
   }
 
+  /** As {@link Sight#told}. It parses only an entry of which a part is withheld. */
+  public byte[] toldTo(Sight sight) throws InvalidProtocolBufferException {
+    if (sight.withholds(editId)) {
+      return withheld();
+    }
+    if (sight.withholds(reactionId) || additionIds().values().stream().anyMatch(sight::withholds)) {
+      return sight.told(parse()).toByteArray();
+    }
+    return to - from == bytes.length ? bytes : Arrays.copyOfRange(bytes, from, to);
+  }
+
   /** Marked as withheld: without its content, and without the id of its edit. */
-  public byte[] withheld() {
+  byte[] withheld() {
     return only(WireEntry::isBesideContent)
         .concat(UnsafeByteOperations.unsafeWrap(WITHHELD))
         .toByteArray();
@@ -223,7 +255,8 @@ public final class WireEntry {
     ByteString projected = withoutContent();
     WireFields field = fields();
     for (int start = from; field.next(); start = field.position()) {
-      if (field.number() == Entry.FIELD_TIMES_MS_FIELD_NUMBER) {
+      if (field.number() == Entry.FIELD_TIMES_MS_FIELD_NUMBER
+          || field.number() == Entry.ADDITION_SEQUENCE_IDS_FIELD_NUMBER) {
         projected = projected.concat(select.apply(new WireFields(bytes, start, field.position())));
       }
     }

@@ -9,6 +9,7 @@ public sealed interface AppendResult extends CommandResult
         AppendResult.TimeExpired,
         AppendResult.IdRequired,
         AppendResult.NotAMember,
+        AppendResult.AgainstRules,
         AppendResult.Ended,
         AppendResult.Backlogged,
         AppendResult.TooManyEntries,
@@ -59,6 +60,9 @@ public sealed interface AppendResult extends CommandResult
 
   /** The sender is not a member of the conversation, or that is being erased. */
   record NotAMember() implements AppendResult {}
+
+  /** The store's rules refuse the sender, or else the conversation's meta. */
+  record AgainstRules(boolean isOfMeta) implements AppendResult {}
 
   /** The conversation was closed or dissolved. */
   record Ended() implements AppendResult {}

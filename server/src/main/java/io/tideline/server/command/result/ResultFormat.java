@@ -63,6 +63,7 @@ public final class ResultFormat {
   private static final int NOT_A_MEMBER = 53;
   private static final int ENDED = 70;
   private static final int RESTORING = 71;
+  private static final int AGAINST_RULES = 72;
   private static final int BACKLOGGED = 54;
 
   private ResultFormat() {}
@@ -155,6 +156,7 @@ public final class ResultFormat {
           out.putByte(TIME_EXPIRED).putLong(r.appendTimeMillis()).putLong(r.expireBeforeMillis());
       case AppendResult.IdRequired r -> out.putByte(ID_REQUIRED);
       case AppendResult.Ended r -> out.putByte(ENDED);
+      case AppendResult.AgainstRules r -> out.putByte(AGAINST_RULES).putByte(r.isOfMeta() ? 1 : 0);
       case Restoring r -> out.putByte(RESTORING);
       case AppendResult.NotAMember r -> out.putByte(NOT_A_MEMBER);
       case AppendResult.Backlogged r ->
@@ -263,6 +265,7 @@ public final class ResultFormat {
       case TIME_EXPIRED -> new AppendResult.TimeExpired(in.readLong(), in.readLong());
       case ID_REQUIRED -> new AppendResult.IdRequired();
       case ENDED -> new AppendResult.Ended();
+      case AGAINST_RULES -> new AppendResult.AgainstRules(readBoolean(in));
       case RESTORING -> new Restoring();
       case NOT_A_MEMBER -> new AppendResult.NotAMember();
       case BACKLOGGED -> new AppendResult.Backlogged(in.readLong(), in.readLong());

@@ -1,6 +1,7 @@
 package io.tideline.server.search.index;
 
 import com.google.common.base.Utf8;
+import com.google.common.collect.Maps;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.WireFormat;
@@ -223,8 +224,13 @@ public final class Documents {
     if (entry.hasMessage()) {
       readMessage(entry.message().rest().newCodedInput(), fields, document);
     }
-    if (entry.editId() != 0) {
-      document.add(new NumericDocValuesField(Fields.EDIT_ID, entry.editId()));
+    // A hit on a counter or a set would tell a former member what was added to it.
+    long editId = entry.editId();
+    for (long added : Maps.filterKeys(entry.additionIds(), parsed::contains).values()) {
+      editId = Math.max(editId, added);
+    }
+    if (editId != 0) {
+      document.add(new NumericDocValuesField(Fields.EDIT_ID, editId));
     }
     return true;
   }

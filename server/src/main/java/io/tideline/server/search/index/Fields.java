@@ -46,7 +46,7 @@ public final class Fields {
   /** The sequence id: numeric doc values. */
   public static final String ID = "_id";
 
-  /** The edit_sequence_id of a message that has one: numeric doc values. */
+  /** The id of a message's last edit, or last addition to an indexed field: numeric doc values. */
   public static final String EDIT_ID = "_edit_id";
 
   /** Milliseconds: numeric doc values with a skip index. */

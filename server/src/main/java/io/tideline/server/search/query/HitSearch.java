@@ -177,12 +177,12 @@ final class HitSearch {
       throws IOException {
     byte[] timeline = order.timeline(found.values());
     long id = order.sequenceId(found.values());
-    if (showsRowsAsStored()) {
+    Sight visible = sights.of(new BytesRef(timeline));
+    if (showsRowsAsStored() && !visible.mayWithhold()) {
       return stored(timeline, id, found.score(), rows);
     }
     MessageHit.Builder hit =
         MessageHit.newBuilder().setTimeline(identifier(timeline)).setScore(found.score());
-    Sight visible = sights.of(new BytesRef(timeline));
     Sight.Range range = Objects.requireNonNull(visible.atOrAfter(id));
     long room = SearchLimits.NEIGHBOUR_BYTES_MAX;
     try (RowCursor row =
@@ -191,7 +191,7 @@ final class HitSearch {
       if (!row.next() || row.sequenceId() != id) {
         throw new StrayDocumentException(timeline);
       }
-      Entry entry = entry(row);
+      Entry entry = visible.told(entry(row));
       hit.setEntry(project(entry))
           .addAllHighlights(highlighter.highlights(entry.getMessage(), requireTime));
       hit.addAllAfter(neighbours(row, visible, plan.getEntriesAfter(), room / 2, hit));

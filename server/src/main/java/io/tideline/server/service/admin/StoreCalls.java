@@ -147,6 +147,9 @@ public final class StoreCalls {
     if (options.hasChanges()) {
       gate.require(ClusterVersion.V0_5, "a change stream");
     }
+    if (options.hasRules()) {
+      gate.require(ClusterVersion.V0_7, "rules");
+    }
     if (options.getOwnedConsumers()) {
       gate.require(ClusterVersion.V0_7, "owned_consumers");
     }
@@ -274,6 +277,9 @@ public final class StoreCalls {
     }
     if (request.getUpdateFieldsList().contains("owned_consumers")) {
       gate.require(ClusterVersion.V0_7, "owned_consumers");
+    }
+    if (request.getUpdateFieldsList().contains("rules")) {
+      gate.require(ClusterVersion.V0_7, "rules");
     }
     requireDeliveryFits(request, context);
     StoreOptions indexes = presentIndexes(request);
@@ -428,6 +434,9 @@ public final class StoreCalls {
     }
     if (asked.getDedupWindowMs() == 0) {
       options.setDedupWindowMs(DEFAULT_DEDUP_WINDOW_MILLIS);
+    }
+    if (asked.getRules().getSerializedSize() == 0) {
+      options.clearRules();
     }
     OutputOptions.propose(options);
     options.clearAnnotations();

@@ -223,7 +223,8 @@ final class NewestMessages {
     }
     oldestMillis = row.timeMillis();
     if (!isRecalled && oldestMillis <= untilMillis) {
-      takeMessage(id, oldestMillis, told(value, sight));
+      takeMessage(
+          id, oldestMillis, sight.mayWithhold() ? WireEntry.of(value).toldTo(sight) : value);
     }
   }
 
@@ -267,15 +268,6 @@ final class NewestMessages {
   private void countUnread() {
     isOverLimit = unread == query.unreadLimit();
     unread += isOverLimit ? 0 : 1;
-  }
-
-  /** {@link Sight#told} of a row's value, whose message is not parsed. */
-  private static byte[] told(byte[] value, Sight sight) throws IOException {
-    if (!sight.mayWithhold()) {
-      return value;
-    }
-    WireEntry entry = WireEntry.of(value);
-    return sight.withholds(entry.editId()) ? entry.withheld() : value;
   }
 
   private boolean matches(@Nullable FieldFilter filter, byte[] value)

@@ -9,6 +9,7 @@ import io.tideline.proto.internal.v1.SummarizeRequest;
 import io.tideline.proto.internal.v1.SummarizeResponse;
 import io.tideline.proto.internal.v1.SummaryScope;
 import io.tideline.proto.internal.v1.TimelineSummary;
+import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.NamedTimelines;
 import io.tideline.proto.v1.ReadOptions;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** Summarizes a batch of timelines, wherever their replicas are. A node needs only one. */
 public final class Summaries {
@@ -69,8 +71,12 @@ public final class Summaries {
     this.forwarding = forwarding;
   }
 
-  public UserRows rowsOf(StoreDescriptor store, byte[] user, CallContext context) {
-    return new UserRows(store, user, columns, context);
+  /**
+   * @param messageFilter null if all entries are messages
+   */
+  public UserRows rowsOf(
+      StoreDescriptor store, byte[] user, @Nullable Filter messageFilter, CallContext context) {
+    return new UserRows(store, user, messageFilter, columns, context);
   }
 
   Result read(Query query, Batch batch, ReadOptions read, CallContext context) throws Exception {

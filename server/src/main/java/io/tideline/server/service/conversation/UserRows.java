@@ -8,6 +8,7 @@ import io.tideline.proto.v1.Conversation;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.DeliveryOptions;
+import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.ListConversationsRequest;
@@ -26,6 +27,7 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.validate.UserValidator;
 import java.io.IOException;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The rows of one user's list, for those who hold a view of the conversation. Lifetime: one call.
@@ -37,14 +39,19 @@ public final class UserRows {
   private final SenderColumns columns;
   private final CallContext context;
 
-  UserRows(StoreDescriptor store, byte[] user, SenderColumns columns, CallContext context) {
-    this.query =
-        Query.of(
-            listOf(store, IdentifierCodec.decode(user).getFirst())
-                .setMeta(Projection.getDefaultInstance())
-                .build(),
-            store,
-            user);
+  UserRows(
+      StoreDescriptor store,
+      byte[] user,
+      @Nullable Filter messageFilter,
+      SenderColumns columns,
+      CallContext context) {
+    ListConversationsRequest.Builder list =
+        listOf(store, IdentifierCodec.decode(user).getFirst())
+            .setMeta(Projection.getDefaultInstance());
+    if (messageFilter != null) {
+      list.setMessageFilter(messageFilter);
+    }
+    this.query = Query.of(list.build(), store, user);
     this.columns = columns;
     this.context = context;
   }

@@ -83,6 +83,15 @@ public final class MemberReader {
     return new MemberReader(view, conversation, user, status, status.sight(recorded).orElse(null));
   }
 
+  /** For an encoded user who may read everything, unless they are banned. */
+  public static MemberReader visit(ReadView view, byte[] conversation, byte[] user)
+      throws IOException {
+    MemberStatus status = MemberStatus.read(view, conversation, user);
+    MemberState member = status.member();
+    boolean isBanned = member != null && member.getBanned();
+    return new MemberReader(view, conversation, user, status, isBanned ? null : Sight.WHOLE);
+  }
+
   /** Whether the user has never been a member, or has forgotten the conversation. */
   public boolean isStranger() {
     return sight == null;
@@ -156,22 +165,26 @@ public final class MemberReader {
         && row.timestampMillis() + ttlMillis <= unexpired.nowMillis();
   }
 
-  /** Whether a row's content was edited after the user had left. */
-  public boolean withholds(long sequenceId, byte[] value) throws IOException {
-    return sight().mayWithhold() && sight().withholds(StoredEntry.view(value, sequenceId).editId());
+  /** Whether a row was edited, or has got a reaction, after the user had left. */
+  public boolean withholdsReactions(long sequenceId, byte[] value) throws IOException {
+    WireEntry entry = StoredEntry.view(value, sequenceId);
+    return sight().withholds(entry.editId()) || sight().withholds(entry.reactionId());
   }
 
-  /** A row's value as the user gets it: withheld, or with their own reactions marked. */
+  /** A row's value without what was written after the user had left. Filters see only this. */
+  public byte[] told(long sequenceId, byte[] value) throws IOException {
+    assert sight().has(sequenceId) : "message " + sequenceId + " is not the user's";
+    return sight().mayWithhold() ? StoredEntry.view(value, sequenceId).toldTo(sight()) : value;
+  }
+
+  /** A row's value as the user gets it: {@link #told}, and with their own reactions marked. */
   public byte[] shown(long sequenceId, byte[] value, Pace pace)
       throws IOException, InterruptedException {
-    assert sight().has(sequenceId) : "message " + sequenceId + " is not the user's";
-    WireEntry entry = StoredEntry.view(value, sequenceId);
-    if (sight().withholds(entry.editId())) {
-      return entry.withheld();
-    }
+    byte[] told = told(sequenceId, value);
+    WireEntry entry = StoredEntry.view(told, sequenceId);
     List<ReactionCount> counts = entry.reactions();
     return counts.isEmpty()
-        ? value
+        ? told
         : entry.withReactions(ReactionCounts.withOwn(counts, ownKinds(sequenceId, counts, pace)));
   }
 

@@ -22,6 +22,7 @@ import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.delivery.ConversationRecords;
+import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.RepairStamp;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.Partition;
@@ -32,6 +33,7 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Reads;
@@ -80,7 +82,7 @@ public final class Inspections {
   }
 
   /** The answers to at most {@link #PROBES_MAX} probes, of any partitions. */
-  Map<ConversationProbe, ConversationFacts> facts(
+  public Map<ConversationProbe, ConversationFacts> facts(
       StoreDescriptor store, Collection<ConversationProbe> probes, CallContext context)
       throws Exception {
     Map<Long, List<ConversationProbe>> byPartition =
@@ -104,7 +106,7 @@ public final class Inspections {
     return ask(store, partitionOf(probe, store), List.of(probe), context).getFacts(0);
   }
 
-  static ConversationProbe probeOf(byte[] recordKey) {
+  public static ConversationProbe probeOf(byte[] recordKey) {
     int userBytes = IdentifierCodec.prefixes(recordKey).getFirst().length;
     ByteString both = ByteString.copyFrom(recordKey);
     return ConversationProbe.newBuilder()
@@ -179,6 +181,13 @@ public final class Inspections {
       ConversationRecords.member(view, conversation, probe.getUser().toByteArray())
           .ifPresent(facts::setMember);
       ConversationRecords.due(view, conversation).ifPresent(facts::setDue);
+    }
+    if (probe.getWithKeptMeta() && facts.hasMember()) {
+      MemberReader reader = MemberReader.open(view, conversation, probe.getUser().toByteArray());
+      if (!reader.isStranger() && !reader.sight().isMember()) {
+        byte[] kept = KeptMetas.shortened(reader.meta().orElse(new byte[0]));
+        facts.setKeptMeta(ByteString.copyFrom(kept));
+      }
     }
     long id = probe.getSequenceId();
     if (id <= 0) {

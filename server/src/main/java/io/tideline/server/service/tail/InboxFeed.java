@@ -177,6 +177,7 @@ public final class InboxFeed implements Feed {
     sender.send(
         SyncInboxResponse.newBuilder()
             .setWithState(request.getWithState())
+            .setIsFiltered(request.hasMessageFilter())
             .setPosition(request.getPosition())
             .setHasMore(statuses.getFirst() != CoverageStatus.COVERAGE_STATUS_COMPLETE)
             .build(),

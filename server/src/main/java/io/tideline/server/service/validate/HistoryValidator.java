@@ -130,6 +130,19 @@ public final class HistoryValidator {
     long revision = Integer.toUnsignedLong(entry.getRevision());
     Check.range(path.field("revision"), revision, 0, REVISION_MAX, AS_READ);
     Check.range(path.field("edit_sequence_id"), entry.getEditSequenceId(), 0, idMax, AS_READ);
+    Check.range(
+        path.field("reaction_sequence_id"), entry.getReactionSequenceId(), 0, idMax, AS_READ);
+    entry
+        .getAdditionSequenceIdsMap()
+        .forEach(
+            (name, id) -> {
+              FieldPath addition = path.field("addition_sequence_ids").key(name);
+              unset(
+                  addition,
+                  !entry.getMessage().containsFields(name),
+                  "an entry without that field");
+              Check.range(addition, id, 1, idMax, AS_READ);
+            });
     unset(
         path.field("target_expired"),
         entry.getTargetExpired() && entry.getChangeType() != ChangeType.CHANGE_TYPE_DELETED,

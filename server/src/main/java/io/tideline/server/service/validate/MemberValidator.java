@@ -53,8 +53,7 @@ public final class MemberValidator {
         "make several calls");
   }
 
-  private static void requireNew(
-      FieldPath path, List<IdentifierValue> users, Set<IdentifierValue> named) {
+  static void requireNew(FieldPath path, List<IdentifierValue> users, Set<IdentifierValue> named) {
     for (int i = 0; i < users.size(); i++) {
       if (!named.add(users.get(i))) {
         throw Check.refuse(
@@ -62,7 +61,7 @@ public final class MemberValidator {
             path.index(i),
             "",
             "each user once",
-            "repeats a user; name each once, in join or in remove");
+            "repeats a user; name each once, in one of the lists");
       }
     }
   }
@@ -97,6 +96,14 @@ public final class MemberValidator {
         request.getAtSequenceId() != 0 || !request.getWithoutSender(),
         FieldPath.of("at_sequence_id"),
         "without_sender needs the message's id");
+    if (request.getBanned() && (request.getAtSequenceId() != 0 || request.getUnreadOnly())) {
+      throw Check.refuse(
+          ERROR_REASON_MALFORMED_REQUEST,
+          FieldPath.of("banned"),
+          true,
+          "not beside at_sequence_id or unread_only",
+          "is set beside at_sequence_id or unread_only, which select members; leave those out");
+    }
     FilterValidator.validate(FieldPath.of("filter"), request.hasFilter(), request.getFilter());
     validateLimit(request.hasLimit(), request.getLimit());
   }

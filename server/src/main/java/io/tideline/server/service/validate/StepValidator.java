@@ -15,7 +15,9 @@ import io.tideline.server.fields.EarlierVersions;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 
 /** Rules for a request of ChangeConversation that hold whatever the store. */
@@ -34,6 +36,7 @@ public final class StepValidator {
         "give at least one part, such as message, join or meta");
     validateGuard(request);
     MemberValidator.validateUsers(request.getJoinList(), request.getRemoveList());
+    validateBans(request);
     validateShared(request, messages);
     OperationValidator.validate(messages, FieldPath.of("meta"), request.getMetaMap());
     if (request.hasUpdate()) {
@@ -55,8 +58,39 @@ public final class StepValidator {
         || request.getEndingValue() != 0;
   }
 
-  private static boolean namesUsers(ChangeConversationRequest request) {
-    return request.getJoinCount() + request.getRemoveCount() + request.getMembersCount() > 0;
+  public static boolean namesUsers(ChangeConversationRequest request) {
+    return request.getJoinCount() + request.getRemoveCount() + request.getMembersCount() > 0
+        || request.getBanCount() + request.getUnbanCount() > 0;
+  }
+
+  /** A user may be in both unban and join, and else in only one list. */
+  private static void validateBans(ChangeConversationRequest request) {
+    List<IdentifierValue> all = new ArrayList<>(request.getBanList());
+    all.addAll(request.getUnbanList());
+    if (all.isEmpty()) {
+      return;
+    }
+    all.addAll(request.getJoinList());
+    all.addAll(request.getRemoveList());
+    request.getMembersList().forEach(change -> all.add(change.getUser()));
+    FieldPath ban = FieldPath.of("ban");
+    FieldPath unban = FieldPath.of("unban");
+    FieldPath longer = request.getBanCount() < request.getUnbanCount() ? unban : ban;
+    Set<IdentifierValue> users = new HashSet<>(all);
+    Check.countAtMost(
+        longer,
+        users.size(),
+        Limits.BATCH_ITEMS_MAX,
+        "the users of all lists count together; make several calls");
+    Check.bytes(
+        longer,
+        users.stream().mapToLong(IdentifierValue::getSerializedSize).sum(),
+        Limits.TIMELINES_BYTES_MAX,
+        "make several calls");
+    Set<IdentifierValue> named = new HashSet<>(request.getRemoveList());
+    MemberValidator.requireNew(unban, request.getUnbanList(), named);
+    named.addAll(all.subList(request.getBanCount(), all.size()));
+    MemberValidator.requireNew(ban, request.getBanList(), named);
   }
 
   private static void validateGuard(ChangeConversationRequest request) {
@@ -65,6 +99,8 @@ public final class StepValidator {
         GUARD.field("member_filter"), guard.hasMemberFilter(), guard.getMemberFilter());
     FilterValidator.validate(
         GUARD.field("meta_filter"), guard.hasMetaFilter(), guard.getMetaFilter());
+    FilterValidator.validate(
+        GUARD.field("target_filter"), guard.hasTargetFilter(), guard.getTargetFilter());
     Check.required(
         guard.hasUser() || !guard.hasMemberFilter(),
         GUARD.field("user"),
@@ -127,7 +163,20 @@ public final class StepValidator {
     boolean edits = change.getOperationsCount() > 0;
     int effects =
         Booleans.countTrue(edits, change.getRecall(), change.getDelete(), change.hasReaction());
-    Check.required(effects > 0, UPDATE.field("operations"), "or set recall, delete or reaction");
+    Check.required(
+        effects > 0 || change.getPurgeEarlier(),
+        UPDATE.field("operations"),
+        "or set recall, delete, reaction or purge_earlier");
+    FilterValidator.validate(UPDATE.field("or_member"), change.hasOrMember(), change.getOrMember());
+    Check.required(
+        change.getOnlyOwn() || !change.hasOrMember(),
+        UPDATE.field("only_own"),
+        "or_member is an exception from it");
+    refuseIf(
+        change.getPurgeEarlier() && (change.getKeepEarlier() != 0 || (effects > 0 && !edits)),
+        UPDATE.field("purge_earlier"),
+        "alone, or with operations",
+        "is set beside keep_earlier, recall, delete or reaction; leave one out");
     refuseIf(
         effects > 1,
         UPDATE,
@@ -169,13 +218,17 @@ public final class StepValidator {
   }
 
   private static void validateEnding(ChangeConversationRequest request) {
-    Check.known(
-        ENDING, request.getEnding(), request.getEndingValue(), Ending.ENDING_DISSOLVE_VALUE);
+    Check.known(ENDING, request.getEnding(), request.getEndingValue(), Ending.ENDING_NONE_VALUE);
     refuseIf(
         request.getEnding() != Ending.ENDING_UNSPECIFIED && namesUsers(request),
         ENDING,
         "not beside join, remove or members",
-        "removes all members, but is set beside join, remove or members; leave those out");
+        "removes all members, but is set beside join, remove, members or a ban; leave those out");
+    refuseIf(
+        request.getEnding() != Ending.ENDING_UNSPECIFIED && request.getUpdate().getPurgeEarlier(),
+        ENDING,
+        "not beside update.purge_earlier",
+        "is set beside update.purge_earlier; make two steps");
     refuseIf(
         request.getEnding() == Ending.ENDING_DISSOLVE
             && (request.hasMessage() || request.hasUpdate() || request.getMetaCount() > 0),

@@ -16,6 +16,7 @@ import io.tideline.proto.v1.EstimateRemovalRequest;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IndexSchema;
+import io.tideline.proto.v1.MessengerRules;
 import io.tideline.proto.v1.RecoverStoreRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StorageType;
@@ -35,6 +36,9 @@ import java.util.stream.Collectors;
 
 /** Rules for requests about stores. */
 public final class StoreValidator {
+
+  /** Each send checks them, on the thread that applies the log. */
+  private static final int RULES_BYTES_MAX = 4 << 10;
 
   private static final Set<String> FIXED_FIELDS =
       Set.of("sequence_mode", "time_ids", "delivery_id");
@@ -316,9 +320,20 @@ public final class StoreValidator {
           Limits.CHANGES_RETENTION_MILLIS_MAX,
           "give milliseconds, or leave changes unset for no stream");
     }
+    if (named.contains("rules")) {
+      validateRules(path.field("rules"), options.getRules());
+    }
     if (named.contains("delivery") && options.hasDelivery()) {
       validateDelivery(path.field("delivery"), options.getDelivery());
     }
+  }
+
+  private static void validateRules(FieldPath path, MessengerRules rules) {
+    FilterValidator.validate(
+        path.field("member_filter"), rules.hasMemberFilter(), rules.getMemberFilter());
+    FilterValidator.validate(
+        path.field("meta_filter"), rules.hasMetaFilter(), rules.getMetaFilter());
+    Check.bytes(path, rules.getSerializedSize(), RULES_BYTES_MAX, "use fewer conditions");
   }
 
   private static void validateDelivery(FieldPath path, DeliveryOptions delivery) {

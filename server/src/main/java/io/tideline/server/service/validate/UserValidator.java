@@ -126,6 +126,12 @@ public final class UserValidator {
         request.getPosition().size(),
         Limits.REPLY_BYTES_MAX,
         "give that of this device's last reply");
+    FilterValidator.validate(
+        MESSAGE_FILTER, request.hasMessageFilter(), request.getMessageFilter());
+    Check.required(
+        request.getWithState() || !request.hasMessageFilter(),
+        FieldPath.of("with_state"),
+        "message_filter needs it, because it is about rows");
     if (request.hasRecent()) {
       Check.range(
           FieldPath.of("recent"),

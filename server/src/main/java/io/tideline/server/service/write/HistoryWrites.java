@@ -231,6 +231,12 @@ public final class HistoryWrites {
           || piece.getEntriesList().stream().anyMatch(entry -> entry.getEditSequenceId() != 0)) {
         versions.require(ClusterVersion.V0_5, "loading a conversation's TTL or edit ids");
       }
+      if (piece.getEntriesList().stream()
+          .anyMatch(
+              entry ->
+                  entry.getReactionSequenceId() != 0 || entry.getAdditionSequenceIdsCount() > 0)) {
+        versions.require(ClusterVersion.V0_7, "loading the ids of additions and reactions");
+      }
       keys.add(key);
       bytes += (long) key.length * (HistoryValidator.items(piece) + IDENTIFIERS_OF_PIECE);
     }
@@ -273,6 +279,8 @@ public final class HistoryWrites {
             .setRevision(entry.getRevision())
             .setRecalled(entry.getRecalled())
             .setEditSequenceId(entry.getEditSequenceId())
+            .putAllAdditionSequenceIds(entry.getAdditionSequenceIdsMap())
+            .setReactionSequenceId(entry.getReactionSequenceId())
             .setTtlMs(entry.getTtlMs())
             .setTargetExpired(entry.getTargetExpired())
             .setTargetSequenceId(entry.getTargetSequenceId())

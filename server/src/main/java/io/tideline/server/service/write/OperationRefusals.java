@@ -3,6 +3,7 @@ package io.tideline.server.service.write;
 import static java.util.Objects.requireNonNull;
 
 import io.tideline.proto.internal.v1.FieldUpdateOutcome.Refusal;
+import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.server.service.error.Failure;
@@ -24,6 +25,10 @@ public final class OperationRefusals {
     }
     if (refusal.getReason() == ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED) {
       return RequestIds.reused(refusal.getValue(), "other operations, or another edit");
+    }
+    if (refusal.getReason() == ErrorReason.ERROR_REASON_CONDITION_FAILED
+        && !refusal.getFieldName().isEmpty()) {
+      return RuleRefusals.of(Fault.valueOf(refusal.getLimit()), refusal.getValue());
     }
     return of(refusal, path(refusal, FieldPath.of("operations"), operations));
   }

@@ -14,6 +14,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
 
 import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.AppendResponse;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.Message;
@@ -244,6 +245,8 @@ public final class TimelineWrites {
                       "the sender is not a member of the conversation, or it is being erased; nothing was written. Join the sender first")
                   .withField(SENDER.toString());
           case AppendResult.Ended _ -> closed();
+          case AppendResult.AgainstRules broken ->
+              RuleRefusals.of(broken.isOfMeta() ? Fault.META_RULE : Fault.MEMBER_RULE, "");
           case Restoring _ -> RestoreRefusal.failure();
           case AppendResult.Backlogged backlog ->
               backlogged(backlog.entries(), backlog.entriesMax());

@@ -58,7 +58,10 @@ final class WireEntryTest {
           Map.entry("ttl_ms", Kept.ALWAYS),
           Map.entry("target_expired", Kept.ALWAYS),
           Map.entry("earlier", Kept.NEVER),
-          Map.entry("reactions", Kept.NEVER));
+          Map.entry("reactions", Kept.NEVER),
+          Map.entry("addition_sequence_ids", Kept.BY_NAME),
+          Map.entry("reaction_sequence_id", Kept.NEVER),
+          Map.entry("additions_withheld", Kept.ALWAYS));
 
   private static final Entry FULL = full();
 
@@ -106,6 +109,19 @@ final class WireEntryTest {
   }
 
   @Test
+  void aFormerMemberLosesOnlyWhatGrewAfterTheyLeft() throws IOException {
+    Entry stored = FULL.toBuilder().clearAdditionsWithheld().setReactionSequenceId(301).build();
+    Sight left = new Sight(List.of(new Sight.Range(0, 300)), false, false);
+
+    Entry told = Entry.parseFrom(WireEntry.of(stored.toByteArray()).toldTo(left));
+
+    assertThat(told.getMessage().getFieldsMap()).containsOnlyKeys("text");
+    assertThat(told.getReactionsList()).isEmpty();
+    assertThat(told.getAdditionsWithheld()).isTrue();
+    assertThat(told.getEarlierList()).isEqualTo(stored.getEarlierList());
+  }
+
+  @Test
   void bothFormsOfAProjectionFollowTheRules() throws IOException {
     WireEntry entry = WireEntry.of(FULL.toByteArray());
     Entry.Builder expected = only(Kept.ALWAYS, Kept.IN_PROJECTIONS);
@@ -114,7 +130,11 @@ final class WireEntryTest {
         .isEqualTo(Projector.apply(Projection.newBuilder().setIdsOnly(true).build(), FULL));
 
     Projection text = Projection.newBuilder().addFieldNames("text").build();
-    expected.putFieldTimesMs("text", 1).getMessageBuilder().putFields("text", text("hello"));
+    expected
+        .putFieldTimesMs("text", 1)
+        .putAdditionSequenceIds("text", 3)
+        .getMessageBuilder()
+        .putFields("text", text("hello"));
     assertThat(Entry.parseFrom(entry.projected(FieldSelection.of(text)::select)))
         .isEqualTo(expected.build())
         .isEqualTo(Projector.apply(text, FULL));
@@ -213,6 +233,10 @@ final class WireEntryTest {
       }
     }
     entry.clearFieldTimesMs().putFieldTimesMs("text", 1).putFieldTimesMs("secret", 2);
+    entry
+        .clearAdditionSequenceIds()
+        .putAdditionSequenceIds("text", 3)
+        .putAdditionSequenceIds("secret", 400);
     entry.getMessageBuilder().putFields("text", text("hello")).putFields("secret", text("psst"));
     entry.getOriginBuilder().setSequenceId(7);
     return entry.addReactions(ReactionCount.newBuilder().setKind("like").setCount(2)).build();

@@ -3,9 +3,11 @@ package io.tideline.server.service.messenger.device;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.StatePosition;
 import io.tideline.proto.internal.v1.StateRead;
+import io.tideline.proto.v1.Filter;
 import java.util.LinkedHashSet;
 import java.util.OptionalInt;
 import java.util.SequencedSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The part of a {@link Position} that a device with state has in addition.
@@ -26,7 +28,11 @@ final class DeviceState {
   final SequencedSet<ByteString> queue;
   final OptionalInt recent;
 
-  DeviceState(StatePosition given, OptionalInt recent) {
+  /** What the rows count; null for all messages. */
+  final @Nullable Filter messageFilter;
+
+  DeviceState(StatePosition given, OptionalInt recent, @Nullable Filter messageFilter) {
+    this.messageFilter = messageFilter;
     this.stored = given.toBuilder();
     this.queue = new LinkedHashSet<>(given.getQueueList());
     this.recent = recent;
@@ -55,6 +61,9 @@ final class DeviceState {
     StateRead.Builder read =
         StateRead.newBuilder().setWithView(withView).setSkipAbove(catchesUp ? 0 : LIVE_IDS_MAX);
     recent.ifPresent(read::setRecent);
+    if (withView && messageFilter != null) {
+      read.setMessageFilter(messageFilter);
+    }
     return read.build();
   }
 

@@ -37,9 +37,11 @@ final class Excerpt {
   }
 
   /** Whether a device cannot tell what the event makes of last message and unread count. */
-  private static boolean changesRow(DeviceEvent event) {
+  private static boolean changesRow(DeviceEvent event, DeviceState state) {
     return event.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_CHANGED
-        ? event.getEntry().getRecalled() || event.getEntry().getEditSequenceId() != 0
+        ? state.messageFilter != null
+            || event.getEntry().getRecalled()
+            || event.getEntry().getEditSequenceId() != 0
         : event.getKind() != DeviceEventKind.DEVICE_EVENT_KIND_MESSAGE;
   }
 
@@ -75,7 +77,7 @@ final class Excerpt {
           || !page.add(conversation, next.getEvent(), next.getTimeMs())) {
         return false;
       }
-      if (state != null && (!position.knows(conversation) || changesRow(next.getEvent()))) {
+      if (state != null && (!position.knows(conversation) || changesRow(next.getEvent(), state))) {
         state.outdate(conversation);
       }
       if (rewinds) {

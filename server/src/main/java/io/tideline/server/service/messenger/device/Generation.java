@@ -15,7 +15,8 @@ record Generation(long number) {
   /**
    * The present generation.
    *
-   * @param restoredMillis the conversation's last restore in place; 0 for none
+   * @param restoredMillis the conversation's last restore in place, plus the id of a purge that the
+   *     user has missed; 0 for none
    * @param floorMillis the partition's last restore or recovery; 0 for none
    */
   static Generation of(long restoredMillis, long floorMillis, boolean missesRemoved) {

@@ -1,15 +1,19 @@
 package io.tideline.server.service.messenger.device;
 
 import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.v1.DeviceEvent;
+import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
+import io.tideline.server.fields.FilterEvaluator;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.call.OpenStream;
 import io.tideline.server.service.call.Outbound;
+import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.conversation.UserIndexes;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
@@ -75,7 +79,7 @@ public final class InboxCalls {
             new PullReply(
                 pulled.events(), PositionPatch.replacing(request.getPosition(), pulled.rest()));
       }
-      byte[] reply = encode(pulled, context);
+      byte[] reply = encode(pulled, request, context);
       return new Reply(reply, reply.length);
     }
   }
@@ -89,6 +93,9 @@ public final class InboxCalls {
             .setWithState(request.getWithState());
     if (request.hasRecent()) {
       kept.setRecent(request.getRecent());
+    }
+    if (request.hasMessageFilter()) {
+      kept.setMessageFilter(request.getMessageFilter());
     }
     Device device = admit(request, context);
     kept.setUser(IdentifierCodec.decode(device.user()).getFirst());
@@ -127,6 +134,7 @@ public final class InboxCalls {
                   device,
                   sources,
                   new Room(request.getLimit(), TAIL_READ_BYTES_MAX)),
+              request,
               context);
       context.reserve(RESPONSE.measure(reply, reply.length));
       parsed.set(pull.position().followed().isEmpty() ? null : pull.position().parsed());
@@ -138,9 +146,29 @@ public final class InboxCalls {
     }
   }
 
-  private static byte[] encode(PullReply reply, CallContext context) throws IOException {
+  private static byte[] encode(PullReply reply, SyncInboxRequest request, CallContext context)
+      throws IOException, InterruptedException {
     context.reserve(reply.size());
-    return reply.encode();
+    byte[] encoded = reply.encode();
+    return request.hasMessageFilter()
+        ? withVerdicts(encoded, request.getMessageFilter(), context)
+        : encoded;
+  }
+
+  /** Marks the messages that do not match, so that no client needs to evaluate a filter. */
+  private static byte[] withVerdicts(byte[] encoded, Filter filter, CallContext context)
+      throws IOException, InterruptedException {
+    context.reserve(RESPONSE.measure(encoded, encoded.length) + encoded.length);
+    SyncInboxResponse.Builder reply = SyncInboxResponse.newBuilder().mergeFrom(encoded);
+    try (Pace pace = new Pace(context)) {
+      for (DeviceEvent.Builder event : reply.getEventsBuilderList()) {
+        if (event.hasEntry() && event.hasConversation()) {
+          event.setFilteredOut(
+              !FilterEvaluator.matches(filter, event.getEntry().getMessage(), pace));
+        }
+      }
+    }
+    return reply.setIsFiltered(true).build().toByteArray();
   }
 
   private static int limitOf(SyncInboxRequest request) {
@@ -154,7 +182,14 @@ public final class InboxCalls {
     OptionalInt recent =
         request.hasRecent() ? OptionalInt.of(request.getRecent()) : OptionalInt.empty();
     return request.getWithState()
-        ? new StatePull(device, sources, pull, recent, room).next()
+        ? new StatePull(
+                device,
+                sources,
+                pull,
+                recent,
+                request.hasMessageFilter() ? request.getMessageFilter() : null,
+                room)
+            .next()
         : pull.next(room);
   }
 
@@ -165,6 +200,9 @@ public final class InboxCalls {
     if (request.getWithState()) {
       versions.require(ClusterVersion.V0_6, "with_state");
       var _ = UserValidator.requireReader(IdentifierCodec.decode(user).getFirst());
+    }
+    if (request.hasMessageFilter()) {
+      versions.require(ClusterVersion.V0_7, "message_filter");
     }
     context.reserve((long) POSITION_GROWTH * request.getPosition().size());
     String inboxes = found.inboxes().name();

@@ -1,6 +1,5 @@
 package io.tideline.server.service.messenger.device;
 
-import com.google.common.base.Suppliers;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.MemberPage;
@@ -8,10 +7,12 @@ import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.internal.v1.NodeMemberServiceGrpc;
 import io.tideline.proto.internal.v1.ReadAsMemberRequest;
 import io.tideline.proto.internal.v1.ReadAsMemberResponse;
+import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.conversation.Summaries;
+import io.tideline.server.service.conversation.UserRows;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
@@ -86,9 +87,16 @@ public final class MemberReads {
     List<byte[]> keys =
         request.getReadsList().stream().map(read -> read.getConversation().toByteArray()).toList();
     byte[] user = request.getUser().toByteArray();
+    Map<Filter, UserRows> rows = new ConcurrentHashMap<>();
     ConversationViews views =
         new ConversationViews(
-            store.options(), Suppliers.memoize(() -> summaries.rowsOf(store, user, context)));
+            store.options(),
+            asked ->
+                rows.computeIfAbsent(
+                    asked.getMessageFilter(),
+                    filter ->
+                        summaries.rowsOf(
+                            store, user, asked.hasMessageFilter() ? filter : null, context)));
     Map<ReadView, MemberView.Budget> budgets = new ConcurrentHashMap<>();
     try (ManyTimelines many =
         ManyTimelines.open(

@@ -175,9 +175,7 @@ final class MemberView {
     }
     if (read.getState().getWithView() && !page.getHasMore()) {
       ConversationView view =
-          budget.room.isFull()
-              ? null
-              : views.of(facts, reader, read.getState().getStoreTtlMs(), budget.pace);
+          budget.room.isFull() ? null : views.of(facts, reader, read.getState(), budget.pace);
       if (view != null && budget.room.take(view.getSerializedSize())) {
         page.setView(view);
       } else {
@@ -196,7 +194,7 @@ final class MemberView {
           .setFollowed(state.hasLargeAfter());
     }
     page.setGeneration(
-        generation(generationOf(read).missesRemoved() || missesRemoved(read)).number());
+        generation(read, generationOf(read).missesRemoved() || missesRemoved(read)).number());
     boolean isComplete =
         read.getTargetSequenceIdsCount() > 0
             ? readWithdrawn(read.getTargetSequenceIdsList())
@@ -244,7 +242,8 @@ final class MemberView {
               : floor(
                   ExpiryRecords.lastRowUntil(facts.view(), facts.timeline(), 1, read.getSinceMs()));
       page.addEvents(rewound(conversation, start))
-          .setGeneration(generation(missesRemoved(read.toBuilder().setAfter(0).build())).number());
+          .setGeneration(
+              generation(read, missesRemoved(read.toBuilder().setAfter(0).build())).number());
     }
     page.setCoveredThrough(start);
     long end = Math.max(start, floor(read.getThrough()));
@@ -277,7 +276,7 @@ final class MemberView {
   /** Whether a restore or a recovery has undone anything that the device has got. */
   private boolean isOfAnotherHistory(MemberRead read) throws IOException {
     return floor(read.getAfter()) < read.getAfter()
-        || !generationOf(read).equals(generation(generationOf(read).missesRemoved()))
+        || !generationOf(read).equals(generation(read, generationOf(read).missesRemoved()))
         || isLost(read.getRemovalsAfter())
         || isLost(read.getSeenThrough());
   }
@@ -287,9 +286,11 @@ final class MemberView {
   }
 
   /** The present generation, for a device that misses removed messages or does not. */
-  private Generation generation(boolean missesRemoved) {
+  private Generation generation(MemberRead read, boolean missesRemoved) {
+    // A former member gets no updates, so a purge rewinds their devices with state.
+    long purged = read.hasState() && top < state.getPurgeId() ? state.getPurgeId() : 0;
     return Generation.of(
-        state.getGeneration(), IdFloor.of(facts.view()).timeMillis(), missesRemoved);
+        state.getGeneration() + purged, IdFloor.of(facts.view()).timeMillis(), missesRemoved);
   }
 
   /** A device without state keeps what it has got, and misses only what goes before it reads. */

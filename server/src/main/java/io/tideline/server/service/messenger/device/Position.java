@@ -12,6 +12,7 @@ import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.internal.v1.StatePosition;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
+import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.server.command.format.TaggedKeys;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -223,8 +224,8 @@ final class Position {
   }
 
   /** Before the first read of a device that asks for state. */
-  DeviceState keepState(OptionalInt recent) {
-    state = new DeviceState(next.getState(), recent);
+  DeviceState keepState(OptionalInt recent, @Nullable Filter messageFilter) {
+    state = new DeviceState(next.getState(), recent, messageFilter);
     return state;
   }
 

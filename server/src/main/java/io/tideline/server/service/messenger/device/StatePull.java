@@ -12,6 +12,7 @@ import io.tideline.proto.v1.ConversationView;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.DeviceEventKind;
+import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.Meta;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.service.conversation.UserRows;
@@ -21,6 +22,7 @@ import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.validate.Identifiers;
 import java.util.List;
 import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One reply to a device with state. Live messages come as in any {@link Pull}. All else goes
@@ -49,12 +51,18 @@ final class StatePull {
   /** How many conversations of the queue are read at once. */
   private final int batch;
 
-  StatePull(Device device, Sources sources, Pull pull, OptionalInt recent, Room room) {
+  StatePull(
+      Device device,
+      Sources sources,
+      Pull pull,
+      OptionalInt recent,
+      @Nullable Filter messageFilter,
+      Room room) {
     this.device = device;
     this.sources = sources;
     this.pull = pull;
     this.position = pull.position();
-    this.state = position.keepState(recent);
+    this.state = position.keepState(recent, messageFilter);
     this.page = new EventPage(room, false);
     this.batch =
         Math.clamp(
@@ -126,6 +134,7 @@ final class StatePull {
             .putLong(changes.getErasedNumber())
             .putLong(changes.getInboxErasure())
             .putInt(device.stores().conversations().facts().getTtlChanges())
+            .putBytes(state.messageFilter == null ? new byte[0] : state.messageFilter.toByteArray())
             .hash()
             .asLong()
         | 1;

@@ -162,6 +162,7 @@ final class Contributions {
   private void changeImported(Entry entry, int revision, FieldOperation.Builder operation)
       throws Exception {
     write(
+        entry,
         updateOf(entry)
             .setExpectedRevision(revision)
             .putOperations(ImportedReaction.FIELD, operation.build()));
@@ -189,7 +190,7 @@ final class Contributions {
               }
             });
     if (update.getOperationsCount() > 0) {
-      write(update);
+      write(entry, update);
     }
   }
 
@@ -201,9 +202,13 @@ final class Contributions {
         .setOmitValues(true);
   }
 
-  private void write(UpdateRequest.Builder update) throws Exception {
+  private void write(Entry entry, UpdateRequest.Builder update) throws Exception {
     hasFoundAny = true;
-    steps.run(context -> steps.handlers().edits().update(update.build(), context));
+    if (conversation.marksErasures()) {
+      conversation.erase(update.build(), entry);
+    } else {
+      steps.run(context -> steps.handlers().edits().update(update.build(), context));
+    }
   }
 
   private boolean hasReactions(Entry entry) {

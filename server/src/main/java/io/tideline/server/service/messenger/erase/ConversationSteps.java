@@ -1,11 +1,16 @@
 package io.tideline.server.service.messenger.erase;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
+
 import com.google.common.collect.SetMultimap;
 import com.google.protobuf.ByteString;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationState;
+import io.tideline.proto.internal.v1.ConversationStep;
 import io.tideline.proto.internal.v1.ConversationWrite;
+import io.tideline.proto.internal.v1.Erasing;
 import io.tideline.proto.internal.v1.ListRostersRequest;
 import io.tideline.proto.internal.v1.ListRostersResponse;
 import io.tideline.proto.internal.v1.NamedMember;
@@ -15,10 +20,12 @@ import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ReactionChange;
+import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.RestoreRefusal;
 import io.tideline.server.service.routing.Stores;
@@ -130,9 +137,31 @@ record ConversationSteps(Steps steps, ByteString key) {
             .getUpdateBuilder()
             .setSequenceId(entry.getSequenceId())
             .setReaction(ReactionChange.newBuilder().setKind(kind).setUser(user).setRemove(true));
+        if (marksErasures()) {
+          write.getStepBuilder().setErasing(Erasing.getDefaultInstance());
+        }
         writeWithRoom(write, entry.getSerializedSize());
       }
     }
+  }
+
+  /** Whether steps can be {@link Erasing}, so that the devices of former members follow them. */
+  boolean marksErasures() {
+    return steps.handlers().versions().isActive(ClusterVersion.V0_7);
+  }
+
+  /** Takes an erased user out of an entry's fields. It needs {@link #marksErasures}. */
+  void erase(UpdateRequest update, Entry entry) throws Exception {
+    ConversationWrite.Builder write = ConversationWrite.newBuilder();
+    ConversationStep.Builder step = write.getStepBuilder().setBytesMax(Limits.REPLY_BYTES_MAX);
+    step.getUpdateBuilder()
+        .setSequenceId(update.getSequenceId())
+        .putAllOperations(update.getOperationsMap());
+    Erasing.Builder erasing = step.getErasingBuilder();
+    if (update.hasExpectedRevision()) {
+      erasing.setExpectedRevision(update.getExpectedRevision());
+    }
+    writeWithRoom(write, entry.getSerializedSize());
   }
 
   /** A message that has gone meanwhile leaves its reactions to the sweep. */
@@ -143,7 +172,11 @@ record ConversationSteps(Steps steps, ByteString key) {
       case NONE, MESSAGE_MISSING -> {}
       case NEEDS_ROOM -> writeWithRoom(write, outcome.getNumber());
       default ->
-          throw new IllegalStateException("taking back a reaction has met " + outcome.getFault());
+          throw Failure.of(
+                  ERROR_REASON_CONDITION_FAILED,
+                  "taking the user out of a message has met %s; repeat the call"
+                      .formatted(outcome.getFault()))
+              .toException();
     }
   }
 

@@ -3,16 +3,20 @@ package io.tideline.server.service.messenger.member;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.v1.AdoptMembersRequest;
 import io.tideline.proto.v1.AdoptMembersResponse;
 import io.tideline.proto.v1.ClusterEventKind;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListMetaRequest;
+import io.tideline.proto.v1.MemberExtras;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.SequenceMode;
@@ -79,7 +83,10 @@ public final class Adoptions {
         skipped++;
       } else if (!isWrittenBy(store, record)
           && !MembershipRecords.isOfAStranger(record.getFields())
-          && !hidden(record).contains(MemberIds.ALL_HIDDEN)) {
+          && (hasExtras(record) || !hidden(record).contains(MemberIds.ALL_HIDDEN))) {
+        if (hasExtras(record)) {
+          versions.require(ClusterVersion.V0_7, "adopting a member with granted history or a ban");
+        }
         if (!hidden(record).isEmpty() || shared(record).getFieldsCount() > 0) {
           versions.require(
               ClusterVersion.V0_6, "adopting a member with hidden messages or shared fields");
@@ -139,6 +146,9 @@ public final class Adoptions {
         MemberPeriods.HIDDEN_MAX,
         "correct the membership record, and repeat the call");
     for (String text : hidden(record)) {
+      if (text.equals(MemberIds.ALL_HIDDEN)) {
+        continue; // Only a banned user is adopted so.
+      }
       Sight.Range range = Sight.Range.parse(text);
       if (range == null || range.after() < 0 || range.after() >= range.through()) {
         throw malformed(record, memberships);
@@ -149,12 +159,32 @@ public final class Adoptions {
     List<IdentifierValue> fields = record.getTimeline().getFieldsList();
     ConversationWrite.Builder write =
         ConversationWrite.newBuilder().setConversation(encode(fields.subList(1, fields.size())));
-    write
-        .getAdoptBuilder()
-        .addMembersBuilder()
-        .setUser(encode(fields.subList(0, 1)))
-        .setState(member);
+    NamedMember.Builder adopted =
+        write
+            .getAdoptBuilder()
+            .addMembersBuilder()
+            .setUser(encode(fields.subList(0, 1)))
+            .setState(member);
+    if (hasExtras(record) && !MemberExtrasFormat.applyTo(adopted, extras(record, memberships))) {
+      throw malformed(record, memberships);
+    }
     return new Command.WriteConversation(write.build());
+  }
+
+  /** As for {@link #shared}, only a record that a cluster has written counts. */
+  private static boolean hasExtras(Meta record) {
+    return record.getFields().containsFields(MemberIds.VERSION_FIELD)
+        && record.getFields().containsFields(MembershipRecords.EXTRAS_FIELD);
+  }
+
+  private static MemberExtras extras(Meta record, StoreDescriptor memberships) {
+    Value encoded = record.getFields().getFieldsOrThrow(MembershipRecords.EXTRAS_FIELD);
+    try {
+      return DiscardUnknownFieldsParser.wrap(MemberExtras.parser())
+          .parseFrom(encoded.getBytesValue());
+    } catch (InvalidProtocolBufferException _) {
+      throw malformed(record, memberships);
+    }
   }
 
   /**
@@ -184,7 +214,7 @@ public final class Adoptions {
         IdentifierCodec.describe(IdentifierCodec.encode(record.getTimeline().getFieldsList()));
     return Failure.of(
             ERROR_REASON_CONDITION_FAILED,
-            "the membership record %s is malformed: after and through must be int64, and earlier and member_hidden lists of \"AFTER-THROUGH\"; correct or delete it, and repeat the call"
+            "the membership record %s is malformed: after and through must be int64, earlier and member_hidden lists of \"AFTER-THROUGH\", and tideline.member as it was dumped; correct or delete it, and repeat the call"
                 .formatted(Texts.shorten(name, Limits.ERROR_VALUE_CHARS_MAX)))
         .withStore(memberships.name())
         .withTimeline(record.getTimeline())

@@ -34,6 +34,7 @@ import io.tideline.server.service.error.RestoreRefusal;
 import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
+import io.tideline.server.service.write.RuleRefusals;
 import io.tideline.server.service.write.TimelineWrites;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -119,6 +120,11 @@ public record Conversation(StoreDescriptor store, TimelineId timeline, byte[] ke
     return switch (outcome.getStatus()) {
       case DONE -> new Written(outcome, token);
       case ENDED -> throw refuse(TimelineWrites.closed());
+      case BANNED ->
+          throw refuse(
+              RuleRefusals.of(
+                      outcome.getStep().getFault(), outcome.getStep().getRefusal().getValue())
+                  .withSessionToken(token));
       case NO_DELIVERY -> throw Stores.noDelivery(store.name()).toException();
       case REQUEST_ID_REUSED ->
           throw refuse(

@@ -46,6 +46,9 @@ public record MemberQueries(
         Conversation.of(
             stores.requireConversations(request.getStore(), context), request.getTimeline());
     versions.require(ClusterVersion.V0_6, "QueryMembers");
+    if (request.getBanned()) {
+      versions.require(ClusterVersion.V0_7, "listing bans");
+    }
     ByteString key = ByteString.copyFrom(conversation.key());
     PageTokens tokens =
         new PageTokens(conversation.store().storeId(), key, "this conversation's members");
@@ -105,7 +108,9 @@ public record MemberQueries(
       boolean hasReceived = MemberIds.receives(member.getState(), message);
       long cursor = roster.getCursors(i);
       IdentifierValue user = IdentifierCodec.decode(member.getUser().toByteArray()).getFirst();
-      if ((at == 0 ? isPresent : hasReceived)
+      boolean isBanned = member.getState().getBanned();
+      boolean wasMember = at == 0 ? isPresent : hasReceived;
+      if ((request.getBanned() ? isBanned : wasMember)
           && !InboxRows.valueOf(user).equals(roster.getSender())
           && (!request.getUnreadOnly() || (hasReceived && cursor < message))) {
         candidates.add(
@@ -114,7 +119,11 @@ public record MemberQueries(
                 RosterMember.newBuilder()
                     .setUser(user)
                     .setCursorSequenceId(cursor)
-                    .setShared(SharedFields.of(member.getState()))
+                    .setShared(
+                        isPresent
+                            ? SharedFields.of(member.getState())
+                            : Message.getDefaultInstance())
+                    .setBanned(isBanned)
                     .setPresent(isPresent),
                 hasReceived && cursor >= message));
       }

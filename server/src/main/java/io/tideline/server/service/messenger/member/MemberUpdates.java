@@ -10,6 +10,7 @@ import io.tideline.proto.v1.UpdateMemberRequest;
 import io.tideline.proto.v1.UpdateMemberResponse;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.proto.v1.UpdateMetaResponse;
+import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.SharedFields;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
@@ -59,7 +60,7 @@ public record MemberUpdates(
               .withField("user"));
     }
     for (String name : SharedFields.of(facts.getMember()).getFieldsMap().keySet()) {
-      if (request.containsOperations(name)) {
+      if (MemberIds.isPresent(facts.getMember()) && request.containsOperations(name)) {
         throw conversation.refuse(
             Failure.of(
                     ERROR_REASON_INVALID_NAME,

@@ -185,7 +185,9 @@ public record ReactionReads(
     return found.build();
   }
 
-  /** False if the message's content is withheld from the user. Refuses one that is not theirs. */
+  /**
+   * False if the message's reactions are withheld from the user. Refuses one that is not theirs.
+   */
   private static boolean isShown(
       ReadView view, StoreDescriptor store, ReadReactionsRequest request, CallContext context)
       throws IOException {
@@ -213,7 +215,7 @@ public record ReactionReads(
       }
 
       context.reserve(2L * row.valueSize());
-      return !reader.withholds(id, row.value());
+      return !reader.withholdsReactions(id, row.value());
     }
   }
 

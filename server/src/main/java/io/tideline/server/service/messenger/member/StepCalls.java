@@ -45,8 +45,9 @@ public record StepCalls(
     MessageValidator messages,
     UpdateLocks locks) {
 
-  public Write<Reply> plan(ChangeConversationRequest request, CallContext context)
-      throws Exception {
+  public Write<Reply> plan(ChangeConversationRequest sent, CallContext context) throws Exception {
+    ChangeConversationRequest request =
+        sent.getEnding() == Ending.ENDING_NONE ? sent.toBuilder().clearEnding().build() : sent;
     StepValidator.validate(request, messages.of(request.getStore()));
     if (StepValidator.isMoreThanASend(request)) {
       context.permit().requireAlso(Need.NEED_EDIT, request.getStore());
@@ -56,6 +57,10 @@ public record StepCalls(
     }
     var _ = stores.requireConversations(request.getStore(), context);
     versions.require(ClusterVersion.V0_6, "ChangeConversation");
+    if (needsVersion07(sent)) {
+      versions.require(
+          ClusterVersion.V0_7, "a ban, target_filter, ignore_rules, or_member or purge_earlier");
+    }
     if (changesMembers(request)) {
       var _ = stores.requireDelivery(request.getStore(), context);
     }
@@ -66,9 +71,17 @@ public record StepCalls(
     return plan(request, conversation, step, context);
   }
 
+  private static boolean needsVersion07(ChangeConversationRequest request) {
+    return request.getEnding() == Ending.ENDING_NONE
+        || request.getBanCount() + request.getUnbanCount() > 0
+        || request.getGuard().hasTargetFilter()
+        || request.getGuard().getIgnoreRules()
+        || request.getUpdate().hasOrMember()
+        || request.getUpdate().getPurgeEarlier();
+  }
+
   private static boolean changesMembers(ChangeConversationRequest request) {
-    return request.getJoinCount() + request.getRemoveCount() + request.getMembersCount() > 0
-        || request.getEnding() != Ending.ENDING_UNSPECIFIED;
+    return StepValidator.namesUsers(request) || request.getEnding() != Ending.ENDING_UNSPECIFIED;
   }
 
   private Write<Reply> plan(
@@ -148,6 +161,8 @@ public record StepCalls(
             .setGuard(guard(request.getGuard(), conversation, user))
             .addAllJoin(conversation.users(FieldPath.of("join"), request.getJoinList(), user))
             .addAllRemove(conversation.users(FieldPath.of("remove"), request.getRemoveList(), user))
+            .addAllBan(conversation.users(FieldPath.of("ban"), request.getBanList(), user))
+            .addAllUnban(conversation.users(FieldPath.of("unban"), request.getUnbanList(), user))
             .setWithHistory(request.getWithHistory())
             .putAllMeta(OperationWrites.stored(request.getMetaMap()))
             .setEnding(request.getEnding())
@@ -180,7 +195,11 @@ public record StepCalls(
 
   private static StepGuard.Builder guard(
       Guard given, Conversation conversation, IdentifierField user) {
-    StepGuard.Builder guard = StepGuard.newBuilder().setIsNew(given.getIsNew());
+    StepGuard.Builder guard =
+        StepGuard.newBuilder().setIsNew(given.getIsNew()).setIgnoreRules(given.getIgnoreRules());
+    if (given.hasTargetFilter()) {
+      guard.setTargetFilter(given.getTargetFilter());
+    }
     if (given.hasUser()) {
       guard.setUser(conversation.user(FieldPath.of("guard").field("user"), given.getUser(), user));
     }

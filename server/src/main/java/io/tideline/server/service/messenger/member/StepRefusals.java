@@ -19,6 +19,7 @@ import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.write.OperationRefusals;
+import io.tideline.server.service.write.RuleRefusals;
 import io.tideline.server.service.write.TimelineWrites;
 
 /** Words for the faults of a step, which only the partition can find. */
@@ -35,6 +36,13 @@ final class StepRefusals {
       case MEMBER_FILTER ->
           failed("guard.member_filter", "does not match the shared fields of guard.user");
       case META_FILTER -> failed("guard.meta_filter", "does not match the conversation's meta");
+      case TARGET_FILTER ->
+          failed(
+                  "guard.target_filter",
+                  "does not match the shared fields of a user in remove, ban or members")
+              .withValue(refused.getRefusal().getValue());
+      case BANNED, MEMBER_RULE, META_RULE ->
+          RuleRefusals.of(refused.getFault(), refused.getRefusal().getValue());
       case FILTERS_TOO_LONG ->
           failure(
                   ERROR_REASON_TOO_LARGE,
@@ -77,7 +85,11 @@ final class StepRefusals {
               .withValue(store.options().getDelivery().getSenderField());
       case MESSAGE_CONDITION -> failed("update.condition", "does not match message " + id);
       case MESSAGE_NOT_OWN ->
-          failed("update.only_own", "is set, but guard.user has not sent message " + id);
+          failed(
+              "update.only_own",
+              "is set, but guard.user has not sent message "
+                  + id
+                  + (request.getUpdate().hasOrMember() ? ", and does not match or_member" : ""));
       case MESSAGE_RECALLED ->
           failed("update.sequence_id", "is " + id + ", which was recalled").withValue(id);
       case EARLIER_TOO_LARGE ->

@@ -29,8 +29,6 @@ final class HistoryPage {
   /** The tag and the length of an entry in the reply, at most. */
   private static final int ENTRY_HEADER_BYTES = 6;
 
-  private static final byte[] NO_CONTENT = {};
-
   private final ReadHistoryRequest request;
   private final MemberReader reader;
   private final Pace pace;
@@ -89,6 +87,7 @@ final class HistoryPage {
         ReadHistoryResponse.newBuilder()
             .setNextFromSequenceId(nextFrom)
             .setNextBeforeSequenceId(nextBefore)
+            .setAsVisitor(request.getAsVisitor())
             .setIsAnchored(
                 filter != null
                     || request.getStartCase() != ReadHistoryRequest.StartCase.START_NOT_SET)
@@ -146,8 +145,7 @@ final class HistoryPage {
     /** The filter sees only what the user does, so no hit tells of withheld content. */
     private boolean matches(long id, byte[] value) throws IOException, InterruptedException {
       return filter == null
-          || filter.matches(
-              WireEntry.messageOf(reader.withholds(id, value) ? NO_CONTENT : value), parser, pace);
+          || filter.matches(WireEntry.messageOf(reader.told(id, value)), parser, pace);
     }
 
     /** False if the entry does not fit. The first of a page always does. */

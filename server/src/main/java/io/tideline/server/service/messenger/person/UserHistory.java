@@ -1,6 +1,9 @@
 package io.tideline.server.service.messenger.person;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
+
 import io.tideline.lsm.ReadView;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ReadHistoryRequest;
@@ -9,6 +12,7 @@ import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.messenger.member.Conversation;
 import io.tideline.server.service.read.MemberReader;
@@ -17,6 +21,7 @@ import io.tideline.server.service.read.TimelineFacts;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.user.UserGate;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.UserValidator;
@@ -27,12 +32,16 @@ import java.util.Optional;
  * UserService.ReadHistory. One view of one replica gives the member and the page. A node without a
  * replica passes the whole call on, with the user named.
  */
-public record UserHistory(Stores stores, UserGate gate, Forwarding forwarding) {
+public record UserHistory(
+    Stores stores, UserGate gate, VersionGate versions, Forwarding forwarding) {
   private static final FieldPath USER = FieldPath.of("user");
 
   public Reply read(ReadHistoryRequest request, CallContext context) throws Exception {
     UserValidator.validate(request);
     StoreDescriptor store = stores.requireConversations(request.getStore(), context);
+    if (request.getAsVisitor()) {
+      requireVisits(context);
+    }
     IdentifierValue self = gate.self(store, request.getUser(), context);
     byte[] user = Identifiers.encodeField(USER, self, stores.userField(store));
     byte[] key =
@@ -52,7 +61,10 @@ public record UserHistory(Stores stores, UserGate gate, Forwarding forwarding) {
     Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
     try (ReadView view = reads.view(stores.route(store, key));
         Pace pace = new Pace(context)) {
-      MemberReader reader = MemberReader.open(view, key, user);
+      MemberReader reader =
+          request.getAsVisitor()
+              ? MemberReader.visit(view, key, user)
+              : MemberReader.open(view, key, user);
       conversation.requireReadable(reader);
       HistoryPage page = new HistoryPage(request, reader, pace, context);
       return switch (request.getStartCase()) {
@@ -65,6 +77,18 @@ public record UserHistory(Stores stores, UserGate gate, Forwarding forwarding) {
                     request.getAroundTimeMs(), reader, TimelineFacts.read(view, key, store)));
       };
     }
+  }
+
+  /** Only the application knows which conversations are public. */
+  private void requireVisits(CallContext context) {
+    if (context.isOfAUser()) {
+      throw Failure.of(
+              ERROR_REASON_PERMISSION_DENIED,
+              "as_visitor is only for accounts; let the application's server read the page")
+          .withField("as_visitor")
+          .toException();
+    }
+    versions.require(ClusterVersion.V0_7, "as_visitor");
   }
 
   /** The answer is the same for the times of all messages that are hidden from the user. */

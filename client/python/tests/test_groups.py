@@ -5,7 +5,7 @@ import pytest
 
 import tideline
 from tideline import Field, Increment, ReactionCount
-from tideline.messenger import Delete, Edit, ReadBy, Recall
+from tideline.messenger import Delete, Edit, PurgeEarlier, ReadBy, Recall
 
 IS_ADMIN = {"role": "admin"}
 
@@ -41,6 +41,42 @@ def test_a_step_checks_its_guard_and_changes_all_or_nothing(chat):
     assert chat.describe("team").closed
     with pytest.raises(tideline.TidelineError, match="CONVERSATION_CLOSED"):
         chat.send("team", "bob", {"text": "hello?"})
+
+
+def test_rules_hold_for_a_plain_send_and_a_ban_lasts(client):
+    ruled = client.messenger(f"rules-{secrets.token_hex(4)}").create_stores()
+    ruled.set_rules(if_meta=~Field("locked").exists())
+    create(ruled, "team", "bob")
+    ruled.change("team", by="ana", update=Edit(1, {"text": "hi"}, keep_earlier=1))
+    with pytest.raises(tideline.TidelineError, match=r"update\.only_own"):
+        ruled.change("team", by="bob", update=PurgeEarlier(1, only_own_or=IS_ADMIN))
+    with pytest.raises(tideline.TidelineError, match=r"guard\.target_filter"):
+        ruled.change("team", by="bob", if_targets=~Field("role").exists(), ban=["ana"])
+
+    ruled.change("team", by="ana", ban=["bob"], update=PurgeEarlier(1), meta={"locked": True})
+    with pytest.raises(tideline.TidelineError, match="rules"):
+        ruled.send("team", "ana", {"text": "hello?"})
+    with pytest.raises(tideline.TidelineError, match="banned"):
+        ruled.join("team", ["bob"])
+    assert [each.user for each in ruled.roster("team", banned=True)] == ["bob"]
+    assert [each.earlier for each in ruled.history("bob", "team")] == [[]]
+    ruled.await_delivery("team")
+    events = ruled.sync("bob", state=True, message_where=Field("thread").exists()).events
+    assert [each.filtered_out for each in events if each.kind == "message"] == [True]
+    [view] = [each.state for each in events if each.kind == "state"][-1:]
+    assert (view.departure, view.banned) == ("removed", True)
+    back = ruled.change("team", by="ana", ignore_rules=True, unban=["bob"], join=["bob"])
+    assert back.member_count == 2
+
+
+def test_a_visitor_reads_an_authors_page_until_the_author_is_erased(client):
+    feed = client.feed(f"page-{secrets.token_hex(4)}").create_stores()
+    post = feed.post("ida", {"text": "public"})
+    feed.add_reaction("ida", post.id, "kim", "like")
+    assert [each.reactions["like"].mine for each in feed.posts("kim", "ida")] == [True]
+
+    feed.erase_user("ida")
+    assert list(feed.posts("kim", "ida")) == []
 
 
 def test_a_recall_removes_edit_history_and_reactions(chat):

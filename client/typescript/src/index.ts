@@ -65,6 +65,7 @@ export type {
   RosterOptions,
 } from "./messenger/members.js";
 export type { Messenger } from "./messenger/messenger.js";
+export type { MessengerRules } from "./messenger/rules.js";
 export type { PartitionBacklog, SendOptions, Sent } from "./messenger/sends.js";
 export type { MessengerOptions } from "./messenger/setup.js";
 export type { ConversationView, StateEvent } from "./messenger/state-events.js";

@@ -33,6 +33,21 @@ export const AROUND = { whereMessage: ["filter"] };
 export const FEED = { ...FILTERED, whereMember: ["membershipFilter"] };
 export const REACTIONS = { kind: [], seenBy: [] };
 /** They belong to the step, and beside it they would be lost. */
-export const NOT_OF_STEP_OPTIONS = ["by", "ifMember", "ifMeta", "ifNew", "onlyIf", "onlyOwn", "key", "ttlMs"];
+export const NOT_OF_STEP_OPTIONS = [
+  "by",
+  "ifMember",
+  "ifMeta",
+  "ifNew",
+  "onlyIf",
+  "onlyOwn",
+  "key",
+  "ttlMs",
+  "ifTargets",
+  "onlyOwnOr",
+  "ban",
+  "unban",
+  "ignoreRules",
+];
 export const ERASE_USER = { withMessages: [] };
+export const NOT_OF_RULE_OPTIONS = ["ifMember", "ifMeta"];
 export const CHANGES = { position: [] };

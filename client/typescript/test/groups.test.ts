@@ -32,6 +32,60 @@ test("a step checks its guard, and changes all or nothing", async () => {
   await assert.rejects(chat.send("team", "bob", { text: "hello?" }), { reason: "CONVERSATION_CLOSED" });
 });
 
+test("rules hold for a plain send, and a ban lasts", async () => {
+  const ruled = await tideline.messenger(`r${randomUUID()}`).createStores();
+  await ruled.setRules({ ifMeta: filter.not(filter.exists("locked")) });
+  const members = { ana: { set: { role: "admin" } } };
+  await ruled.change("team", { by: "ana", ifNew: true, join: ["ana", "bob"], members, message: { text: "secret" } });
+  await ruled.change("team", { by: "ana", edit: { id: 1, set: { text: "hi" }, keepEarlier: 1 } });
+  await assert.rejects(ruled.change("team", { by: "bob", purge: { id: 1, onlyOwnOr: isAdmin } }), {
+    field: "update.only_own",
+  });
+  const ifTargets = filter.not(isAdmin);
+  await assert.rejects(ruled.change("team", { by: "bob", ifTargets, ban: ["ana"] }), { field: "guard.target_filter" });
+
+  await ruled.change("team", { by: "ana", ifTargets, ban: ["bob"], purge: { id: 1 }, meta: { set: { locked: true } } });
+  await assert.rejects(ruled.send("team", "ana", { text: "hello?" }), { field: "rules.meta_filter" });
+  await assert.rejects(ruled.join("team", ["bob"]), { field: "ban" });
+  await ruled.awaitDelivery("team");
+  const device = new DeviceState("bob");
+  device.apply(await ruled.sync("bob", { state: true }));
+  assert.deepEqual(
+    device.conversations().map(({ departure, banned }) => [departure, banned]),
+    [["removed", true]],
+  );
+  assert.deepEqual(
+    device.messages("team").map(({ earlier }) => earlier),
+    [undefined],
+  );
+  assert.equal((await ruled.roster("team", { banned: true }).toArray())[0]?.user, "bob");
+  const back = await ruled.change("team", { by: "ana", ignoreRules: true, unban: ["bob"], join: ["bob"] });
+  assert.equal(back.memberCount, 2);
+});
+
+test("a saved device with a filter counts as the list does", async () => {
+  const options = { state: true, whereMessage: filter.not(filter.exists("thread")) } as const;
+  await chat.join("threads", ["fay", "gus"]);
+  const device = new DeviceState("gus");
+  device.apply(await chat.sync("gus", options));
+  await chat.send("threads", "fay", { text: "root" });
+  await chat.send("threads", "fay", { text: "reply", thread: 1 });
+  await chat.awaitDelivery("threads");
+  device.apply(await chat.sync("gus", { ...options, position: device.position }));
+
+  const [row] = new DeviceState("gus", device.save()).conversations();
+  assert.deepEqual([row?.lastMessage?.message.text, row?.unread], ["root", 1]);
+});
+
+test("a visitor reads an author's page, until the author is erased", async () => {
+  const { id } = await feed.post("ida", { text: "public" });
+  await feed.addReaction("ida", id, "kim", "like");
+  assert.equal((await feed.posts("kim", "ida").toArray())[0]?.reactions?.like?.mine, true);
+
+  await feed.eraseUser("ida");
+  assert.deepEqual(await feed.posts("kim", "ida").toArray(), []);
+});
+
 test("a step that would lose a condition is refused", async () => {
   const message = { text: "hello" };
   const wrong: [object, string][] = [

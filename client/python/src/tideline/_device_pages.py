@@ -6,6 +6,7 @@ from tideline import _errors, _replies
 from tideline._values import decode_id, decode_retention, decode_time
 from tideline.messenger import (
     ConversationView,
+    Departure,
     DeviceEvent,
     DeviceEventKind,
     DevicePage,
@@ -13,6 +14,7 @@ from tideline.messenger import (
     StateEventKind,
     StatePage,
 )
+from tideline.v1 import conversation_change_pb2
 from tideline.v1 import inbox_pb2 as wire
 
 _KINDS: dict[int, DeviceEventKind] = {
@@ -30,6 +32,11 @@ _STATE_KINDS: dict[int, StateEventKind] = {
     wire.DEVICE_EVENT_KIND_LIST_STARTED: "list_started",
     wire.DEVICE_EVENT_KIND_LIST_ENDED: "list_ended",
 }
+_DEPARTURES: dict[int, Departure] = {
+    conversation_change_pb2.DEPARTURE_REMOVED: "removed",
+    conversation_change_pb2.DEPARTURE_CLOSED: "closed",
+    conversation_change_pb2.DEPARTURE_DISSOLVED: "dissolved",
+}
 
 
 def device_page(request: wire.SyncInboxRequest, reply: wire.SyncInboxResponse) -> DevicePage:
@@ -40,6 +47,8 @@ def device_page(request: wire.SyncInboxRequest, reply: wire.SyncInboxResponse) -
 def state_page(request: wire.SyncInboxRequest, reply: wire.SyncInboxResponse) -> StatePage:
     if not reply.with_state:
         raise _errors.older_node("the option state", "0.6")
+    if request.HasField("message_filter") and not reply.is_filtered:
+        raise _errors.older_node("the option message_where", "0.7")
     events = [
         _state_event(each) if each.kind in _STATE_KINDS else _event(request.user.string_value, each)
         for each in reply.events
@@ -56,6 +65,7 @@ def _event(user: str, event: wire.DeviceEvent) -> DeviceEvent:
         id=event.sequence_id,
         entry=_replies.entry(timeline, event.entry) if event.HasField("entry") else None,
         expires=decode_time(event.expire_time_ms) if event.expire_time_ms else None,
+        filtered_out=event.filtered_out,
     )
 
 
@@ -76,6 +86,8 @@ def _view(view: wire.ConversationView) -> ConversationView:
         ttl=decode_retention(view.ttl_ms),
         timer=decode_retention(view.timer_ms),
         sender_field=view.sender_field,
+        departure=_DEPARTURES.get(view.departure),
+        banned=view.banned,
     )
 
 

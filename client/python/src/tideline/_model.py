@@ -43,6 +43,8 @@ class Entry:
     target_id: int | None = None
     withheld: bool = field(default=False, kw_only=True, repr=False)
     """Whether the message is left out, because it was edited after the reading user had left."""
+    additions_withheld: bool = field(default=False, kw_only=True, repr=False)
+    """Whether counters, sets or reactions are left out, because they grew after that."""
     ttl: timedelta | None = field(default=None, kw_only=True, repr=False)
     """The message disappears so long after `time`, by its own TTL or the timer at its send."""
     target_expired: bool = field(default=False, kw_only=True, repr=False)

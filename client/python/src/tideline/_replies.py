@@ -41,6 +41,7 @@ def entry(timeline: TimelineId, wire: types_pb2.Entry) -> Entry:
         change=_CHANGES.get(wire.change_type),
         target_id=wire.target_sequence_id if wire.kind == types_pb2.ENTRY_KIND_CHANGE else None,
         withheld=wire.withheld,
+        additions_withheld=wire.additions_withheld,
         ttl=decode_retention(wire.ttl_ms),
         target_expired=wire.target_expired,
         earlier=[

@@ -10,6 +10,7 @@ from tideline._filters import Where
 from tideline._model import Appended, Conversation, Entry
 from tideline._values import Name
 
+Departure: TypeAlias = Literal["removed", "closed", "dissolved"]
 DeviceEventKind: TypeAlias = Literal["message", "changed", "deleted", "rewound", "direct", "other"]
 StateEventKind: TypeAlias = Literal["state", "skipped", "gone", "list_started", "list_ended"]
 
@@ -44,7 +45,7 @@ class MembersChanged:
 
 @dataclass(frozen=True, slots=True)
 class MessageChange:
-    """What `change` does to the earlier message `id`. Use one of its four subclasses."""
+    """What `change` does to the earlier message `id`. Use one of its subclasses."""
 
     id: int
     _: KW_ONLY
@@ -52,6 +53,8 @@ class MessageChange:
     """The message must match; else CONDITION_FAILED."""
     only_own: bool = False
     """The user `by` must have sent it; else CONDITION_FAILED."""
+    only_own_or: Where | None = field(default=None, repr=False)
+    """As `only_own`, unless the shared fields of `by` match. Needs cluster version 0.7."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,6 +62,13 @@ class Edit(MessageChange):
     changes: Mapping[str, object]
     keep_earlier: int = field(default=0, kw_only=True)
     """Keeps what it replaces in the entry's `earlier`, up to so many versions."""
+    purge_earlier: bool = field(default=False, kw_only=True, repr=False)
+    """As `PurgeEarlier`."""
+
+
+@dataclass(frozen=True, slots=True)
+class PurgeEarlier(MessageChange):
+    """Empties the entry's `earlier`. Needs cluster version 0.7."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,6 +153,7 @@ class RosterMember:
     """False if they have left since the message `at`."""
     shared: dict[str, Any] = field(default_factory=dict, kw_only=True, repr=False)
     """Those of `fields` that `change` has shared, such as a role."""
+    banned: bool = field(default=False, kw_only=True, repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -173,6 +184,8 @@ class DeviceEvent:
     entry: Entry | None
     expires: datetime | None
     """When the device should remove the message, by its own TTL or the conversation's."""
+    filtered_out: bool = field(default=False, kw_only=True, repr=False)
+    """Whether `entry` does not match `message_where`. It is then neither last nor unread."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -199,6 +212,9 @@ class ConversationView:
     """Drop every message at this age, which is the conversation's or the store's TTL."""
     timer: timedelta | None
     sender_field: str
+    departure: Departure | None = field(default=None, kw_only=True, repr=False)
+    """Why the user is no member. It is known from cluster version 0.7 on."""
+    banned: bool = field(default=False, kw_only=True, repr=False)
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,6 +14,8 @@ export interface Entry<M = Fields> {
   recalled: boolean;
   /** Set if the message is left out, because it was edited after the reading user had left. */
   withheld?: true;
+  /** Set if counters, sets or reactions are left out, because they grew after the reading user had left. */
+  additionsWithheld?: true;
   /** Set if the message disappears so long after `time`, by its own TTL or the timer at its send. */
   ttlMs?: number;
   /** Set if edits have kept what they replaced; the oldest first. A read with `fields` lacks it, as the next. */
@@ -89,6 +91,7 @@ export function decodeEntry<M>(timeline: Timeline, entry: wire.Entry): Entry<M> 
     revision: entry.revision,
     recalled: entry.recalled,
     ...(entry.withheld && { withheld: true }),
+    ...(entry.additionsWithheld && { additionsWithheld: true }),
     ...(entry.ttlMs > 0n && { ttlMs: Number(entry.ttlMs) }),
     ...(entry.earlier.length > 0 && { earlier: entry.earlier.map(decodeEarlier<M>) }),
     ...(entry.reactions.length > 0 && { reactions: Object.fromEntries(entry.reactions.map(decodeCount)) }),

@@ -1,6 +1,7 @@
 import { timing } from "../calls/tail.js";
 import type { Target } from "../calls/target.js";
 import { decodeEntry, type Entry } from "../data/entries.js";
+import type { Filter } from "../data/filters.js";
 import { decodeTime } from "../data/scalars.js";
 import { decodeTimeline, encodeUser } from "../data/timelines.js";
 import type { Fields } from "../data/values.js";
@@ -9,6 +10,7 @@ import * as wire from "../gen/tideline/v1/inbox_pb.js";
 import { decodePosition, encodePosition } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { applyPatch } from "./patches.js";
+import { both } from "./selection.js";
 import { decodeStateEvent, type StateEvent } from "./state-events.js";
 
 export interface DeviceOptions extends Pick<CallOptions, "signal" | "traceparent"> {
@@ -28,6 +30,10 @@ export interface StateOptions extends DeviceOptions {
    * with at most so many messages.
    */
   recent?: number;
+  /** Last messages and unread counts leave out what does not match, as in `conversations`. Needs cluster version 0.7. */
+  whereMessage?: Filter;
+  /** The same as `whereMessage`. */
+  where?: Filter;
 }
 
 export interface DeviceEvent<M = Fields> {
@@ -46,6 +52,8 @@ export interface DeviceEvent<M = Fields> {
   entry: Entry<M> | undefined;
   /** When the device should remove the message, by its own TTL or the conversation's. */
   expires: Date | undefined;
+  /** Set if `entry` does not match `whereMessage`. It is then neither a last message nor unread. */
+  filteredOut?: true;
 }
 
 export interface DevicePage<M = Fields> {
@@ -90,7 +98,8 @@ export async function* tail<M>(
   }
 }
 
-function encode(store: string, user: string, { position, fromNow, pageSize, state, recent }: Partial<StateOptions>) {
+function encode(store: string, user: string, options: Partial<StateOptions>) {
+  const { position, fromNow, pageSize, state, recent, whereMessage, where } = options;
   return {
     store,
     user: encodeUser(user),
@@ -101,12 +110,14 @@ function encode(store: string, user: string, { position, fromNow, pageSize, stat
     // A shared object of options may have a `state` of another meaning, such as that of `inboxSync`.
     withState: state === true,
     recent,
+    messageFilter: both(whereMessage, where),
   };
 }
 
 /** Moves the request's position past the reply. An older node sends whole positions. */
 function advance<M>(user: string, request: ReturnType<typeof encode>, reply: wire.SyncInboxResponse): StatePage<M> {
   if (request.withState && !reply.withState) throw ofOlderNode("the option state", undefined, "0.6");
+  if (request.messageFilter && !reply.isFiltered) throw ofOlderNode("the option whereMessage", undefined, "0.7");
   request.position = reply.position.length > 0 ? reply.position : applyPatch(request.position, reply.positionPatch);
   const events = reply.events.map((event) => decodeStateEvent<M>(event) ?? decodeEvent<M>(user, event));
   return { events, position: decodePosition(request.position), hasMore: reply.hasMore };
@@ -120,5 +131,6 @@ function decodeEvent<M>(user: string, event: wire.DeviceEvent): DeviceEvent<M> {
     id: event.sequenceId,
     entry: event.entry && decodeEntry<M>(timeline ?? user, event.entry),
     expires: event.expireTimeMs === 0n ? undefined : decodeTime(event.expireTimeMs),
+    ...(event.filteredOut && { filteredOut: true }),
   };
 }

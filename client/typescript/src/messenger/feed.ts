@@ -5,10 +5,11 @@ import { promised, unless } from "../errors.js";
 import type { Pages } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { chooseKey } from "../rpc/keys.js";
-import type { FeedOptions } from "./history.js";
+import type { FeedOptions, HistoryOptions } from "./history.js";
 import type { Messenger } from "./messenger.js";
 import type { MessengerOptions } from "./setup.js";
 import type { ConversationChanged } from "./steps.js";
+import type { ErasureReport } from "./users.js";
 
 export interface PostOptions extends CallOptions {
   /** Posts once, however often the call is repeated with this key. By default a random one. */
@@ -72,6 +73,11 @@ export class Feed<M extends object = Fields> {
     return this.messenger.feed(user, options);
   }
 
+  /** An author's public page as any user sees it, with that user's own reactions. For accounts; needs cluster version 0.7. */
+  posts(user: string, author: string, options: HistoryOptions = {}): Pages<Entry<M>> {
+    return this.messenger.history(user, author, { ...options, asVisitor: true });
+  }
+
   /** As the messenger's, but the user need not follow the author. */
   addReaction(
     author: string,
@@ -91,5 +97,11 @@ export class Feed<M extends object = Fields> {
     options: CallOptions = {},
   ): Promise<ConversationChanged> {
     return this.messenger.removeReaction(author, id, user, kind, options);
+  }
+
+  /** Erases a user as a follower and as an author: also their posts, profile and followers. If it fails, repeat it. */
+  async eraseUser(user: string, options: CallOptions = {}): Promise<ErasureReport> {
+    await this.messenger.eraseConversation(user, options);
+    return this.messenger.eraseUser(user, { ...options, withMessages: true });
   }
 }

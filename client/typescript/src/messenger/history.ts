@@ -18,6 +18,8 @@ export interface HistoryOptions extends PageOptions {
   whereMessage?: Filter;
   /** The same as `whereMessage`. */
   where?: Filter;
+  /** All messages, whether the user is a member or not, as on a public page. For accounts; needs cluster version 0.7. */
+  asVisitor?: boolean;
 }
 
 export type AroundOptions = Omit<HistoryOptions, "before" | "from">;
@@ -63,7 +65,9 @@ async function read<M>(
 ): Promise<HistoryWindow<M>> {
   const [filter, limit] = [both(options.whereMessage, options.where), options.pageSize];
   const request = { store, user: encodeUser(user), timeline: encodeTimeline(conversation), limit, filter, ...place };
-  const reply = await caller.call("read", method.readHistory, request, options);
+  const { asVisitor } = options;
+  const reply = await caller.call("read", method.readHistory, { ...request, asVisitor }, options);
+  if (asVisitor && !reply.asVisitor) throw ofOlderNode("the option asVisitor", undefined, "0.7");
   if ((place.start ?? filter) && !reply.isAnchored) {
     throw ofOlderNode("a history with this start or a filter", undefined, "0.6");
   }

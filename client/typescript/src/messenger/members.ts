@@ -4,7 +4,7 @@ import type { Filter } from "../data/filters.js";
 import { encodeInt64, encodeOptionalInt64, encodeTexts, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { decodeMessage, encodeMessage, type Fields } from "../data/values.js";
-import { invalid, TidelineError } from "../errors.js";
+import { invalid, ofOlderNode, TidelineError } from "../errors.js";
 import { MemberService } from "../gen/tideline/v1/members_pb.js";
 import { decodePageToken, encodePageToken, type PageOptions, Pages } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
@@ -46,6 +46,8 @@ export interface RosterOptions extends PageOptions {
   unread?: boolean;
   /** Leaves out who has sent the message `at`, which gives its recipients. */
   withoutSender?: boolean;
+  /** Instead of the members, the banned users. Needs cluster version 0.7. */
+  banned?: boolean;
 }
 
 export interface RosterMember {
@@ -58,6 +60,8 @@ export interface RosterMember {
   present: boolean;
   /** Those of `fields` that `change` has shared, such as a role. Set if there are any. */
   shared?: Fields;
+  /** Set while `change` has banned them. */
+  banned?: true;
 }
 
 export interface ReadBy {
@@ -158,17 +162,21 @@ export function roster({ caller, store }: Target, conversation: string, options:
     filter: options.where,
     unreadOnly: options.unread,
     withoutSender: options.withoutSender,
+    banned: options.banned,
     limit: options.pageSize,
   };
   return new Pages(async (token) => {
     const page = { ...request, pageToken: encodePageToken(token) };
     const reply = await caller.call("read", method.queryMembers, page, options);
-    const items = reply.members.map(({ user, fields, cursorSequenceId, present, shared }) => ({
+    if (options.banned && reply.members.some(({ banned }) => !banned))
+      throw ofOlderNode("the option banned", undefined, "0.7");
+    const items = reply.members.map(({ user, fields, cursorSequenceId, present, shared, banned }) => ({
       user: String(user?.kind.value),
       fields: decodeMessage(fields),
       cursor: cursorSequenceId,
       present,
       ...(shared && shared.fields.length > 0 && { shared: decodeMessage(shared) }),
+      ...(banned && { banned }),
     }));
     return { items, next: decodePageToken(reply.nextPageToken) };
   });

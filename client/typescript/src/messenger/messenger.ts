@@ -18,6 +18,7 @@ import { Store } from "../store.js";
 import * as devices from "./devices.js";
 import * as history from "./history.js";
 import * as members from "./members.js";
+import { type MessengerRules, setRules } from "./rules.js";
 import * as sends from "./sends.js";
 import { conversationStoreOf, type MessengerOptions, Setup } from "./setup.js";
 import * as steps from "./steps.js";
@@ -55,6 +56,12 @@ export class Messenger<M extends object = Fields> {
   async createStores(options: MessengerOptions = {}): Promise<this> {
     await new Setup(this.#target.caller, options).run(this.#prefix);
     return this;
+  }
+
+  /** Replaces the rules of all conversations; `{}` removes them. Needs the right to manage, and cluster version 0.7. */
+  async setRules(rules: MessengerRules, options: CallOptions = {}): Promise<void> {
+    refuseOptions(options, names.NOT_OF_RULE_OPTIONS);
+    return setRules(this.#target, rules, options);
   }
 
   /** A conversation begins with its first join. */
@@ -310,6 +317,14 @@ export class Messenger<M extends object = Fields> {
   async eraseUser(user: string, options: users.EraseUserOptions = {}): Promise<users.ErasureReport> {
     checkOptions(options, names.ERASE_USER);
     return users.erase(this.#target, user, options);
+  }
+
+  /** Erases a conversation with its members and all copies, and frees its name. If it fails, repeat it. */
+  async eraseConversation(
+    conversation: string,
+    options: CallOptions & { key?: string } = {},
+  ): Promise<users.ErasureReport> {
+    return users.eraseConversation(this.#target, conversation, options);
   }
 
   /** What waits for delivery, for each partition. */

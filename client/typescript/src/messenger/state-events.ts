@@ -3,6 +3,7 @@ import { type Conversation, decodeConversation } from "../calls/conversations.js
 import { decodeTimeline } from "../data/timelines.js";
 import type { Fields } from "../data/values.js";
 import { promised } from "../errors.js";
+import { Departure } from "../gen/tideline/v1/conversation_change_pb.js";
 import * as wire from "../gen/tideline/v1/inbox_pb.js";
 
 /**
@@ -25,6 +26,10 @@ export interface ConversationView<M = Fields> {
   row: Conversation<M>;
   /** False once the user has left. */
   member: boolean;
+  /** Why they are no member: they were removed, or the conversation has ended. Set from cluster version 0.7 on. */
+  departure?: "removed" | "closed" | "dissolved";
+  /** Set while `change` has banned them. */
+  banned?: true;
   /** Drop the messages with the ids (after, through]. The ranges ascend. */
   removed: { after: bigint; through: bigint }[];
   /** Every message disappears at this age, by the conversation's or the store's TTL; 0 for none. */
@@ -34,6 +39,12 @@ export interface ConversationView<M = Fields> {
   /** The field of a message that names its sender. */
   senderField: string;
 }
+
+const DEPARTURES: Partial<Record<Departure, ConversationView["departure"]>> = {
+  [Departure.REMOVED]: "removed",
+  [Departure.CLOSED]: "closed",
+  [Departure.DISSOLVED]: "dissolved",
+};
 
 /** Undefined for an event of another kind. */
 export function decodeStateEvent<M>(event: wire.DeviceEvent): StateEvent<M> | undefined {
@@ -55,9 +66,12 @@ export function decodeStateEvent<M>(event: wire.DeviceEvent): StateEvent<M> | un
 }
 
 function decodeView<M>(view: wire.ConversationView): ConversationView<M> {
+  const departure = DEPARTURES[view.departure];
   return {
     row: decodeConversation(promised(view.row)),
     member: view.member,
+    ...(departure && { departure }),
+    ...(view.banned && { banned: true }),
     removed: view.removed.map(({ after, through }) => ({ after, through })),
     ttlMs: Number(view.ttlMs),
     timerMs: Number(view.timerMs),

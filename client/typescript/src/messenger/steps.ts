@@ -19,9 +19,11 @@ export interface MessageTarget {
   onlyIf?: Filter;
   /** The user `by` must have sent it. */
   onlyOwn?: boolean;
+  /** As `onlyOwn`, unless the shared fields of `by` match, as an admin's do. Needs cluster version 0.7. */
+  onlyOwnOr?: Filter;
 }
 
-/** The parts take effect in the order in which they stand here. Give at most one of the four about a message. */
+/** The parts take effect in the order in which they stand here. Give at most one of the five about a message. */
 export interface ConversationChange<M = Fields> {
   /** Who acts, and sends `message`. They must be a member; else NOT_A_MEMBER. Leave it out for a step of the system. */
   by?: string;
@@ -31,6 +33,15 @@ export interface ConversationChange<M = Fields> {
   ifMeta?: Filter;
   /** The conversation must not exist yet. `by` must then join. */
   ifNew?: boolean;
+  /**
+   * The shared fields of each user in `members`, `leave` and `ban` must match. Whoever is no member has no fields.
+   * Needs cluster version 0.7, as the next two, `purge` and `ban`.
+   */
+  ifTargets?: Filter;
+  /** Takes the step whatever `setRules` has set. */
+  ignoreRules?: boolean;
+  /** Lifts bans. These users may also be in `join`. */
+  unban?: readonly string[];
 
   join?: readonly string[];
   /** Those who join may also read and search the earlier messages. */
@@ -38,8 +49,10 @@ export interface ConversationChange<M = Fields> {
   /** By member, changes of the shared fields that guards can check, such as a role. They end when the member leaves. */
   members?: Record<string, Changes>;
   meta?: Changes;
-  /** `keepEarlier` keeps what it replaces in the entry's `earlier`, up to so many versions. */
-  edit?: MessageTarget & Changes & { keepEarlier?: number };
+  /** `keepEarlier` keeps what it replaces in the entry's `earlier`, up to so many versions. `purgeEarlier` empties that. */
+  edit?: MessageTarget & Changes & { keepEarlier?: number; purgeEarlier?: boolean };
+  /** Empties the entry's `earlier`, and changes nothing else. */
+  purge?: MessageTarget;
   recall?: MessageTarget & { keep?: readonly string[] };
   delete?: MessageTarget;
   /** As `addReaction`, or with `remove` as `removeReaction`. Its `user` is by default `by`. */
@@ -48,6 +61,8 @@ export interface ConversationChange<M = Fields> {
   /** The message disappears at this age. */
   ttlMs?: number;
   leave?: readonly string[];
+  /** Removes those who are members, and keeps all of them out: their joins and reactions are CONDITION_FAILED. */
+  ban?: readonly string[];
   /** All members leave, and later joins and messages are CONVERSATION_CLOSED. "dissolve" also deletes all content. */
   end?: "close" | "dissolve";
 
@@ -72,9 +87,10 @@ export interface ConversationChanged {
   duplicate: boolean;
 }
 
-const OF_MESSAGE = ["edit", "recall", "delete", "reaction"] as const;
-const GUARDS = ["by", "ifMember", "ifMeta", "ifNew"];
-const PARTS = ["join", "withHistory", "members", "meta", ...OF_MESSAGE, "message", "ttlMs", "leave", "end", "key"];
+const OF_MESSAGE = ["edit", "purge", "recall", "delete", "reaction"] as const;
+const GUARDS = ["by", "ifMember", "ifMeta", "ifNew", "ifTargets", "ignoreRules"];
+const OF_MEMBERS = ["unban", "join", "withHistory", "members", "leave", "ban"];
+const PARTS = [...OF_MEMBERS, "meta", ...OF_MESSAGE, "message", "ttlMs", "end", "key"];
 const ENDINGS = new Map([
   [undefined, Ending.UNSPECIFIED],
   ["close", Ending.CLOSE],
@@ -110,6 +126,12 @@ function encodeStep(given: ConversationChange<object>) {
   if (ending === undefined) throw invalid("OUT_OF_RANGE", "end", String(given.end), "close or dissolve");
   const users = (names: readonly string[] = [], field: string) =>
     [...new Set(encodeTexts(names, field))].map((user) => encodeUser(user));
+  const [update, ban, unban] = [encodeUpdate(given), users(given.ban, "ban"), users(given.unban, "unban")];
+  const newer = [given.ifTargets, given.ignoreRules, update?.orMember, update?.purgeEarlier, ban.length, unban.length];
+  // An older node would end the conversation, and ignore the rest.
+  if (given.end && (update?.purgeEarlier === true || ban.length + unban.length > 0)) {
+    throw invalid("MALFORMED_REQUEST", "end", given.end, "not beside ban, unban or a purge");
+  }
   return {
     guard: {
       // A user who is undefined by mistake must not act as the system.
@@ -117,19 +139,24 @@ function encodeStep(given: ConversationChange<object>) {
       memberFilter: given.ifMember,
       metaFilter: given.ifMeta,
       isNew: given.ifNew,
+      targetFilter: given.ifTargets,
+      ignoreRules: given.ignoreRules,
     },
     join: users(given.join, "join"),
     remove: users(given.leave, "leave"),
+    ban,
+    unban,
     withHistory: given.withHistory,
     members: Object.entries(given.members ?? {}).map(([user, changes]) => ({
       user: encodeUser(user),
       operations: encodeChanges(changes, true).operations,
     })),
     meta: encodeChanges(given.meta ?? {}, true).operations,
-    update: encodeUpdate(given),
+    update,
     message: given.message && encodeMessage(given.message, "message"),
     messageTtlMs: encodeOptionalInt64(given.ttlMs, "ttlMs"),
-    ending,
+    // A node before 0.7 refuses this ending, and would ignore the newer parts.
+    ending: ending === Ending.UNSPECIFIED && newer.some(Boolean) ? Ending.NONE : ending,
   };
 }
 
@@ -139,10 +166,11 @@ function encodeUpdate(given: ConversationChange<object>): MessageInitShape<typeo
 
   const { edit, recall, reaction } = given;
   if (edit) {
-    const { id, onlyIf, onlyOwn, keepEarlier, ...changes } = edit;
+    const { id, onlyIf, onlyOwn, onlyOwnOr, keepEarlier, purgeEarlier, ...changes } = edit;
     const { operations } = encodeChanges(changes, true);
-    return { ...encodeTarget({ id, onlyIf, onlyOwn }, "edit"), operations, keepEarlier };
+    return { ...encodeTarget({ id, onlyIf, onlyOwn, onlyOwnOr }, "edit"), operations, keepEarlier, purgeEarlier };
   }
+  if (given.purge) return { ...encodeTarget(given.purge, "purge"), purgeEarlier: true };
   if (recall) {
     const keepFields = encodeTexts(recall.keep ?? [], "recall.keep");
     return { ...encodeTarget(recall, "recall", "keep"), recall: true, keepFields };
@@ -156,6 +184,11 @@ function encodeUpdate(given: ConversationChange<object>): MessageInitShape<typeo
 }
 
 function encodeTarget(target: MessageTarget, field: string, ...others: string[]) {
-  refuseUnknown(target, ["id", "onlyIf", "onlyOwn", ...others], field);
-  return { sequenceId: encodeInt64(target.id, `${field}.id`), condition: target.onlyIf, onlyOwn: target.onlyOwn };
+  refuseUnknown(target, ["id", "onlyIf", "onlyOwn", "onlyOwnOr", ...others], field);
+  return {
+    sequenceId: encodeInt64(target.id, `${field}.id`),
+    condition: target.onlyIf,
+    onlyOwn: target.onlyOwnOr ? true : target.onlyOwn,
+    orMember: target.onlyOwnOr,
+  };
 }

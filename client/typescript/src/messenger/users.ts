@@ -5,7 +5,7 @@ import { decodeTime, encodeInt64, encodeOptionalInt64, type Int64 } from "../dat
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { encodeMap } from "../data/values.js";
 import { ofOlderNode, promised, unless } from "../errors.js";
-import type { EraseResponse } from "../gen/tideline/v1/erasure_pb.js";
+import { type EraseResponse, ErasureService } from "../gen/tideline/v1/erasure_pb.js";
 import { UserService } from "../gen/tideline/v1/inbox_pb.js";
 import { encodePageToken, type PageOptions, Pages } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
@@ -134,6 +134,23 @@ export function erase({ caller, store }: Target, user: string, options: EraseUse
       // The node waits before it gives this answer.
       const reply = await unless("ERASURE_RUNNING", caller.call("repeatable", method.eraseUser, request, options));
       if (reply) return decodeReport(promised(reply.erasure));
+    }
+  });
+}
+
+export function eraseConversation(
+  { caller, store }: Target,
+  conversation: string,
+  options: CallOptions & { key?: string },
+): Promise<ErasureReport> {
+  return withKey(options.key, "request_id", async (requestId) => {
+    const request = { store, timelines: [encodeTimeline(conversation)], requestId };
+    for (;;) {
+      const reply = await unless(
+        "ERASURE_RUNNING",
+        caller.call("repeatable", ErasureService.method.erase, request, options),
+      );
+      if (reply) return decodeReport(reply);
     }
   });
 }

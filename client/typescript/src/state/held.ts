@@ -3,7 +3,7 @@ import type { Conversation } from "../calls/conversations.js";
 import type { Entry } from "../data/entries.js";
 import type { Fields } from "../data/values.js";
 import { promised } from "../errors.js";
-import type { StatePage } from "../messenger/devices.js";
+import type { DeviceEvent, StatePage } from "../messenger/devices.js";
 import type { ConversationView } from "../messenger/state-events.js";
 
 /** A row of a device's list. */
@@ -12,11 +12,14 @@ export interface DeviceConversation<M = Fields>
   timeline: string;
 }
 
+/** `filteredOut` is as in its event. */
+type HeldEntry<M> = Entry<M> & { filteredOut?: true };
+
 export interface Held<M> {
   /** Undefined until the first state. It is replaced, never changed, because programs keep it. */
   row?: DeviceConversation<M>;
   /** Oldest first. None is missing between them. */
-  messages: Entry<M>[];
+  messages: HeldEntry<M>[];
   unconfirmed: boolean;
 }
 
@@ -26,10 +29,10 @@ const UNREAD_MAX = 1000;
 export function applyEvent<M>(held: Held<M>, user: string, event: StatePage<M>["events"][number]): void {
   switch (event.kind) {
     case "message":
-      add(held, user, promised(event.entry));
+      add(held, user, entryOf(event));
       break;
     case "changed":
-      replace(held, promised(event.entry));
+      replace(held, entryOf(event));
       break;
     case "deleted":
       remove(held, (id) => id === event.id);
@@ -46,10 +49,19 @@ export function applyEvent<M>(held: Held<M>, user: string, event: StatePage<M>["
   }
 }
 
+function entryOf<M>({ entry, filteredOut }: DeviceEvent<M>): HeldEntry<M> {
+  return filteredOut ? { ...promised(entry), filteredOut } : promised(entry);
+}
+
+/** Whether it can be the last message, or unread. */
+function isListed<M>({ recalled, filteredOut }: HeldEntry<M>): boolean {
+  return !recalled && !filteredOut;
+}
+
 function add<M>(held: Held<M>, user: string, entry: Entry<M>): void {
   held.messages.push(entry);
   const { row } = held;
-  if (!row || entry.recalled) return;
+  if (!row || !isListed(entry)) return;
   const unread = row.unread + (isSentBy(user, row, entry) ? 0 : 1);
   held.row = { ...row, lastMessage: entry, ...capped(unread, row.unreadCapped) };
 }
@@ -85,7 +97,7 @@ export function unexpired<M>(held: Held<M>, user: string, nowMs: number): Held<M
   if (!row) return { ...held, messages };
 
   const countUnread = (entries: Entry<M>[]) =>
-    entries.filter((entry) => row.member && entry.id > row.cursor && !entry.recalled && !isSentBy(user, row, entry))
+    entries.filter((entry) => row.member && entry.id > row.cursor && isListed(entry) && !isSentBy(user, row, entry))
       .length;
   // Once a message is too old for the conversation, so are all that the device has skipped before it.
   const holdsAll = row.ttlMs > 0 && expired.some(({ time }) => time.getTime() + row.ttlMs <= nowMs);
@@ -122,7 +134,7 @@ export function expiryMs<M>({ row }: Held<M>, { time, ttlMs = Infinity }: Entry<
 }
 
 function lastOf<M>(messages: Entry<M>[]): Entry<M> | undefined {
-  return messages.findLast(({ recalled }) => !recalled);
+  return messages.findLast(isListed);
 }
 
 function isSentBy<M>(user: string, { senderField }: DeviceConversation<M>, { message }: Entry<M>): boolean {

@@ -16,6 +16,7 @@ from tideline._nodes import Nodes, Tls, Trust
 from tideline.v1 import (
     changes_pb2,
     cursor_pb2,
+    erasure_pb2,
     inbox_pb2,
     members_pb2,
     meta_pb2,
@@ -38,6 +39,7 @@ METHODS = {
     for module in (
         changes_pb2,
         cursor_pb2,
+        erasure_pb2,
         inbox_pb2,
         members_pb2,
         meta_pb2,

@@ -9,6 +9,7 @@ from tideline._async.caller import Caller
 from tideline._async.calls import StoreCalls
 from tideline._async.tails import _Stream
 from tideline._device_pages import device_page, state_page
+from tideline._filters import Where, encode_filter
 from tideline._values import Name, encode_user
 from tideline.messenger import DevicePage, StatePage
 from tideline.v1 import inbox_pb2 as wire
@@ -81,6 +82,7 @@ class Devices(StoreCalls):
         page_size: int | None = None,
         state: Literal[True],
         recent: int | None = None,
+        message_where: Where | None = None,
     ) -> StatePage: ...
 
     async def sync(
@@ -92,6 +94,7 @@ class Devices(StoreCalls):
         page_size: int | None = None,
         state: bool = False,
         recent: int | None = None,
+        message_where: Where | None = None,
     ) -> DevicePage | StatePage:
         """What is new for a device. Call again with the page's position while it `has_more`.
 
@@ -100,8 +103,9 @@ class Devices(StoreCalls):
         `state` adds the events of `StateEvent`, from any position, and needs cluster version 0.6.
         With `recent`, a device that is new or far behind gets the newest conversations first, each
         with at most so many messages. A page then has up to 1,000 events by default, and else 100.
+        With `message_where`, rows count only what matches, as in `conversations`. That needs 0.7.
         """
-        request = self._request(user, position, from_now, page_size, state, recent)
+        request = self._request(user, position, from_now, page_size, state, recent, message_where)
         reply = await self._caller.call(request, wire.SyncInboxResponse)
         return state_page(request, reply) if state else device_page(request, reply)
 
@@ -126,6 +130,7 @@ class Devices(StoreCalls):
         page_size: int | None = None,
         state: Literal[True],
         recent: int | None = None,
+        message_where: Where | None = None,
     ) -> StateTail: ...
 
     def tail(
@@ -137,9 +142,10 @@ class Devices(StoreCalls):
         page_size: int | None = None,
         state: bool = False,
         recent: int | None = None,
+        message_where: Where | None = None,
     ) -> DeviceTail | StateTail:
         """The pages of `sync` as they come. It opens at the first read, and resumes on any node."""
-        request = self._request(user, position, from_now, page_size, state, recent)
+        request = self._request(user, position, from_now, page_size, state, recent, message_where)
         return StateTail(self._caller, request) if state else DeviceTail(self._caller, request)
 
     def _request(
@@ -150,6 +156,7 @@ class Devices(StoreCalls):
         limit: int | None,
         state: bool,
         recent: int | None,
+        message_where: Where | None,
     ) -> wire.SyncInboxRequest:
         return wire.SyncInboxRequest(
             store=self._store,
@@ -159,5 +166,6 @@ class Devices(StoreCalls):
             limit=limit,
             with_state=state,
             recent=recent,
+            message_filter=encode_filter(message_where),
             position_patches=True,
         )

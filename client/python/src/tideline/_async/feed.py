@@ -1,6 +1,6 @@
 """Authors, their followers, and home feeds."""
 
-from collections.abc import Mapping
+from collections.abc import AsyncIterator, Mapping
 from datetime import datetime, timedelta
 from typing import Self, cast
 
@@ -12,7 +12,7 @@ from tideline._filters import Where
 from tideline._model import Entry
 from tideline._schemas import Index
 from tideline._values import Name
-from tideline.messenger import ConversationChanged, Posted, React
+from tideline.messenger import ConversationChanged, ErasureReport, Posted, React
 
 
 class Feed:
@@ -76,6 +76,23 @@ class Feed:
             user, where=where, member_where=member_where, page_size=page_size
         )
 
+    def posts(
+        self,
+        user: Name,
+        author: Name,
+        *,
+        before: int | None = None,
+        limit: int | None = None,
+        where: Where | None = None,
+    ) -> AsyncIterator[Entry]:
+        """An author's public page as any user sees it, with that user's own reactions.
+
+        It is for accounts, and needs cluster version 0.7.
+        """
+        return self.messenger.history(
+            user, author, before=before, limit=limit, where=where, as_visitor=True
+        )
+
     async def add_reaction(
         self, author: Name, entry_id: int, user: Name, kind: str
     ) -> ConversationChanged:
@@ -86,3 +103,8 @@ class Feed:
         self, author: Name, entry_id: int, user: Name, kind: str
     ) -> ConversationChanged:
         return await self.messenger.remove_reaction(author, entry_id, user, kind)
+
+    async def erase_user(self, user: Name) -> ErasureReport:
+        """Erases a user as a follower and as an author: also their posts, profile and followers."""
+        await self.messenger.erase_conversation(user)
+        return await self.messenger.erase_user(user, with_messages=True)

@@ -33,14 +33,18 @@ class History(StoreCalls):
         page_size: int = 100,
         start: int | None = None,
         where: Where | None = None,
+        as_visitor: bool = False,
     ) -> AsyncIterator[Entry]:
         """The messages that the user may see, newest first. A stranger gets NOT_A_MEMBER.
 
         With `start`, they go from that id on, oldest first. That and `where` need nodes of 0.6.
+        `as_visitor` reads all messages, as on a public page. It is for accounts, and needs 0.7.
         """
         request = self._history_request(user, conversation, where)
         request.MergeFrom(
-            wire.ReadHistoryRequest(before_sequence_id=before, from_sequence_id=start)
+            wire.ReadHistoryRequest(
+                before_sequence_id=before, from_sequence_id=start, as_visitor=as_visitor
+            )
         )
         count = 0
         while count != limit:
@@ -64,10 +68,11 @@ class History(StoreCalls):
         *,
         where: Where | None = None,
         limit: int = 100,
+        as_visitor: bool = False,
     ) -> HistoryWindow:
         """A page of history around a message or a date, as for a search hit. Needs nodes of 0.6."""
         request = self._history_request(user, conversation, where)
-        request.limit = limit
+        request.limit, request.as_visitor = limit, as_visitor
         if isinstance(place, datetime):
             request.around_time_ms = encode_time(place)
         else:
@@ -88,6 +93,8 @@ class History(StoreCalls):
         reply = await self._caller.call(request, wire.ReadHistoryResponse)
         if (request.HasField("start") or request.HasField("filter")) and not reply.is_anchored:
             raise older_node("a history with this start or a filter", "0.6")
+        if request.as_visitor and not reply.as_visitor:
+            raise older_node("as_visitor", "0.7")
         conversation = decode_id(request.timeline)
         return HistoryWindow(
             [_replies.entry(conversation, entry) for entry in reply.entries],

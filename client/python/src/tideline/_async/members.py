@@ -7,7 +7,7 @@ from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
 from tideline._changes import add_operations
-from tideline._errors import Kind, TidelineError, invalid
+from tideline._errors import Kind, TidelineError, invalid, older_node
 from tideline._filters import Where, encode_filter
 from tideline._values import (
     Name,
@@ -139,12 +139,14 @@ class Members(StoreCalls):
         unread: bool = False,
         page_size: int = PAGE_SIZE_MAX,
         without_sender: bool = False,
+        banned: bool = False,
     ) -> Listing[RosterMember]:
         """The present members with their fields and cursors, by name. Needs cluster version 0.6.
 
         `at` lists those who were members when that message was sent. `where` tests their fields.
         `unread` keeps those who got that message, or else the newest, and have not read it.
         `without_sender` leaves out who has sent the message `at`, which gives its recipients.
+        `banned` lists the banned users instead, and needs cluster version 0.7.
         """
         condition = encode_filter(where)
         return Listing(
@@ -156,11 +158,12 @@ class Members(StoreCalls):
                 filter=condition,
                 unread_only=unread,
                 without_sender=without_sender,
+                banned=banned,
                 limit=page_size,
                 page_token=token,
             ),
             wire.QueryMembersResponse,
-            lambda reply: map(_decode_member, reply.members),
+            lambda reply: (_decode_member(member, banned) for member in reply.members),
         )
 
     async def read_by(self, conversation: Name, entry_id: int) -> ReadBy:
@@ -215,7 +218,9 @@ class Members(StoreCalls):
         await self._caller.call(request, wire.SetMessageTimerResponse, Kind.REPEATABLE)
 
 
-def _decode_member(member: wire.RosterMember) -> RosterMember:
+def _decode_member(member: wire.RosterMember, wants_banned: bool) -> RosterMember:
+    if wants_banned and not member.banned:
+        raise older_node("the option banned", "0.7")
     fields = decode_message(member.fields)
     return RosterMember(
         member.user.string_value,
@@ -223,6 +228,7 @@ def _decode_member(member: wire.RosterMember) -> RosterMember:
         member.cursor_sequence_id,
         member.present,
         shared=decode_message(member.shared),
+        banned=member.banned,
     )
 
 

@@ -8,7 +8,7 @@ from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.members import names_of
 from tideline._changes import encode_operations
-from tideline._errors import Kind, invalid
+from tideline._errors import InvalidRequestError, Kind, invalid, older_node
 from tideline._filters import Where, encode_filter
 from tideline._values import (
     Name,
@@ -21,8 +21,17 @@ from tideline._values import (
     encode_text,
     encode_user,
 )
-from tideline.messenger import ConversationChanged, Delete, Edit, MessageChange, React, Recall
+from tideline.messenger import (
+    ConversationChanged,
+    Delete,
+    Edit,
+    MessageChange,
+    PurgeEarlier,
+    React,
+    Recall,
+)
 from tideline.v1 import conversation_change_pb2 as wire
+from tideline.v1 import store_pb2
 
 _ENDINGS = {
     None: wire.ENDING_UNSPECIFIED,
@@ -50,6 +59,10 @@ class Steps(StoreCalls):
         leave: Iterable[Name] = (),
         end: Literal["close", "dissolve"] | None = None,
         key: Name | None = None,
+        if_targets: Where | None = None,
+        ignore_rules: bool = False,
+        ban: Iterable[Name] = (),
+        unban: Iterable[Name] = (),
     ) -> ConversationChanged:
         """Checks conditions and takes the other parts in this order, all or none of them.
 
@@ -62,6 +75,10 @@ class Steps(StoreCalls):
         "dissolve" also deletes all content.
 
         A repetition with the same `key` gets the first answer. Needs cluster version 0.6.
+
+        The rest needs 0.7. `ban` removes users and keeps them out: their joins and reactions fail.
+        `unban` lifts that, before `join`. `if_targets` tests the shared fields of each user in
+        `members`, `leave` and `ban`. `ignore_rules` passes by those of `set_rules`.
         """
         if end not in _ENDINGS:
             raise invalid("OUT_OF_RANGE", "end", end, "close or dissolve")
@@ -74,10 +91,14 @@ class Steps(StoreCalls):
                 member_filter=encode_filter(if_member),
                 meta_filter=encode_filter(if_meta),
                 is_new=if_new,
+                target_filter=encode_filter(if_targets),
+                ignore_rules=ignore_rules,
             ),
             # Sorted, so that a repetition by another process is the same request.
             join=map(encode_user, sorted(names_of(join))),
             remove=map(encode_user, sorted(names_of(leave))),
+            ban=map(encode_user, sorted(names_of(ban))),
+            unban=map(encode_user, sorted(names_of(unban))),
             with_history=with_history,
             members=(
                 wire.SharedChange(user=encode_user(user), operations=encode_operations(changes))
@@ -90,10 +111,37 @@ class Steps(StoreCalls):
             ending=_ENDINGS[end],
             request_id=key,
         )
+        if end is not None and (request.ban or request.unban or request.update.purge_earlier):
+            # An older node would end the conversation, and ignore the rest.
+            raise invalid("MALFORMED_REQUEST", "end", end, "not beside ban, unban or a purge")
+        if end is None and _needs_version_07(request):
+            request.ending = wire.ENDING_NONE  # An older node refuses that, and ignores the rest.
         reply = await self._caller.call(
             request, wire.ChangeConversationResponse, Kind.REPEATABLE, key
         )
         return _decode_reply(reply)
+
+    async def set_rules(
+        self, *, if_member: Where | None = None, if_meta: Where | None = None
+    ) -> None:
+        """Replaces what must hold for each send, step and reaction in a user's name.
+
+        `if_member` tests the user's shared fields, and `if_meta` the conversation's meta. A write
+        that breaks one is CONDITION_FAILED. A user may always leave, and take away what is theirs.
+        Needs the right to manage, and cluster version 0.7.
+        """
+        rules = store_pb2.MessengerRules(
+            member_filter=encode_filter(if_member), meta_filter=encode_filter(if_meta)
+        )
+        request = store_pb2.AlterStoreRequest(
+            name=self._store, update_fields=["rules"], options=store_pb2.StoreOptions(rules=rules)
+        )
+        try:
+            await self._caller.call(request, store_pb2.AlterStoreResponse, Kind.REPEATABLE)
+        except InvalidRequestError as error:
+            if error.field.startswith("update_fields"):
+                raise older_node("set_rules", "0.7") from error
+            raise
 
     async def add_reaction(
         self, conversation: Name, entry_id: int, user: Name, kind: str
@@ -111,12 +159,27 @@ class Steps(StoreCalls):
         return await self.change(conversation, update=React(entry_id, user, kind, remove=True))
 
 
+def _needs_version_07(request: wire.ChangeConversationRequest) -> bool:
+    return bool(
+        request.ban
+        or request.unban
+        or request.guard.HasField("target_filter")
+        or request.guard.ignore_rules
+        or request.update.HasField("or_member")
+        or request.update.purge_earlier
+    )
+
+
 def _encode_update(update: MessageChange) -> wire.MessageChange:
     match update:
         case Edit():
             change = wire.MessageChange(
-                operations=encode_operations(update.changes), keep_earlier=update.keep_earlier
+                operations=encode_operations(update.changes),
+                keep_earlier=update.keep_earlier,
+                purge_earlier=update.purge_earlier,
             )
+        case PurgeEarlier():
+            change = wire.MessageChange(purge_earlier=True)
         case Recall():
             change = wire.MessageChange(
                 recall=True, keep_fields=encode_strings(update.keep, "keep").values
@@ -130,11 +193,15 @@ def _encode_update(update: MessageChange) -> wire.MessageChange:
             )
         case _:
             raise TypeError(
-                f"update must be an Edit, Recall, Delete or React, not {type(update).__name__}"
+                "update must be an Edit, Recall, Delete, React or PurgeEarlier, "
+                f"not {type(update).__name__}"
             )
     change.MergeFrom(
         wire.MessageChange(
-            sequence_id=update.id, condition=encode_filter(update.where), only_own=update.only_own
+            sequence_id=update.id,
+            condition=encode_filter(update.where),
+            only_own=update.only_own or update.only_own_or is not None,
+            or_member=encode_filter(update.only_own_or),
         )
     )
     return change

@@ -1,6 +1,9 @@
 """What one user of a messenger sees, and that user's erasure."""
 
 from collections.abc import Iterable, Mapping
+from typing import TypeVar
+
+from google.protobuf.message import Message
 
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
@@ -13,6 +16,8 @@ from tideline._values import Name, decode_time, encode_id, encode_text, encode_u
 from tideline.messenger import ErasureReport, UnreadTotal
 from tideline.v1 import erasure_pb2, types_pb2
 from tideline.v1 import inbox_pb2 as wire
+
+Reply = TypeVar("Reply", bound=Message)
 
 
 class Users(StoreCalls):
@@ -116,12 +121,22 @@ class Users(StoreCalls):
         request = wire.EraseUserRequest(
             store=self._store, user=encode_user(user), with_messages=with_messages, request_id=key
         )
+        return _report((await self._erase(request, wire.EraseUserResponse, key)).erasure)
+
+    async def erase_conversation(
+        self, conversation: Name, *, key: Name | None = None
+    ) -> ErasureReport:
+        """Erases a conversation with its members and all copies. If it fails, repeat it."""
+        key = key_or_new(key)
+        request = erasure_pb2.EraseRequest(
+            store=self._store, timelines=[encode_id(conversation)], request_id=key
+        )
+        return _report(await self._erase(request, erasure_pb2.EraseResponse, key))
+
+    async def _erase(self, request: Message, reply_type: type[Reply], key: str) -> Reply:
         while True:
             try:
-                reply = await self._caller.call(
-                    request, wire.EraseUserResponse, Kind.REPEATABLE, key
-                )
-                return _report(reply.erasure)
+                return await self._caller.call(request, reply_type, Kind.REPEATABLE, key)
             except TidelineError as error:
                 if error.reason != "ERASURE_RUNNING":  # The node waits before it answers so.
                     raise

@@ -21,8 +21,8 @@ import java.util.Set;
  * }</pre>
  *
  * <p>The parts take effect in this order, however they were given: join, share, meta, the change of
- * an earlier message, the new message, leave, close. From cluster version 0.7, those who leave get
- * the new message, but neither the meta nor the edit.
+ * an earlier message, the new message, leave and ban, close. From cluster version 0.7, those who
+ * leave get the new message, but neither the meta nor the edit.
  */
 public final class ConversationChange {
   /** Without store and timeline. */
@@ -57,6 +57,9 @@ public final class ConversationChange {
     private final Set<String> leaving = new LinkedHashSet<>();
     private final List<Filter> ofMember = new ArrayList<>();
     private final List<Filter> ofMeta = new ArrayList<>();
+    private final List<Filter> ofTargets = new ArrayList<>();
+    private final Set<String> banned = new LinkedHashSet<>();
+    private final Set<String> unbanned = new LinkedHashSet<>();
 
     private Builder() {}
 
@@ -72,6 +75,21 @@ public final class ConversationChange {
     /** The conversation's meta must match; else CONDITION_FAILED. Absent meta has no fields. */
     public Builder ifMeta(Filter meta) {
       ofMeta.add(meta);
+      return this;
+    }
+
+    /**
+     * The shared fields of each user whom the step removes, bans or shares fields of must match;
+     * else CONDITION_FAILED. Whoever is no member has no fields. Needs cluster version 0.7.
+     */
+    public Builder ifTargets(Filter sharedFields) {
+      ofTargets.add(sharedFields);
+      return this;
+    }
+
+    /** Takes the step whatever the {@link MessengerRules} say. Needs cluster version 0.7. */
+    public Builder ignoreRules() {
+      wire.getGuardBuilder().setIgnoreRules(true);
       return this;
     }
 
@@ -105,6 +123,29 @@ public final class ConversationChange {
 
     public Builder leave(String... users) {
       return leave(List.of(users));
+    }
+
+    /**
+     * Removes those who are members, and keeps all of them out: their joins and reactions fail with
+     * CONDITION_FAILED. Needs cluster version 0.7.
+     */
+    public Builder ban(Collection<String> users) {
+      banned.addAll(users);
+      return this;
+    }
+
+    public Builder ban(String... users) {
+      return ban(List.of(users));
+    }
+
+    /** Lifts bans. The same step may join these users. */
+    public Builder unban(Collection<String> users) {
+      unbanned.addAll(users);
+      return this;
+    }
+
+    public Builder unban(String... users) {
+      return unban(List.of(users));
     }
 
     /**
@@ -212,6 +253,25 @@ public final class ConversationChange {
     }
 
     /**
+     * As {@link #onlyOwn}, unless the shared fields of who acts match, as an admin's do. Needs
+     * cluster version 0.7.
+     */
+    public Builder onlyOwnOr(Filter sharedFields) {
+      wire.getUpdateBuilder().setOrMember(WireValues.toWire(sharedFields));
+      return onlyOwn();
+    }
+
+    /**
+     * Removes a message's {@link FullEntry#earlier}. It may follow an {@link #edit} of that
+     * message. Needs cluster version 0.7.
+     */
+    public Builder purgeEarlier(long sequenceId) {
+      boolean isTarget = wire.getUpdate().getSequenceId() == sequenceId;
+      (isTarget ? wire.getUpdateBuilder() : target(sequenceId)).setPurgeEarlier(true);
+      return this;
+    }
+
+    /**
      * Keeps what the edit replaces as {@link FullEntry#earlier}, until the message is removed.
      *
      * @param versions how many the message keeps, 1 to 100
@@ -283,7 +343,29 @@ public final class ConversationChange {
       if (!ofMeta.isEmpty()) {
         request.getGuardBuilder().setMetaFilter(all(ofMeta));
       }
+      banned.forEach(user -> request.addBan(WireNames.toWire(user)));
+      unbanned.forEach(user -> request.addUnban(WireNames.toWire(user)));
+      if (!ofTargets.isEmpty()) {
+        request.getGuardBuilder().setTargetFilter(all(ofTargets));
+      }
+      if (request.getEnding() != Ending.ENDING_UNSPECIFIED
+          && (!banned.isEmpty() || !unbanned.isEmpty() || request.getUpdate().getPurgeEarlier())) {
+        // An older node would end the conversation, and ignore the rest.
+        throw new IllegalArgumentException(
+            "a step that ends a conversation takes no ban, unban or purge; make two steps");
+      }
+      if (needsVersion07(request) && request.getEnding() == Ending.ENDING_UNSPECIFIED) {
+        request.setEnding(Ending.ENDING_NONE); // An older node refuses that, and ignores the rest.
+      }
       return new ConversationChange(request.build());
+    }
+
+    private static boolean needsVersion07(ChangeConversationRequest.Builder request) {
+      return request.getBanCount() + request.getUnbanCount() > 0
+          || request.getGuard().hasTargetFilter()
+          || request.getGuard().getIgnoreRules()
+          || request.getUpdate().hasOrMember()
+          || request.getUpdate().getPurgeEarlier();
     }
 
     private static io.tideline.proto.v1.Filter all(List<Filter> filters) {

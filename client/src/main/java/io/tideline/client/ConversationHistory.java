@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import io.tideline.proto.v1.ConversationTtl;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.HistoryServiceGrpc;
@@ -9,13 +10,18 @@ import io.tideline.proto.v1.ListConversationTtlsResponse;
 import io.tideline.proto.v1.ListReactionsRequest;
 import io.tideline.proto.v1.ListReactionsResponse;
 import io.tideline.proto.v1.LoadTimelinesRequest;
+import io.tideline.proto.v1.MemberExtras;
 import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.ReadMemberExtrasRequest;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UserServiceGrpc;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -35,6 +41,9 @@ import java.util.stream.Stream;
 public final class ConversationHistory {
   /** The annotation that lets a copy take over the memberships of its source. Any value does. */
   public static final String HAD_DELIVERY = "tideline.had_delivery";
+
+  /** The field in which {@link #withMemberExtras} adds to a membership record. */
+  public static final String MEMBER_EXTRAS = "tideline.member";
 
   private static final int PAGE_ENTRIES = 1_000;
 
@@ -201,6 +210,64 @@ public final class ConversationHistory {
     }
   }
 
+  /**
+   * Of a membership store: its records, each with what only its conversation knows of the member,
+   * such as granted history or a ban. {@link Messenger#createStores} reads that from the copy.
+   * Other stores get their metas back as they are. Needs cluster version 0.7.
+   *
+   * @param records at most 100
+   */
+  public List<Meta> withMemberExtras(List<Meta> records) {
+    ReadMemberExtrasRequest.Builder request =
+        ReadMemberExtrasRequest.newBuilder().setStore(calls.store());
+    records.forEach(one -> request.addTimelines(WireValues.toWire(one.timeline().identifier())));
+    List<MemberExtras> extras =
+        calls
+            .read(HistoryServiceGrpc.getReadMemberExtrasMethod(), request.build())
+            .getMembersList();
+    if (extras.isEmpty()) {
+      return records;
+    }
+    List<Meta> whole = new ArrayList<>();
+    for (Meta record : records) {
+      io.tideline.proto.v1.Message.Builder fields =
+          WireValues.toWire(record.fields()).toBuilder().removeFields(MEMBER_EXTRAS);
+      MemberExtras more = extras.get(whole.size());
+      if (more.getSerializedSize() > 0) {
+        fields.putFields(MEMBER_EXTRAS, WireValues.toWire(Value.of(sorted(more))));
+      }
+      whole.add(
+          new Meta(
+              record.timeline(),
+              WireValues.fromWire(fields.build()),
+              record.revision(),
+              record.updateTime()));
+    }
+    return whole;
+  }
+
+  /** Equal extras must give equal bytes, or a copy would never catch up. */
+  private static byte[] sorted(MemberExtras extras) {
+    byte[] bytes = new byte[extras.getSerializedSize()];
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    out.useDeterministicSerialization();
+    try {
+      extras.writeTo(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException("a message has outgrown its own size", e);
+    }
+    return bytes;
+  }
+
+  /**
+   * Fails with FEATURE_NOT_ACTIVE or NOT_IMPLEMENTED before cluster version 0.7, and changes
+   * nothing. Call it before loading {@link #MEMBER_EXTRAS} or {@link EntryExtras#hasAdditions},
+   * which an older node ignores.
+   */
+  public void requireMemberExtras() {
+    withMemberExtras(List.of());
+  }
+
   private void sendTimers(LoadTimelinesRequest request) {
     if (calls.write(HistoryServiceGrpc.getLoadTimelinesMethod(), request, null).getTimerCount()
         == 0) {
@@ -254,8 +321,11 @@ public final class ConversationHistory {
 
   /** An edit since the entry was read has kept what that entry still has. */
   private static EntryExtras extras(Entry read, io.tideline.proto.v1.Entry now) {
+    Map<String, Long> additions = new HashMap<>(now.getAdditionSequenceIdsMap());
+    additions.keySet().retainAll(read.message().fields().keySet());
     return new EntryExtras(
             now.getEditSequenceId(), Duration.ofMillis(now.getTtlMs()), now.getTargetExpired())
+        .withAdditions(additions, now.getReactionSequenceId())
         .withEarlier(
             now.getEarlierList().stream()
                 .filter(version -> version.getRevision() < read.revision())

@@ -11,6 +11,8 @@ public final class ConversationView {
   private final Conversation row;
   private final Optional<Duration> lastMessageTtl;
   private final boolean isMember;
+  private final Departure departure;
+  private final boolean isBanned;
   private final List<ConversationRange> removed;
   private final Optional<Duration> ttl;
   private final Optional<Duration> timer;
@@ -21,6 +23,14 @@ public final class ConversationView {
     this.row = WireConversations.fromWire(TimelineKey.of(store, name), wire.getRow());
     this.lastMessageTtl = WireEntries.ttlOf(wire.getRow().getLastMessage().getTtlMs());
     this.isMember = wire.getMember();
+    this.departure =
+        switch (wire.getDeparture()) {
+          case DEPARTURE_REMOVED -> Departure.REMOVED;
+          case DEPARTURE_CLOSED -> Departure.CLOSED;
+          case DEPARTURE_DISSOLVED -> Departure.DISSOLVED;
+          case DEPARTURE_UNSPECIFIED, UNRECOGNIZED -> Departure.UNKNOWN;
+        };
+    this.isBanned = wire.getBanned();
     this.removed =
         wire.getRemovedList().stream()
             .map(ids -> new ConversationRange(Math.max(0, ids.getAfter()), ids.getThrough()))
@@ -36,6 +46,8 @@ public final class ConversationView {
     this.row = row;
     this.lastMessageTtl = lastMessageTtl;
     this.isMember = other.isMember;
+    this.departure = other.departure;
+    this.isBanned = other.isBanned;
     this.removed = other.removed;
     this.ttl = other.ttl;
     this.timer = other.timer;
@@ -59,6 +71,16 @@ public final class ConversationView {
   /** False once the user has left. */
   public boolean isMember() {
     return isMember;
+  }
+
+  /** Why the user is no member; empty while they are one. */
+  public Optional<Departure> departure() {
+    return isMember ? Optional.empty() : Optional.of(departure);
+  }
+
+  /** See {@link ConversationChange.Builder#ban}. */
+  public boolean isBanned() {
+    return isBanned;
   }
 
   /** Ascending ids to drop: they were trimmed or hidden, have expired, or are not the user's. */

@@ -57,6 +57,7 @@ public final class DeviceEvent {
   private final long sequenceId;
   private final Optional<FullEntry> entry;
   private final Optional<Instant> expireTime;
+  private final boolean isFilteredOut;
   private final Optional<ConversationView> state;
 
   DeviceEvent(String store, io.tideline.proto.v1.DeviceEvent wire) {
@@ -66,6 +67,7 @@ public final class DeviceEvent {
         wire.getSequenceId(),
         wire.hasEntry() ? new FullEntry(wire.getEntry()) : null,
         wire.getExpireTimeMs(),
+        wire.getFilteredOut(),
         wire.hasState()
             ? new ConversationView(store, nameOf(wire.getConversation()), wire.getState())
             : null);
@@ -80,6 +82,7 @@ public final class DeviceEvent {
       long sequenceId,
       @Nullable FullEntry entry,
       long expireMillis,
+      boolean isFilteredOut,
       @Nullable ConversationView state) {
     this.type =
         switch (kind == null ? DeviceEventKind.UNRECOGNIZED : kind) {
@@ -97,6 +100,7 @@ public final class DeviceEvent {
         };
     this.conversation = conversation;
     this.sequenceId = sequenceId;
+    this.isFilteredOut = isFilteredOut;
     this.entry = Optional.ofNullable(entry);
     this.expireTime =
         expireMillis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(expireMillis));
@@ -146,6 +150,14 @@ public final class DeviceEvent {
   /** Whether the entry lacks its content, because it was edited after the user had left. */
   public boolean isWithheld() {
     return entry.filter(FullEntry::isWithheld).isPresent();
+  }
+
+  /**
+   * Whether the entry does not match {@link DeviceOptions#withMessages}. It is then neither a last
+   * message nor unread.
+   */
+  public boolean isFilteredOut() {
+    return isFilteredOut;
   }
 
   /** When the device should remove the message, by its own TTL or the conversation's. */

@@ -42,6 +42,14 @@ public final class DeviceOptions {
     return new DeviceOptions(toWire().setRecent(messages));
   }
 
+  /**
+   * Last messages and unread counts leave out what does not match, as in a list with this filter.
+   * Those messages still come. Needs {@link #withState}, and cluster version 0.7.
+   */
+  public DeviceOptions withMessages(Filter filter) {
+    return new DeviceOptions(toWire().setMessageFilter(WireValues.toWire(filter)));
+  }
+
   /** Events in a page, 1 to 1,000. The default is 100, or 1,000 {@link #withRecent}. */
   public DeviceOptions withLimit(int events) {
     return new DeviceOptions(toWire().setLimit(events));
@@ -56,6 +64,7 @@ public final class DeviceOptions {
     return "DeviceOptions[state="
         + wire.getWithState()
         + (wire.hasRecent() ? ", recent=" + wire.getRecent() : "")
+        + (wire.hasMessageFilter() ? ", filtered" : "")
         + (wire.hasLimit() ? ", limit=" + wire.getLimit() : "")
         + "]";
   }

@@ -34,6 +34,9 @@ public final class DevicePage {
     if (request.getWithState() && !rest.getWithState()) {
       throw OlderNodes.refusal("a device with state", "0.6").toException();
     }
+    if (request.hasMessageFilter() && !rest.getIsFiltered()) {
+      throw OlderNodes.refusal("a device with a message filter", "0.7").toException();
+    }
     this.events = List.copyOf(events);
     this.position = DevicePosition.of(positionAfter(request.getPosition(), rest));
     this.hasMore = rest.getHasMore();

@@ -2,6 +2,7 @@ package io.tideline.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -15,14 +16,23 @@ public final class EntryExtras {
   private final Duration ttl;
   private final boolean targetExpired;
   private final List<EarlierVersion> earlier;
+  private final Map<String, Long> additionSequenceIds;
+  private final long reactionSequenceId;
 
   /** Each argument is as the method of its name. */
   public EntryExtras(long editSequenceId, Duration ttl, boolean targetExpired) {
-    this(editSequenceId, ttl, targetExpired, List.of());
+    this(editSequenceId, ttl, targetExpired, List.of(), Map.of(), 0);
   }
 
   private EntryExtras(
-      long editSequenceId, Duration ttl, boolean targetExpired, List<EarlierVersion> earlier) {
+      long editSequenceId,
+      Duration ttl,
+      boolean targetExpired,
+      List<EarlierVersion> earlier,
+      Map<String, Long> additionSequenceIds,
+      long reactionSequenceId) {
+    this.additionSequenceIds = Map.copyOf(additionSequenceIds);
+    this.reactionSequenceId = reactionSequenceId;
     this.editSequenceId = editSequenceId;
     this.ttl = Limits.notNegative("ttl", ttl);
     this.targetExpired = targetExpired;
@@ -30,7 +40,28 @@ public final class EntryExtras {
   }
 
   public EntryExtras withEarlier(List<EarlierVersion> versions) {
-    return new EntryExtras(editSequenceId, ttl, targetExpired, versions);
+    return new EntryExtras(
+        editSequenceId, ttl, targetExpired, versions, additionSequenceIds, reactionSequenceId);
+  }
+
+  /** With {@link #additionSequenceIds} and {@link #reactionSequenceId}. */
+  public EntryExtras withAdditions(Map<String, Long> ofFields, long ofReactions) {
+    return new EntryExtras(editSequenceId, ttl, targetExpired, earlier, ofFields, ofReactions);
+  }
+
+  /** By field name, the id of the last change that has counted in it or added to its set. */
+  public Map<String, Long> additionSequenceIds() {
+    return additionSequenceIds;
+  }
+
+  /** The id of the last change that has added a reaction; 0 for none. */
+  public long reactionSequenceId() {
+    return reactionSequenceId;
+  }
+
+  /** If so, call {@link ConversationHistory#requireMemberExtras} before loading it. */
+  public boolean hasAdditions() {
+    return !additionSequenceIds.isEmpty() || reactionSequenceId != 0;
   }
 
   /** The id of its last edit; 0 for none. */
@@ -64,17 +95,21 @@ public final class EntryExtras {
         && editSequenceId == extras.editSequenceId
         && ttl.equals(extras.ttl)
         && targetExpired == extras.targetExpired
-        && earlier.equals(extras.earlier);
+        && earlier.equals(extras.earlier)
+        && additionSequenceIds.equals(extras.additionSequenceIds)
+        && reactionSequenceId == extras.reactionSequenceId;
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(editSequenceId, ttl, targetExpired, earlier);
+    return Objects.hash(
+        editSequenceId, ttl, targetExpired, earlier, additionSequenceIds, reactionSequenceId);
   }
 
   @Override
   public String toString() {
-    return "EntryExtras[editSequenceId=%s, ttl=%s, targetExpired=%s, earlier=%s]"
-        .formatted(editSequenceId, ttl, targetExpired, earlier);
+    return "EntryExtras[editSequenceId=%s, ttl=%s, targetExpired=%s, earlier=%s, additionSequenceIds=%s, reactionSequenceId=%s]"
+        .formatted(
+            editSequenceId, ttl, targetExpired, earlier, additionSequenceIds, reactionSequenceId);
   }
 }

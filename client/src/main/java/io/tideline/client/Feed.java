@@ -83,6 +83,14 @@ public final class Feed {
     return messenger.feed(user, spec);
   }
 
+  /**
+   * An author's public page as any user sees it, with that user's own reactions marked. It is for
+   * accounts, and needs cluster version 0.7.
+   */
+  public HistoryPage posts(String user, String author, HistorySpec spec) {
+    return messenger.history(user, author, spec.asVisitor());
+  }
+
   /** As {@link Messenger#addReaction}, but the user need not follow the author. */
   public ConversationChangeResult addReaction(
       String author, long sequenceId, String user, String kind) {
@@ -93,5 +101,14 @@ public final class Feed {
   public ConversationChangeResult removeReaction(
       String author, long sequenceId, String user, String kind) {
     return messenger.removeReaction(author, sequenceId, user, kind);
+  }
+
+  /**
+   * Erases a user as a follower and as an author: also their posts, profile and followers. So the
+   * next owner of the name begins with nothing. If it fails, repeat it.
+   */
+  public ErasureReport eraseUser(String user) {
+    messenger.eraseConversation(user, waitsFor -> {});
+    return messenger.eraseUser(user, true);
   }
 }

@@ -37,6 +37,13 @@ public final class FullEntry {
     return wire.getWithheld();
   }
 
+  /**
+   * Whether counters, sets or reactions are left out, because they grew after the user had left.
+   */
+  public boolean areAdditionsWithheld() {
+    return wire.getAdditionsWithheld();
+  }
+
   /** The age at which it is deleted, if it was sent with a TTL or under a timer. */
   public Optional<Duration> ttl() {
     return WireEntries.ttlOf(wire.getTtlMs());

@@ -21,10 +21,18 @@ final class HeldConversation {
   /** Where the server stops counting. */
   private static final int UNREAD_MAX = 1_000;
 
-  /** {@code full} is null for a row's last message, which is only a preview. */
-  private record Held(Entry entry, Optional<Duration> ttl, @Nullable FullEntry full) {
+  /**
+   * @param full null for a row's last message, which is only a preview
+   * @param isListed whether it can be the last message, or unread
+   */
+  private record Held(
+      Entry entry, Optional<Duration> ttl, @Nullable FullEntry full, boolean isListed) {
     Held(DeviceEvent event) {
-      this(event.entry().orElseThrow(), event.ttl(), event.fullEntry().orElseThrow());
+      this(
+          event.entry().orElseThrow(),
+          event.ttl(),
+          event.fullEntry().orElseThrow(),
+          !event.entry().orElseThrow().recalled() && !event.isFilteredOut());
     }
 
     boolean hasReached(Optional<Duration> age, Instant now) {
@@ -48,7 +56,7 @@ final class HeldConversation {
   void set(ConversationView next) {
     Entry lastMessage = next.row().lastMessage();
     state = next;
-    last = lastMessage == null ? null : new Held(lastMessage, next.lastMessageTtl(), null);
+    last = lastMessage == null ? null : new Held(lastMessage, next.lastMessageTtl(), null, true);
     unreadCount = next.row().unreadCount();
     next.removed().forEach(ids -> drop(ids.after(), ids.through()));
   }
@@ -56,7 +64,7 @@ final class HeldConversation {
   void add(DeviceEvent event) {
     Held message = new Held(event);
     messages.put(event.sequenceId(), message);
-    if (!message.entry().recalled()) {
+    if (message.isListed()) {
       last = message;
     }
     if (counts(message)) {
@@ -135,7 +143,7 @@ final class HeldConversation {
 
   /** Newest first. */
   private Stream<Held> previews() {
-    return messages.descendingMap().values().stream().filter(one -> !one.entry().recalled());
+    return messages.descendingMap().values().stream().filter(Held::isListed);
   }
 
   /** If so, those that the device never got are gone too, because they were older. */
@@ -150,7 +158,7 @@ final class HeldConversation {
 
   private boolean counts(Held message) {
     return state != null
-        && !message.entry().recalled()
+        && message.isListed()
         && !Value.of(user).equals(message.entry().message().get(state.senderField()));
   }
 

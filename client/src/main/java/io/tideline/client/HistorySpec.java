@@ -50,6 +50,14 @@ public final class HistorySpec {
     return new HistorySpec(toWire().setFilter(WireValues.toWire(filter)));
   }
 
+  /**
+   * All messages, whether the user is a member or not, as on a public page. A banned user is
+   * NOT_A_MEMBER. It is for accounts, and needs cluster version 0.7.
+   */
+  public HistorySpec asVisitor() {
+    return new HistorySpec(toWire().setAsVisitor(true));
+  }
+
   ReadHistoryRequest.Builder toWire() {
     return wire.toBuilder();
   }

@@ -170,6 +170,8 @@ final class LoadRequests {
             .setRevision(entry.revision())
             .setRecalled(entry.recalled())
             .setEditSequenceId(extras.editSequenceId())
+            .putAllAdditionSequenceIds(extras.additionSequenceIds())
+            .setReactionSequenceId(extras.reactionSequenceId())
             .setTtlMs(extras.ttl().toMillis())
             .setTargetExpired(extras.targetExpired())
             .setTargetSequenceId(entry.targetSequenceId())

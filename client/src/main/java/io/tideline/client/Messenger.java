@@ -82,6 +82,18 @@ public final class Messenger {
     return TimelineKey.of(store(), name);
   }
 
+  /**
+   * Replaces the rules of all conversations. Every write that is sent after it returns obeys them.
+   * It needs the right to manage the store, and cluster version 0.7.
+   */
+  public void setRules(MessengerRules rules) {
+    client.stores().alter(store(), StoreAlteration.builder().rules(rules).build());
+  }
+
+  public MessengerRules rules() {
+    return client.stores().definition(store()).rules();
+  }
+
   // --- Members. ---
 
   /**
@@ -202,8 +214,8 @@ public final class Messenger {
   /**
    * Sends a message, which gets the field "sender". Once this returns, the cluster delivers it.
    *
-   * @throws TidelineException NOT_A_MEMBER. If the outcome is unknown, send again with the message
-   *     key of {@link TidelineException#appendItem}
+   * @throws TidelineException NOT_A_MEMBER; CONDITION_FAILED by the {@link #rules}. If the outcome
+   *     is unknown, send again with the message key of {@link TidelineException#appendItem}
    */
   public AppendResult send(String conversation, String sender, Message message) {
     return send(conversation, sender, message, SendOptions.defaults());
@@ -486,6 +498,16 @@ public final class Messenger {
   /** As {@link #eraseUser(String, boolean)}, and tells now and then what it waits for. */
   public ErasureReport eraseUser(String user, boolean withMessages, Consumer<String> progress) {
     return of(user).erase(withMessages, progress);
+  }
+
+  /**
+   * Erases a conversation with its members and all copies, and frees its name. If it fails, repeat
+   * it.
+   */
+  public ErasureReport eraseConversation(String conversation, Consumer<String> progress) {
+    return client
+        .stores()
+        .eraseAndReport(ErasureSpec.of(store()).withTimeline(conversation), progress);
   }
 
   /** What waits for delivery, for each partition in key order. */

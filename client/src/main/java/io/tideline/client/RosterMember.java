@@ -8,6 +8,7 @@ public final class RosterMember {
   private final Message shared;
   private final long cursorSequenceId;
   private final boolean isPresent;
+  private final boolean isBanned;
 
   RosterMember(io.tideline.proto.v1.RosterMember wire) {
     this.user = WireNames.fromWire(wire.getUser());
@@ -15,6 +16,7 @@ public final class RosterMember {
     this.shared = WireValues.fromWire(wire.getShared());
     this.cursorSequenceId = wire.getCursorSequenceId();
     this.isPresent = wire.getPresent();
+    this.isBanned = wire.getBanned();
   }
 
   public String user() {
@@ -39,6 +41,11 @@ public final class RosterMember {
   /** False if they have left since the message of {@link RosterSpec#at}. */
   public boolean isPresent() {
     return isPresent;
+  }
+
+  /** See {@link ConversationChange.Builder#ban}. */
+  public boolean isBanned() {
+    return isBanned;
   }
 
   @Override

@@ -32,6 +32,11 @@ public final class RosterSpec {
     return new RosterSpec(QueryMembersRequest.newBuilder().setAtSequenceId(sequenceId));
   }
 
+  /** Instead of the members, the banned users. Needs cluster version 0.7. */
+  public static RosterSpec banned() {
+    return new RosterSpec(QueryMembersRequest.newBuilder().setBanned(true));
+  }
+
   /** Only members whose {@linkplain RosterMember#fields fields} match. */
   public RosterSpec withFilter(Filter filter) {
     return new RosterSpec(toWire().setFilter(WireValues.toWire(filter)));
@@ -55,6 +60,7 @@ public final class RosterSpec {
   public String toString() {
     return "RosterSpec["
         + (wire.getAtSequenceId() == 0 ? "present" : "at=" + wire.getAtSequenceId())
+        + (wire.getBanned() ? ", banned" : "")
         + (wire.hasFilter() ? ", filtered" : "")
         + (wire.getUnreadOnly() ? ", unreadOnly" : "")
         + (wire.getWithoutSender() ? ", withoutSender" : "")

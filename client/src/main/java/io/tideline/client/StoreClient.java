@@ -88,6 +88,11 @@ public final class StoreClient {
               "store " + spec.name() + " was created without time_ids: that option")
           .toException();
     }
+    if (spec.options.hasRules() && !created.hasRules()) {
+      throw OlderNodes.refusal(
+              "store " + spec.name() + " was created without rules: setting them", "0.7")
+          .toException();
+    }
     if (spec.options.getOwnedConsumers() && !created.getOwnedConsumers()) {
       throw OlderNodes.refusal(
               "store " + spec.name() + " was created without owned_consumers: setting it")

@@ -63,6 +63,11 @@ public final class StoreDefinition {
         : Optional.empty();
   }
 
+  /** What {@link Messenger#setRules} has set. */
+  public MessengerRules rules() {
+    return new MessengerRules(wire.getOptions().getRules());
+  }
+
   /** Whether the store has delivery, or had it before it was switched off. */
   public boolean hasEverDelivered() {
     return wire.getOptions().getDeliveryId() != 0;

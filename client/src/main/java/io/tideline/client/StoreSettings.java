@@ -156,6 +156,11 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
     return set("delivery", delivery.toWire());
   }
 
+  /** As {@link Messenger#setRules}. They hold while the store has delivery. */
+  public B rules(MessengerRules rules) {
+    return rules.equals(MessengerRules.none()) ? clear("rules") : set("rules", rules.wire);
+  }
+
   /** Switches delivery off. */
   public B noDelivery() {
     return clear("delivery");

@@ -69,6 +69,9 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
             .build();
     ReadHistoryResponse page = calls.read(UserServiceGrpc.getReadHistoryMethod(), request);
     requireObeyed(spec.isAnchored(), page.getIsAnchored(), "a history with this start or a filter");
+    if (request.getAsVisitor() && !page.getAsVisitor()) {
+      throw OlderNodes.refusal("a visitor's history", "0.7").toException();
+    }
     return new HistoryPage(page);
   }
 

@@ -21,6 +21,8 @@ final class WireDevicePages {
   private static final int HAS_MORE = SyncInboxResponse.HAS_MORE_FIELD_NUMBER << 3 | VARINT;
   private static final int PATCH = SyncInboxResponse.POSITION_PATCH_FIELD_NUMBER << 3 | DELIMITED;
   private static final int WITH_STATE = SyncInboxResponse.WITH_STATE_FIELD_NUMBER << 3 | VARINT;
+  private static final int IS_FILTERED = SyncInboxResponse.IS_FILTERED_FIELD_NUMBER << 3 | VARINT;
+
   private static final int KIND = io.tideline.proto.v1.DeviceEvent.KIND_FIELD_NUMBER << 3 | VARINT;
   private static final int CONVERSATION =
       io.tideline.proto.v1.DeviceEvent.CONVERSATION_FIELD_NUMBER << 3 | DELIMITED;
@@ -30,6 +32,8 @@ final class WireDevicePages {
       io.tideline.proto.v1.DeviceEvent.ENTRY_FIELD_NUMBER << 3 | DELIMITED;
   private static final int EXPIRE_TIME_MS =
       io.tideline.proto.v1.DeviceEvent.EXPIRE_TIME_MS_FIELD_NUMBER << 3 | VARINT;
+  private static final int FILTERED_OUT =
+      io.tideline.proto.v1.DeviceEvent.FILTERED_OUT_FIELD_NUMBER << 3 | VARINT;
   private static final int STATE =
       io.tideline.proto.v1.DeviceEvent.STATE_FIELD_NUMBER << 3 | DELIMITED;
 
@@ -54,6 +58,7 @@ final class WireDevicePages {
         case HAS_MORE -> rest.setHasMore(in.readBool());
         case PATCH -> rest.setPositionPatch(in.readBytes());
         case WITH_STATE -> rest.setWithState(in.readBool());
+        case IS_FILTERED -> rest.setIsFiltered(in.readBool());
         default -> reader.skip(tag);
       }
     }
@@ -68,6 +73,7 @@ final class WireDevicePages {
     long sequenceId = 0;
     FullEntry entry = null;
     long expireMillis = 0;
+    boolean isFilteredOut = false;
     io.tideline.proto.v1.ConversationView state = null;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
@@ -76,6 +82,7 @@ final class WireDevicePages {
         case SEQUENCE_ID -> sequenceId = in.readSInt64();
         case ENTRY -> entry = reader.fullEntry();
         case EXPIRE_TIME_MS -> expireMillis = in.readInt64();
+        case FILTERED_OUT -> isFilteredOut = in.readBool();
         case STATE -> state = reader.parse(io.tideline.proto.v1.ConversationView.parser());
         default -> reader.skip(tag);
       }
@@ -87,6 +94,7 @@ final class WireDevicePages {
         sequenceId,
         entry,
         expireMillis,
+        isFilteredOut,
         state == null ? null : new ConversationView(store, conversation, state));
   }
 

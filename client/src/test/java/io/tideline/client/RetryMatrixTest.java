@@ -201,6 +201,10 @@ class RetryMatrixTest {
             "RestoreConversation",
             WriteKind.REPEATABLE,
             c -> c.history().conversations("chat").inPlace(Identifier.of("room")).finish()),
+        new Operation(
+            "ReadMemberExtras",
+            WriteKind.READ,
+            c -> c.history().conversations("chat").requireMemberExtras()),
         new Operation("Scan", WriteKind.READ, c -> c.scanPage(ScanSpec.of(TIMELINE))),
         new Operation("Heads", WriteKind.READ, c -> c.head(TIMELINE)),
         new Operation(

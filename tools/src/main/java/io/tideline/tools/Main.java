@@ -72,7 +72,9 @@ import io.tideline.tools.messenger.HidingCommands;
 import io.tideline.tools.messenger.MemberCommands;
 import io.tideline.tools.messenger.MessengerCommands;
 import io.tideline.tools.messenger.RosterCommand;
+import io.tideline.tools.messenger.RulesCommand;
 import io.tideline.tools.messenger.SendCommand;
+import io.tideline.tools.messenger.StepCommand;
 import io.tideline.tools.messenger.TimerCommand;
 import io.tideline.tools.messenger.TtlCommand;
 import io.tideline.tools.messenger.UserCommands;
@@ -313,6 +315,8 @@ public final class Main implements Runnable {
         new RosterCommand(context),
         new MemberCommands.Update(context),
         new SendCommand(context),
+        new StepCommand(context),
+        new RulesCommand(context),
         new DeviceSyncCommand(context),
         new TtlCommand(context),
         new TimerCommand(context),
@@ -323,6 +327,7 @@ public final class Main implements Runnable {
         new UserCommands.CountUnread(context),
         new MessengerCommands.Backlog(context),
         new MessengerCopyCommand(context),
+        new UserCommands.Export(context),
         new UserCommands.Erase(context));
   }
 

@@ -32,6 +32,7 @@ final class Ancestry {
 
   private final StoreInfo target;
   private final boolean mayDelete;
+  private final boolean isClosed;
   private final InstantSource clock;
 
   /** Whether the target has shown any content, and any that came from the source. */
@@ -41,11 +42,17 @@ final class Ancestry {
 
   /**
    * @param mayDelete whether what only the target has counts as removed from the source
+   * @param isClosed whether all that the target holds is known to have come from this source
    */
-  Ancestry(StoreInfo target, boolean mayDelete, InstantSource clock) {
+  Ancestry(StoreInfo target, boolean mayDelete, boolean isClosed, InstantSource clock) {
+    this.isClosed = isClosed;
     this.target = target;
     this.mayDelete = mayDelete;
     this.clock = clock;
+  }
+
+  boolean isClosed() {
+    return isClosed;
   }
 
   void checkOptions(StoreInfo source) {

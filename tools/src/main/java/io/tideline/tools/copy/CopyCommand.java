@@ -112,12 +112,13 @@ public final class CopyCommand implements Callable<Integer> {
       source.uncopiedOptions().forEach(output::warn);
       StoreInfo target = findOrCreate(client, source);
       requireUsable(source.store(), target);
-      Ancestry ancestry = new Ancestry(target, delete, context.wallClock());
+      Ancestry ancestry = new Ancestry(target, delete, /* isClosed= */ false, context.wallClock());
       ancestry.checkOptions(source.store());
       CopyJob.Counts counts;
       try (Progress progress = new Progress(context, "copy", "entries")) {
-        counts = new CopyJob(source, client, target, leading, ancestry).run(progress);
+        counts = new CopyJob(source, client, target, leading, ancestry, output::warn).run(progress);
       }
+      source.options().setRulesOf(client, target.name());
       requireWhole(target, counts);
       String mark = target.options().loading();
       if (mark.equals(PART) || (mark.equals(WHOLE) && prefix == null)) {

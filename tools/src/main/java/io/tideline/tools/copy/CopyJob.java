@@ -22,6 +22,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +51,7 @@ final class CopyJob {
   private final StoreInfo target;
   private final List<Value> prefix;
   private final Ancestry ancestry;
+  private final Consumer<String> warnings;
   private final List<TimelinePiece> held = new ArrayList<>();
   private long heldBytes;
 
@@ -57,7 +60,9 @@ final class CopyJob {
       TidelineClient client,
       StoreInfo target,
       List<Value> prefix,
-      Ancestry ancestry) {
+      Ancestry ancestry,
+      Consumer<String> warnings) {
+    this.warnings = warnings;
     this.source = source;
     this.client = client;
     this.target = target;
@@ -66,20 +71,26 @@ final class CopyJob {
   }
 
   Counts run(Progress progress) throws IOException {
-    try (StoreSource from = source.read(prefix, target);
+    try (StoreSource from = source.read(prefix, target, warnings);
         StoreSource to = readTarget()) {
       Differences differences = new Differences(from, to, ancestry, progress);
       while (!differences.isTargetChecked()) {
         differences.next(this::hold);
       }
       ancestry.checkRelated();
-      if (heldBytes <= HELD_BYTES_MAX) {
+      differences.erased().removeFrom(client, target.name(), warnings);
+      if (heldBytes <= HELD_BYTES_MAX && !differences.erased().hasReusedNames()) {
         return write(differences);
       }
     }
-    try (StoreSource from = source.read(prefix, target);
+    held.clear();
+    heldBytes = 0;
+    try (StoreSource from = source.read(prefix, target, warnings);
         StoreSource to = readTarget()) {
-      return write(new Differences(from, to, ancestry, progress));
+      Differences again = new Differences(from, to, ancestry, progress);
+      Counts counts = write(again);
+      again.erased().removeFrom(client, target.name(), warnings);
+      return again.erased().hasReusedNames() ? run(progress) : counts;
     }
   }
 
@@ -160,7 +171,11 @@ final class CopyJob {
 
   private void copyReactions(ConversationHistory from, PieceBatches batches) {
     ConversationHistory to = client.history().conversations(target.name());
-    for (Identifier conversation : from.withReactions(prefix)) {
+    // The source lists no conversation whose last reactions are gone.
+    Set<Identifier> conversations = new TreeSet<>();
+    from.withReactions(prefix).forEach(conversations::add);
+    to.withReactions(prefix).forEach(conversations::add);
+    for (Identifier conversation : conversations) {
       Iterator<Reaction> present = to.reactions(conversation).iterator();
       Reaction copied = nextOf(present);
       for (Reaction wanted : from.reactions(conversation)) {

@@ -32,6 +32,7 @@ final class Differences {
   private final StoreReader target;
   private final Ancestry ancestry;
   private final Progress progress;
+  private final ErasedInSource erased = new ErasedInSource();
   private long timelineCount;
   private long entryCount;
   private long pieceCount;
@@ -64,6 +65,11 @@ final class Differences {
     return entryCount;
   }
 
+  /** What no piece can take away, so far. Only a closed target has any. */
+  ErasedInSource erased() {
+    return erased;
+  }
+
   /** Timelines that differed, so far. */
   long changedCount() {
     return changedCount;
@@ -90,6 +96,16 @@ final class Differences {
     timelineCount += Objects.equals(timeline, inSource) ? 1 : 0;
     TimelineHead head = source.takeHead(timeline);
     TimelineHead copied = target.takeHead(timeline);
+    if (copied != null && head == null && ancestry.isClosed()) {
+      erased.addTimeline(timeline, Objects.equals(timeline, inSource));
+      while (Objects.equals(timeline, source.timeline())) {
+        source.advance();
+      }
+      while (Objects.equals(timeline, target.timeline())) {
+        target.advance();
+      }
+      return;
+    }
     if (copied != null) {
       ancestry.checkHead(timeline, head, copied);
     }
@@ -197,7 +213,12 @@ final class Differences {
       Cursor cursor = source.peekCursor(timeline);
       Cursor copied = target.peekCursor(timeline);
       if (copied != null && (cursor == null || compareReaders(copied, cursor) < 0)) {
-        throw ancestry.cursorIsAhead(timeline, copied);
+        if (!ancestry.isClosed()) {
+          throw ancestry.cursorIsAhead(timeline, copied);
+        }
+        erased.addCursor(timeline, copied.reader());
+        target.advance();
+        continue;
       }
       if (cursor == null) {
         break;

@@ -27,9 +27,11 @@ import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -45,7 +47,10 @@ final class MessengerCopy {
 
   private static final String MARK = "messenger copy";
 
-  /** Stays on a store when its mark has gone, so that an interrupted last step is known. */
+  /**
+   * Stays on a store when its mark has gone, so that an interrupted last step is known. It has the
+   * {@link #identityOf} its source.
+   */
   private static final String MARK_ANNOTATION = "tideline.messenger_copy";
 
   /** Devices' positions under these delivery ids stay valid: i64 each, big-endian. */
@@ -83,7 +88,13 @@ final class MessengerCopy {
     this.sourcePrefix = sourcePrefix;
     this.prefix = prefix;
     this.replicas = replicas;
-    this.warnings = warnings;
+    Set<String> told = new HashSet<>(); // A store may be read several times.
+    this.warnings =
+        warning -> {
+          if (told.add(warning)) {
+            warnings.accept(warning);
+          }
+        };
   }
 
   /** Returns how many entries were written. */
@@ -193,14 +204,22 @@ final class MessengerCopy {
           "store " + name + " exists here, and is no unfinished copy of a messenger",
           "Choose another prefix with --as, or drop and purge the store.");
     }
-    Ancestry ancestry = new Ancestry(target, true, context.wallClock());
+    byte[] origin = client.stores().definition(name).annotations().get(MARK_ANNOTATION);
+    Ancestry ancestry =
+        new Ancestry(target, true, Arrays.equals(origin, identityOf(source)), context.wallClock());
     ancestry.checkOptions(source.store());
     try (Progress progress = new Progress(context, name, "entries")) {
       CopyJob.Counts counts =
-          new CopyJob(source, client, target, List.of(), ancestry).run(progress);
+          new CopyJob(source, client, target, List.of(), ancestry, warnings).run(progress);
       CopyCommand.requireWhole(target, counts);
       return counts;
     }
+  }
+
+  private static byte[] identityOf(Source source) {
+    StoreInfo store = source.store();
+    return Bytes.concat(
+        Longs.toByteArray(store.storeId()), Longs.toByteArray(store.createTime().toEpochMilli()));
   }
 
   private StoreInfo create(Source source, String name) {
@@ -209,7 +228,7 @@ final class MessengerCopy {
             .options()
             .spec(name)
             .loading(MARK)
-            .annotations(annotationsOf(source, Map.of(MARK_ANNOTATION, new byte[] {1})));
+            .annotations(annotationsOf(source, Map.of(MARK_ANNOTATION, identityOf(source))));
     if (replicas != null) {
       spec.replicas(replicas);
     }
@@ -283,6 +302,10 @@ final class MessengerCopy {
               + source.store().name()
               + " have changed since the first copy",
           "Give store " + name + " the same with 'tideline store alter', and repeat the command.");
+    }
+    if (!definition.rules().equals(client.stores().definition(name).rules())) {
+      var _ =
+          client.stores().alter(name, StoreAlteration.builder().rules(definition.rules()).build());
     }
     if (definition.hasOwnedConsumers()) { // A cluster before 0.7 refuses even false.
       var _ = client.stores().alter(name, StoreAlteration.builder().ownedConsumers(true).build());

@@ -15,6 +15,7 @@ import io.tideline.tools.data.Login;
 import io.tideline.tools.data.Reachability;
 import io.tideline.tools.dump.ClusterSource;
 import io.tideline.tools.dump.CopiedStore;
+import io.tideline.tools.dump.MembershipSource;
 import io.tideline.tools.dump.StoreItem;
 import io.tideline.tools.dump.StoreSource;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The store that is copied. Its errors say that they are the source's, not the target's. */
@@ -115,7 +117,8 @@ final class Source implements AutoCloseable {
   }
 
   /** A new stream, which has every write that was acknowledged before. */
-  StoreSource read(List<Value> prefix, StoreInfo target) throws IOException {
+  StoreSource read(List<Value> prefix, StoreInfo target, Consumer<String> warnings)
+      throws IOException {
     OldHeads heads = old == null ? null : OldHeads.list(old, client, store.name(), prefix);
     ClusterSource items =
         heads == null
@@ -124,6 +127,7 @@ final class Source implements AutoCloseable {
     if (lifetime(target).compareTo(lifetime(store)) > 0) {
       items.trimExpired();
     }
+    StoreSource whole = new MembershipSource(items, client, warnings);
     return new StoreSource() {
       @Override
       public StoreInfo store() {
@@ -131,9 +135,9 @@ final class Source implements AutoCloseable {
       }
 
       @Override
-      public @Nullable StoreItem next() {
+      public @Nullable StoreItem next() throws IOException {
         try {
-          return items.next();
+          return whole.next();
         } catch (TidelineException refused) {
           throw failed(endpoint, refused);
         }
@@ -142,7 +146,7 @@ final class Source implements AutoCloseable {
       @Override
       public void close() throws IOException {
         try (heads) {
-          items.close();
+          whole.close();
         }
       }
     };

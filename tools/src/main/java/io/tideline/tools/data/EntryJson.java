@@ -1,9 +1,12 @@
 package io.tideline.tools.data;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Coverage;
+import io.tideline.client.EarlierVersion;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
+import io.tideline.client.FullEntry;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
@@ -45,7 +48,49 @@ public final class EntryJson {
           + row.path("change").asText()
           + ")";
     }
-    return row.has("fields") ? Json.write(row.path("fields")) : row.path("error").asText();
+    return row.has("fields")
+        ? Json.write(row.path("fields")) + extras(row)
+        : row.path("error").asText();
+  }
+
+  /** Reactions and edit history, for the end of a cell. */
+  private static String extras(ObjectNode row) {
+    StringBuilder text = new StringBuilder();
+    for (JsonNode count : row.path("reactions")) {
+      text.append(" [%s %d]".formatted(count.path("kind").asText(), count.path("count").asLong()));
+    }
+    for (JsonNode version : row.path("earlier")) {
+      text.append(" (was ").append(Json.write(version.path("fields"))).append(')');
+    }
+    return text.toString();
+  }
+
+  /** With reactions, edit history and what is withheld. */
+  public static ObjectNode write(FullEntry full) {
+    ObjectNode json = write(full.entry());
+    full.reactions()
+        .forEach(
+            (kind, count) -> {
+              ObjectNode one = json.withArrayProperty("reactions").addObject();
+              count
+                  .latest()
+                  .forEach(
+                      one.put("kind", kind).put("count", count.count()).putArray("latest")::add);
+              if (count.isMine()) {
+                one.put("mine", true);
+              }
+            });
+    for (EarlierVersion version : full.earlier()) {
+      json.withArrayProperty("earlier")
+          .addObject()
+          .put("revision", version.revision())
+          .put("edit_time_ms", version.editTime().toEpochMilli())
+          .set("fields", ValueJson.write(version.fields()));
+    }
+    if (full.isWithheld()) {
+      json.put("withheld", true);
+    }
+    return full.areAdditionsWithheld() ? json.put("additions_withheld", true) : json;
   }
 
   public static ObjectNode write(Entry entry) {

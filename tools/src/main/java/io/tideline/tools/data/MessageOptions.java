@@ -52,7 +52,7 @@ public class MessageOptions {
   }
 
   /** The message typed; without fields if none was. */
-  final Message optionalMessage(ToolContext context) {
+  public final Message optionalMessage(ToolContext context) {
     if (json != null && !fields.isEmpty()) {
       throw wrong(EITHER);
     }

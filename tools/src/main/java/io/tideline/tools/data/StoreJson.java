@@ -50,6 +50,8 @@ final class StoreJson {
                   Column.text("SENDER FIELD", "sender_field"),
                   Column.number("FAN-OUT MAX", "fan_out_members_max"),
                   Column.number("BACKLOG MAX", "backlog_entries_max"),
+                  Column.text("MEMBER RULE", "member_rule"),
+                  Column.text("META RULE", "meta_rule"),
                   Column.text("MESSAGE INDEX", "message_index"),
                   Column.text("META INDEX", "meta_index")))
           .toList();
@@ -109,6 +111,8 @@ final class StoreJson {
     definition
         .changeRetention()
         .ifPresent(retention -> store.put("changes_retention_ms", retention.toMillis()));
+    definition.rules().memberText().ifPresent(text -> store.put("member_rule", text));
+    definition.rules().metaText().ifPresent(text -> store.put("meta_rule", text));
     if (definition.hasOwnedConsumers()) {
       store.put("consumers", "owned");
     }

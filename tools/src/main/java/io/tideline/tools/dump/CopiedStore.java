@@ -1,9 +1,12 @@
 package io.tideline.tools.dump;
 
+import io.tideline.client.MessengerRules;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreDefinition;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.StoreOptions;
 import io.tideline.client.StoreSpec;
+import io.tideline.client.TidelineClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,19 +18,36 @@ import java.util.List;
  * @param coldAfter zero if the store does not cool
  */
 public record CopiedStore(
-    StoreInfo info, StoreAnnotations annotations, Duration coldAfter, boolean hasTimeIds) {
+    StoreInfo info,
+    StoreAnnotations annotations,
+    Duration coldAfter,
+    boolean hasTimeIds,
+    MessengerRules rules) {
 
   public static CopiedStore of(StoreDefinition store) {
     return new CopiedStore(
         store.info(),
         StoreAnnotations.of(store),
         store.coldAfter().orElse(Duration.ZERO),
-        store.hasTimeIds());
+        store.hasTimeIds(),
+        store.rules());
   }
 
   /** A store without any later option than those of its {@link StoreInfo}. */
   public static CopiedStore of(StoreInfo store) {
-    return new CopiedStore(store, StoreAnnotations.NONE, Duration.ZERO, false);
+    return new CopiedStore(
+        store, StoreAnnotations.NONE, Duration.ZERO, false, MessengerRules.none());
+  }
+
+  /** Without the source's rules, a target would take writes that the source refuses. */
+  public void setRulesOf(TidelineClient client, String target) {
+    if (hasRules() && !rules.equals(client.stores().definition(target).rules())) {
+      var _ = client.stores().alter(target, StoreAlteration.builder().rules(rules).build());
+    }
+  }
+
+  public boolean hasRules() {
+    return !rules.equals(MessengerRules.none());
   }
 
   /** A warning for each option of the store that is not carried. */
@@ -64,7 +84,8 @@ public record CopiedStore(
             .storageType(options.storageType())
             .auditAll(options.auditAll())
             .coldAfter(coldAfter)
-            .timeIds(hasTimeIds);
+            .timeIds(hasTimeIds)
+            .rules(rules);
     info.identifierSchema().forEach(field -> store.identifierField(field.name(), field.type()));
     options.ttl().ifPresent(store::ttl);
     options.retentionMaxEntries().ifPresent(store::retentionMaxEntries);

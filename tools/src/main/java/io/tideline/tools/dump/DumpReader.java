@@ -7,6 +7,7 @@ import io.tideline.tools.cli.Json;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 
@@ -101,7 +102,7 @@ final class DumpReader implements StoreSource {
         return null;
       }
       sum.addLine(line);
-      if (json.text("type").equals(NewerContent.LINE_TYPE)) {
+      if (List.of(NewerContent.LINE_TYPE, NewerContent.LINE_TYPE_0_7).contains(json.text("type"))) {
         return null;
       }
       StoreItem item = TimelineLines.read(header.store().name(), json);

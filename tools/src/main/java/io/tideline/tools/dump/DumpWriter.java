@@ -7,24 +7,33 @@ import io.tideline.server.text.Controls;
 import io.tideline.tools.cli.Json;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.HashSet;
+import java.util.Set;
 
 /** Writes a dump. It neither buffers nor closes its stream. */
 final class DumpWriter implements StoreSink {
   private final OutputStream out;
   private final Sha256 checksum = new Sha256();
-  private boolean hasNewerContent;
+
+  /** The types of the lines so far that older programs refuse. */
+  private final Set<String> needs = new HashSet<>();
 
   /** Writes the first line. */
   DumpWriter(OutputStream out, DumpHeader header) throws IOException {
     this.out = out;
     checksum.addLine(write(HeaderLine.write(header)));
+    if (header.source().hasRules()) {
+      need(NewerContent.LINE_TYPE_0_7);
+    }
   }
 
   @Override
   public void accept(StoreItem item) throws IOException {
-    if (!hasNewerContent && NewerContent.isIn(item)) {
-      checksum.addLine(write(Json.object().put("type", NewerContent.LINE_TYPE)));
-      hasNewerContent = true;
+    if (NewerContent.isIn(item)) {
+      need(NewerContent.LINE_TYPE);
+    }
+    if (NewerContent.needs07(item)) {
+      need(NewerContent.LINE_TYPE_0_7);
     }
     for (ObjectNode line : TimelineLines.write(item)) {
       checksum.addLine(write(line));
@@ -35,6 +44,12 @@ final class DumpWriter implements StoreSink {
   public void finish() throws IOException {
     write(Json.object().put("type", "end").put("sha256", checksum.finish()));
     out.flush();
+  }
+
+  private void need(String lineType) throws IOException {
+    if (needs.add(lineType)) {
+      checksum.addLine(write(Json.object().put("type", lineType)));
+    }
   }
 
   private byte[] write(ObjectNode json) throws IOException {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.IdentifierField;
 import io.tideline.client.IdentifierType;
+import io.tideline.client.MessengerRules;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StorageType;
 import io.tideline.client.StoreInfo;
@@ -17,6 +18,7 @@ import io.tideline.client.search.TextAnalyzer;
 import io.tideline.client.search.TextFolding;
 import io.tideline.tools.cli.Json;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -51,6 +53,9 @@ final class HeaderLine {
     }
     if (header.source().hasTimeIds()) {
       options.put("time_ids", true);
+    }
+    if (header.source().hasRules()) {
+      options.put("rules", Base64.getEncoder().encodeToString(header.source().rules().toBytes()));
     }
     json.set("options", options);
     return json;
@@ -111,7 +116,10 @@ final class HeaderLine {
                 ? StoreAnnotations.read(options.object("annotations"))
                 : StoreAnnotations.NONE,
             Duration.ofMillis(options.has("cold_after_ms") ? options.number("cold_after_ms") : 0),
-            options.has("time_ids") && options.flag("time_ids")),
+            options.has("time_ids") && options.flag("time_ids"),
+            options.has("rules")
+                ? MessengerRules.fromBytes(options.base64("rules").toByteArray())
+                : MessengerRules.none()),
         json.has("prefix") ? DumpValues.readArray(json, "prefix") : List.of(),
         json.time("dump_time_ms"));
   }

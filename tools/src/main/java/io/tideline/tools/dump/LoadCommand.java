@@ -133,6 +133,7 @@ public final class LoadCommand implements Callable<Integer> {
       long done =
           LoadJob.timelinesDone(store, dump.checksum()).orElseThrow(() -> notOfThisDump(store));
       requireGivenTtl(store);
+      dump.source().setRulesOf(client, name);
       if (!dump.source().annotations().areIn(client, name)) {
         output.warn(
             "Store " + name + " lacks annotations of the dump; they need cluster version 0.4.");

@@ -1,5 +1,6 @@
 package io.tideline.tools.dump;
 
+import io.tideline.client.ConversationHistory;
 import io.tideline.client.EntryExtras;
 import io.tideline.client.Meta;
 import java.util.Map;
@@ -7,12 +8,15 @@ import java.util.Map;
 /**
  * Recognizes what a program or cluster before 0.6 would take without obeying it, so that
  * disappearing or hidden messages would stay visible, and roles, closings, reactions or edit
- * history be lost.
+ * history be lost. Likewise for one before 0.7, which would lose rules and bans, and show former
+ * members later reactions.
  */
 final class NewerContent {
 
   /** The type of a line that stands before such content, so that older programs refuse the dump. */
   static final String LINE_TYPE = "needs_0.6";
+
+  static final String LINE_TYPE_0_7 = "needs_0.7";
 
   private NewerContent() {}
 
@@ -32,8 +36,25 @@ final class NewerContent {
 
   /** Of a membership record that the cluster has written. */
   static boolean isIn(Meta meta) {
-    return meta.fields().get("member_version") != null
+    return isMembership(meta)
         && (meta.fields().get("member_hidden") != null
             || meta.fields().get("member_shared") != null);
+  }
+
+  static boolean isMembership(Meta meta) {
+    return meta.fields().get("member_version") != null;
+  }
+
+  static boolean needs07(StoreItem item) {
+    return (item instanceof StoreItem.Entries page && needs07(page.extras()))
+        || (item instanceof StoreItem.Metadata(Meta meta) && needs07(meta));
+  }
+
+  static boolean needs07(Map<Long, EntryExtras> extras) {
+    return extras.values().stream().anyMatch(EntryExtras::hasAdditions);
+  }
+
+  static boolean needs07(Meta meta) {
+    return isMembership(meta) && meta.fields().get(ConversationHistory.MEMBER_EXTRAS) != null;
   }
 }

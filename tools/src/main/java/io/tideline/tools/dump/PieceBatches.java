@@ -37,6 +37,7 @@ public final class PieceBatches {
   private long bytes;
   private boolean takesEditIds;
   private boolean takesNewerContent;
+  private boolean takesContentOf07;
 
   /** The sum of all batches that were sent. */
   private CompletableFuture<LoadResult> sent =
@@ -54,6 +55,9 @@ public final class PieceBatches {
     if (piece.meta().filter(NewerContent::isIn).isPresent()) {
       requireNewerCluster(piece);
     }
+    if (piece.meta().filter(NewerContent::needs07).isPresent()) {
+      requireCluster07();
+    }
     batch.add(piece);
     items += 1 + piece.entries().size() + piece.deletedIds().size() + piece.cursors().size();
     piece.entries().forEach(entry -> bytes += entry.message().encodedBytes());
@@ -67,6 +71,9 @@ public final class PieceBatches {
   public void add(TimelinePiece piece, Map<Long, EntryExtras> more) {
     if (NewerContent.isIn(more)) {
       requireNewerCluster(piece);
+    }
+    if (NewerContent.needs07(more)) {
+      requireCluster07();
     }
     if (!takesEditIds && more.values().stream().anyMatch(one -> one.editSequenceId() != 0)) {
       // A node before 0.5 would drop them in silence, but refuses this call.
@@ -83,6 +90,13 @@ public final class PieceBatches {
         .forEach(one -> one.earlier().forEach(version -> bytes += version.fields().encodedBytes()));
     extras.computeIfAbsent(piece.timeline(), _ -> new HashMap<>()).putAll(more);
     add(piece);
+  }
+
+  private void requireCluster07() {
+    if (!takesContentOf07) {
+      client.history().conversations(store).requireMemberExtras();
+      takesContentOf07 = true;
+    }
   }
 
   private void requireNewerCluster(TimelinePiece piece) {

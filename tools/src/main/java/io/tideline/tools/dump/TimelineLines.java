@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /**
  * The lines of a dump that belong to a timeline: one for each head, entry, meta, cursor, TTL and
@@ -108,6 +109,13 @@ final class TimelineLines {
     EntryExtras extras = page.extras().getOrDefault(entry.sequenceId(), EntryExtras.NONE);
     if (extras.editSequenceId() != 0) {
       json.put("edit_sequence_id", Long.toString(extras.editSequenceId()));
+    }
+    new TreeMap<>(extras.additionSequenceIds())
+        .forEach(
+            (name, id) ->
+                json.withObjectProperty("addition_sequence_ids").put(name, id.toString()));
+    if (extras.reactionSequenceId() != 0) {
+      json.put("reaction_sequence_id", Long.toString(extras.reactionSequenceId()));
     }
     if (!extras.ttl().isZero()) {
       json.put("ttl_ms", extras.ttl().toMillis());
@@ -234,8 +242,20 @@ final class TimelineLines {
                 json.has("edit_sequence_id") ? json.digits("edit_sequence_id") : 0,
                 durationOrZero(json, "ttl_ms"),
                 json.flag("target_expired"))
-            .withEarlier(readEarlier(json));
+            .withEarlier(readEarlier(json))
+            .withAdditions(
+                readAdditions(json),
+                json.has("reaction_sequence_id") ? json.digits("reaction_sequence_id") : 0);
     return extras.equals(EntryExtras.NONE) ? Map.of() : Map.of(json.digits("sequence_id"), extras);
+  }
+
+  private static Map<String, Long> readAdditions(JsonFields json) {
+    Map<String, Long> additions = new TreeMap<>();
+    if (json.has("addition_sequence_ids")) {
+      JsonFields ids = json.object("addition_sequence_ids");
+      ids.json().fieldNames().forEachRemaining(name -> additions.put(name, ids.digits(name)));
+    }
+    return additions;
   }
 
   private static List<EarlierVersion> readEarlier(JsonFields json) {

@@ -50,6 +50,7 @@ import picocli.CommandLine.Spec;
       "All that a log can hold is written, and the rest is counted: entries without a sender, and in a",
       "dense store entries that were deleted, which includes superseded announcements of edits.",
       "Bytes become base64, geo points \"LAT,LON\", and JSON values strings.",
+      "Reactions become lists of users in the fields reaction:KIND. Edit history is only counted.",
       "If the beginning of a conversation was trimmed or has expired, the exit code is 1.",
       "",
       "Examples:",

@@ -4,8 +4,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Coverage;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
+import io.tideline.client.FullEntry;
+import io.tideline.client.FullPage;
 import io.tideline.client.Identifier;
-import io.tideline.client.Page;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreInfo;
@@ -46,6 +47,8 @@ final class ExportJob {
   private final Tally converted = new Tally();
   private long messages;
   private long deleted;
+  private long leftOutReactions;
+  private long leftOutVersions;
 
   /**
    * @param mustExist whether a conversation without any entry is an error
@@ -68,6 +71,8 @@ final class ExportJob {
    *     unless the store is DENSE, for the others leave ids unused
    * @param skipped entries that a chat log cannot hold
    * @param converted messages whose bytes, geo points or JSON values were written as strings
+   * @param leftOutReactions those that no set of their message has room for
+   * @param leftOutVersions of the messages' edit history
    */
   record Summary(
       long conversations,
@@ -75,7 +80,9 @@ final class ExportJob {
       long messages,
       long deletedEntries,
       Tally skipped,
-      Tally converted) {
+      Tally converted,
+      long leftOutReactions,
+      long leftOutVersions) {
     ObjectNode toJson() {
       return Json.object()
           .put("conversations", conversations)
@@ -83,7 +90,9 @@ final class ExportJob {
           .put("messages", messages)
           .put("deleted_entries", deletedEntries)
           .put("skipped_entries", skipped.count())
-          .put("converted_messages", converted.count());
+          .put("converted_messages", converted.count())
+          .put("left_out_reactions", leftOutReactions)
+          .put("left_out_versions", leftOutVersions);
     }
 
     /** What nobody may miss. */
@@ -95,6 +104,13 @@ final class ExportJob {
       if (converted.count() > 0) {
         warnings.add(
             "warning: messages with bytes, geo points or JSON written as strings: " + converted);
+      }
+      if (leftOutReactions + leftOutVersions > 0) {
+        warnings.add(
+            "warning: left out %s and %s; 'tideline store dump' keeps them"
+                .formatted(
+                    Humans.count(leftOutReactions, "reaction"),
+                    Humans.count(leftOutVersions, "earlier version")));
       }
       return warnings;
     }
@@ -127,7 +143,15 @@ final class ExportJob {
           "Name the store of the conversations with --store, or read these entries with 'tideline"
               + " timeline scan'.");
     }
-    return new Summary(conversations.size(), trimmed, messages, deleted, skipped, converted);
+    return new Summary(
+        conversations.size(),
+        trimmed,
+        messages,
+        deleted,
+        skipped,
+        converted,
+        leftOutReactions,
+        leftOutVersions);
   }
 
   private void export(String conversation, OutputStream out, long done, long all)
@@ -136,10 +160,13 @@ final class ExportJob {
     long expected = mode == SequenceMode.MANUAL ? MANUAL_ID_MIN : 1;
     boolean isTrimmed = false;
     TimelineHead restored = null;
+    ExportedReactions reactions = new ExportedReactions(client, timeline);
     Coverage coverage;
     do {
-      Page page =
-          client.scanPage(ScanSpec.builder(timeline).from(expected).pageSize(PAGE_ENTRIES).build());
+      FullPage page =
+          client
+              .entries()
+              .scanPage(ScanSpec.builder(timeline).from(expected).pageSize(PAGE_ENTRIES).build());
       coverage = page.coverage();
       if (mustExist && !coverage.timelineExists()) {
         throw new ToolException(
@@ -155,9 +182,10 @@ final class ExportJob {
         expected = Math.max(expected, coverage.firstRetainedSequenceId());
         isTrimmed = true;
       }
-      for (Entry entry : page.entries()) {
+      for (FullEntry full : page.entries()) {
+        Entry entry = full.entry();
         requireAbove(conversation, expected - 1, entry.sequenceId());
-        write(conversation, entry, out);
+        write(conversation, full, reactions, out);
         countDeleted(entry.sequenceId() - expected, restored);
         expected = entry.sequenceId() + 1;
       }
@@ -193,13 +221,17 @@ final class ExportJob {
     }
   }
 
-  private void write(String conversation, Entry entry, OutputStream out) throws IOException {
+  private void write(
+      String conversation, FullEntry full, ExportedReactions reactions, OutputStream out)
+      throws IOException {
+    Entry entry = full.entry();
     if (entry.kind() != EntryKind.MESSAGE || entry.recalled()) {
       return;
     }
+    ExportedReactions.Merged merged = reactions.mergeInto(full);
     ChatMessage chat;
     try {
-      chat = ChatMapping.toChat(conversation, entry.message(), entry.appendTime());
+      chat = ChatMapping.toChat(conversation, merged.message(), entry.appendTime());
     } catch (MalformedLineException notChat) {
       skipped.add(place(conversation, entry) + ": " + notChat.reason());
       return;
@@ -210,6 +242,8 @@ final class ExportJob {
     out.write(chat.toJson().getBytes(StandardCharsets.UTF_8));
     out.write('\n');
     messages++;
+    leftOutReactions += merged.leftOutCount();
+    leftOutVersions += full.earlier().size();
   }
 
   private static String place(String conversation, Entry entry) {

@@ -123,7 +123,7 @@ final class ClusterFeed implements Feed {
   private Optional<ImUpdate> update(DeviceEvent event) {
     String conversation = event.conversation();
     long id = event.sequenceId();
-    Optional<ImMessage> message = event.entry().map(ImMessage::of);
+    Optional<ImMessage> message = event.fullEntry().map(ImMessage::of);
     return switch (event.type()) {
       case MESSAGE ->
           message

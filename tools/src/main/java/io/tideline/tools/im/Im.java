@@ -8,6 +8,7 @@ import io.tideline.client.Message;
 import io.tideline.client.MetaUpdate;
 import io.tideline.client.ReadConsistency;
 import io.tideline.client.Removal;
+import io.tideline.client.RosterMember;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
@@ -15,9 +16,12 @@ import io.tideline.client.TimelineKey;
 import io.tideline.client.access.PolicyRule;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchSpec;
+import io.tideline.tools.cli.Json;
+import io.tideline.tools.data.ValueJson;
 import io.tideline.tools.query.SearchBoxFallback;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -190,6 +194,24 @@ public final class Im {
     return delivery().members(conversation);
   }
 
+  /** As {@link #members}, each with their shared fields, such as a role. */
+  List<String> membersWithRoles(String conversation) {
+    List<String> members = new ArrayList<>();
+    try {
+      for (RosterMember one : byCluster.messenger().roster(conversation)) {
+        members.add(
+            one.user()
+                + (one.shared().isEmpty() ? "" : " " + Json.write(ValueJson.write(one.shared()))));
+      }
+      return members;
+    } catch (TidelineException refused) {
+      if (!ImStores.lacksDelivery(refused)) {
+        throw refused;
+      }
+      return members(conversation);
+    }
+  }
+
   /** Whether a user is a member now. */
   public boolean isMember(String conversation, String user) {
     return delivery().isMember(conversation, user);
@@ -339,8 +361,9 @@ public final class Im {
   /** A message as it is now; empty if there is none with this id. */
   public Optional<ImMessage> message(String conversation, long id) {
     return client
+        .entries()
         .get(ImStores.conversation(conversation), id)
-        .filter(entry -> entry.kind() == EntryKind.MESSAGE)
+        .filter(full -> full.entry().kind() == EntryKind.MESSAGE)
         .map(ImMessage::of);
   }
 

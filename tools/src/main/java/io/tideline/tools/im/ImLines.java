@@ -24,8 +24,11 @@ final class ImLines {
         + author(message)
         + shownText
         + (message.isEdited() ? " (edited)" : "")
-        + message.reactions().entrySet().stream()
-            .map(reaction -> " [" + reaction.getKey() + " " + reaction.getValue().size() + "]")
+        + message.earlierTexts().stream()
+            .map(text -> " (was: " + preview(text) + ")")
+            .collect(Collectors.joining())
+        + message.reactionCounts().entrySet().stream()
+            .map(reaction -> " [" + reaction.getKey() + " " + reaction.getValue() + "]")
             .collect(Collectors.joining());
   }
 

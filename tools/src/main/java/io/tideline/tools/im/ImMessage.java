@@ -1,8 +1,10 @@
 package io.tideline.tools.im;
 
 import io.tideline.client.Entry;
+import io.tideline.client.FullEntry;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
+import io.tideline.client.ReactionCount;
 import io.tideline.client.Value;
 import java.time.Instant;
 import java.util.Collections;
@@ -22,7 +24,9 @@ import java.util.stream.Stream;
  * @param kind what it is
  * @param isEdited whether the text is not the first
  * @param isRecalled whether it was taken back
- * @param reactions who has reacted, by reaction
+ * @param reactions who has reacted with a set, by reaction
+ * @param reactionCounts how many have reacted, with a set or with a record
+ * @param earlierTexts those that edits have kept, the oldest first
  */
 public record ImMessage(
     long id,
@@ -32,7 +36,9 @@ public record ImMessage(
     Kind kind,
     boolean isEdited,
     boolean isRecalled,
-    SortedMap<String, List<String>> reactions) {
+    SortedMap<String, List<String>> reactions,
+    SortedMap<String, Long> reactionCounts,
+    List<String> earlierTexts) {
 
   /** What a message is. */
   public enum Kind {
@@ -87,16 +93,41 @@ public record ImMessage(
 
   /** A MESSAGE entry of a conversation. */
   static ImMessage of(Entry entry) {
+    return of(entry, hasUnmarkedEdit(entry), Map.of(), List.of());
+  }
+
+  /** The same with reaction records and edit history. */
+  static ImMessage of(FullEntry full) {
+    boolean hasOtherRevisions = !full.reactions().isEmpty() || full.areAdditionsWithheld();
+    return of(
+        full.entry(),
+        (hasOtherRevisions ? full.editSequenceId() != 0 : hasUnmarkedEdit(full.entry()))
+            || !full.earlier().isEmpty(),
+        full.reactions(),
+        full.earlier().stream().flatMap(one -> one.fields().getString(TEXT).stream()).toList());
+  }
+
+  private static ImMessage of(
+      Entry entry,
+      boolean looksEdited,
+      Map<String, ReactionCount> records,
+      List<String> earlierTexts) {
     Message message = entry.message();
+    SortedMap<String, List<String>> sets = reactionsOf(message);
+    SortedMap<String, Long> counts = new TreeMap<>();
+    sets.forEach((kind, users) -> counts.put(kind, (long) users.size()));
+    records.forEach((kind, one) -> counts.merge(Reactions.canonical(kind), one.count(), Long::sum));
     return new ImMessage(
         entry.sequenceId(),
         message.getString(SENDER).orElse(""),
         message.getString(TEXT).orElse(""),
         entry.appendTime(),
         kindOf(entry),
-        !entry.recalled() && (message.getBoolean(EDITED).orElse(false) || hasUnmarkedEdit(entry)),
+        !entry.recalled() && (message.getBoolean(EDITED).orElse(false) || looksEdited),
         entry.recalled(),
-        reactionsOf(message));
+        sets,
+        Collections.unmodifiableSortedMap(counts),
+        earlierTexts);
   }
 
   private static Kind kindOf(Entry entry) {

@@ -70,7 +70,7 @@ public final class ImReader {
       for (long next = before; next > 0 && messages.size() < limit; ) {
         int size = Math.min(HISTORY_PAGE_MAX, limit - messages.size());
         HistoryPage page = messenger.history(user, conversation, next, size);
-        page.entries().forEach(entry -> messages.add(ImMessage.of(entry)));
+        page.fullEntries().forEach(entry -> messages.add(ImMessage.of(entry)));
         next = page.nextBeforeSequenceId();
       }
       return messages;

@@ -226,7 +226,7 @@ final class ImTerminal {
       case "/list" -> list();
       case "/search" -> search(all);
       case "/again" -> again();
-      case "/who" -> requireOpen().ifPresent(in -> say(String.join(", ", im.members(in))));
+      case "/who" -> requireOpen().ifPresent(in -> say(String.join(", ", im.membersWithRoles(in))));
       case "/add" -> requireOpen().ifPresent(in -> add(in, all));
       case "/leave" -> requireOpen().ifPresent(this::leave);
       case "/kick" -> requireOpen().ifPresent(in -> kick(in, all));
@@ -308,6 +308,10 @@ final class ImTerminal {
     } catch (TidelineException e) {
       if (e.code() == ErrorCode.NOT_A_MEMBER) {
         say("! not sent: you are not in " + message.conversation());
+        return;
+      }
+      if (e.code() == ErrorCode.CONDITION_FAILED || e.code() == ErrorCode.CONVERSATION_CLOSED) {
+        say("! not sent: " + e.getMessage());
         return;
       }
       unsent.add(message);

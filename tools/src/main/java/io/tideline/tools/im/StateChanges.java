@@ -67,8 +67,8 @@ final class StateChanges {
     Consumer<String> tell = text -> updates.add(new ImUpdate.Notice(now.name(), text));
     Optional<ConversationSummary> was = before.map(view -> ConversationSummary.of(view.row()));
     ConversationSummary is = ConversationSummary.of(now.row());
-    if (before.isEmpty() || before.get().isMember() != now.isMember()) {
-      tell.accept(now.isMember() ? "you are a member" : "you are no longer a member");
+    if (before.isEmpty() || !standing(before.get()).equals(standing(now))) {
+      tell.accept(standing(now));
     }
     if (!is.title().equals(was.map(ConversationSummary::title).orElse(""))) {
       tell.accept(is.title().isEmpty() ? "no title" : "the title is " + ImLines.title(is));
@@ -90,6 +90,17 @@ final class StateChanges {
       }
     }
     return updates;
+  }
+
+  private static String standing(ConversationView view) {
+    if (view.isMember()) {
+      return "you are a member";
+    }
+    return switch (view.departure().orElseThrow()) {
+      case CLOSED -> "closed";
+      case DISSOLVED -> "dissolved";
+      default -> view.isBanned() ? "you are banned" : "you are no longer a member";
+    };
   }
 
   /** Nothing at a return, when the ids of the user's absence join the ranges. */

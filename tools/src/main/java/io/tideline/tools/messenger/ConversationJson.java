@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Conversation;
 import io.tideline.client.ConversationView;
+import io.tideline.client.Departure;
 import io.tideline.client.Entry;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
@@ -13,6 +14,7 @@ import io.tideline.tools.data.ValueJson;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /** How the commands print a row of a user's list, and the state around it. */
 final class ConversationJson {
@@ -35,6 +37,7 @@ final class ConversationJson {
 
   static ObjectNode write(ConversationView view) {
     ObjectNode json = write(view.row()).put("member", view.isMember());
+    putStanding(json, view);
     ArrayNode removed = json.putArray("removed");
     view.removed()
         .forEach(
@@ -55,7 +58,7 @@ final class ConversationJson {
   /** One cell of a table. */
   static String summary(ObjectNode state) {
     List<String> parts = new ArrayList<>();
-    parts.add(state.path("member").asBoolean() ? unread(state) + " unread" : "left");
+    parts.add(state.path("member").asBoolean() ? unread(state) + " unread" : departure(state));
     for (JsonNode ids : state.path("removed")) {
       long through = ids.path("through").asLong();
       parts.add(
@@ -75,5 +78,23 @@ final class ConversationJson {
       }
     }
     return String.join(", ", parts);
+  }
+
+  /** Adds why the user is no member, as far as that is known. */
+  static void putStanding(ObjectNode json, ConversationView view) {
+    view.departure()
+        .filter(why -> why != Departure.UNKNOWN)
+        .ifPresent(why -> json.put("departure", why.name().toLowerCase(Locale.ROOT)));
+    if (view.isBanned()) {
+      json.put("banned", true);
+    }
+  }
+
+  private static String departure(ObjectNode state) {
+    if (state.has("banned")) {
+      return "banned";
+    }
+    String why = state.path("departure").asText("removed");
+    return why.equals("removed") ? "left" : why;
   }
 }

@@ -6,6 +6,7 @@ import io.tideline.client.DeviceOptions;
 import io.tideline.client.DevicePage;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.DeviceTail;
+import io.tideline.client.Filter;
 import io.tideline.client.Messenger;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
@@ -69,6 +70,13 @@ public final class DeviceSyncCommand extends MessengerCommand {
       description = "With --state: if far behind, only each conversation's last N messages.")
   private @Nullable Integer recent;
 
+  @Option(
+      names = "--not-counting",
+      paramLabel = "FIELD",
+      description =
+          "With --state: rows leave out the messages that have this field, such as thread.")
+  private @Nullable String uncounted;
+
   public DeviceSyncCommand(ToolContext context) {
     super(context);
   }
@@ -102,10 +110,13 @@ public final class DeviceSyncCommand extends MessengerCommand {
   }
 
   private DeviceOptions options() {
-    if (recent != null && !state) {
-      throw wrong("--recent needs --state");
+    if ((recent != null || uncounted != null) && !state) {
+      throw wrong((recent != null ? "--recent" : "--not-counting") + " needs --state");
     }
     DeviceOptions options = state ? DeviceOptions.defaults().withState() : DeviceOptions.defaults();
+    if (uncounted != null) {
+      options = options.withMessages(Filter.not(Filter.exists(uncounted)));
+    }
     return recent == null ? options : options.withRecent(recent);
   }
 
@@ -142,10 +153,13 @@ public final class DeviceSyncCommand extends MessengerCommand {
             .put("kind", event.type().name().toLowerCase(Locale.ROOT))
             .put("conversation", event.conversation())
             .put("sequence_id", event.sequenceId());
-    event.entry().ifPresent(entry -> json.set("entry", EntryJson.write(entry)));
+    event.fullEntry().ifPresent(entry -> json.set("entry", EntryJson.write(entry)));
     event.expireTime().ifPresent(time -> json.put("expire_time_ms", time.toEpochMilli()));
     event.ttl().ifPresent(ttl -> json.put("ttl_ms", ttl.toMillis()));
     event.state().ifPresent(view -> json.set("state", ConversationJson.write(view)));
+    if (event.isFilteredOut()) {
+      json.put("filtered_out", true);
+    }
     return event.isWithheld() ? json.put("withheld", true) : json;
   }
 

@@ -1,8 +1,6 @@
 package io.tideline.tools.messenger;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tideline.client.Filter;
-import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.RosterMember;
 import io.tideline.client.RosterSpec;
@@ -11,11 +9,9 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
-import io.tideline.tools.data.FieldText;
 import io.tideline.tools.data.ValueJson;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,7 +35,9 @@ public final class RosterCommand extends MessengerCommand {
           Column.text("USER", "user"),
           new Column("PRESENT", false, row -> row.path("present").asBoolean() ? "yes" : "no"),
           Column.number("CURSOR", "cursor_sequence_id"),
-          new Column("FIELDS", false, row -> Json.write(row.path("fields"))));
+          new Column("FIELDS", false, row -> Json.write(row.path("fields"))),
+          new Column(
+              "SHARED", false, row -> row.has("shared") ? Json.write(row.path("shared")) : ""));
 
   @Parameters(index = "1", paramLabel = "CONVERSATION", description = "Name of the conversation.")
   private String conversation;
@@ -54,6 +52,9 @@ public final class RosterCommand extends MessengerCommand {
       names = "--unread",
       description = "Only those who have yet to read the message of --at, or else the newest.")
   private boolean unread;
+
+  @Option(names = "--banned", description = "The banned users instead of the members.")
+  private boolean banned;
 
   @Option(
       names = "--where",
@@ -82,32 +83,27 @@ public final class RosterCommand extends MessengerCommand {
   }
 
   private RosterSpec spec() {
-    RosterSpec spec = at == null ? RosterSpec.present() : RosterSpec.at(at);
-    Filter[] filters =
-        Stream.concat(
-                wanted.stream().map(RosterCommand::equal),
-                unwanted.stream().map(RosterCommand::equal).map(Filter::not))
-            .toArray(Filter[]::new);
-    if (filters.length > 0) {
-      spec = spec.withFilter(Filter.and(filters));
+    if (banned && at != null) {
+      throw wrong("give --banned or --at, not both");
     }
+    RosterSpec spec = banned ? RosterSpec.banned() : RosterSpec.present();
+    if (at != null) {
+      spec = RosterSpec.at(at);
+    }
+    spec = Conditions.of(wanted, unwanted).map(spec::withFilter).orElse(spec);
     return unread ? spec.unreadOnly() : spec;
   }
 
-  private static Filter equal(String text) {
-    Message parsed = FieldText.parse(List.of(text));
-    var field = parsed.fields().entrySet().iterator().next();
-    return parsed
-        .getJson(field.getKey())
-        .map(json -> Filter.equalJson(field.getKey(), json))
-        .orElseGet(() -> Filter.equal(field.getKey(), field.getValue()));
-  }
-
   private static ObjectNode json(RosterMember member) {
-    return Json.object()
-        .put("user", member.user())
-        .put("present", member.isPresent())
-        .put("cursor_sequence_id", member.cursorSequenceId())
-        .set("fields", ValueJson.write(member.fields()));
+    ObjectNode json =
+        Json.object()
+            .put("user", member.user())
+            .put("present", member.isPresent())
+            .put("cursor_sequence_id", member.cursorSequenceId())
+            .set("fields", ValueJson.write(member.fields()));
+    if (!member.shared().isEmpty()) {
+      json.set("shared", ValueJson.write(member.shared()));
+    }
+    return member.isBanned() ? json.put("banned", true) : json;
   }
 }

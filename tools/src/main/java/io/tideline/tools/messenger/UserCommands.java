@@ -4,9 +4,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Conversation;
 import io.tideline.client.ErasureReport;
 import io.tideline.client.Identifier;
+import io.tideline.client.IdentifierField;
+import io.tideline.client.IdentifierType;
 import io.tideline.client.ListOptions;
 import io.tideline.client.Messenger;
+import io.tideline.client.StoreDefinition;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.client.UnreadTotal;
 import io.tideline.client.Value;
 import io.tideline.tools.cli.Column;
@@ -15,12 +19,15 @@ import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.data.EntryJson;
 import io.tideline.tools.data.EraseCommand;
 import io.tideline.tools.data.IdentifierText;
 import io.tideline.tools.data.MissedTargetFlag;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.StreamSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -127,6 +134,72 @@ public final class UserCommands {
     }
   }
 
+  /** Prints what is stored about a user. */
+  @Command(
+      name = "export-user",
+      description = "Print all that is stored about a user; the twin of erase-user.",
+      footer = {
+        "",
+        "It has their memberships, messages, reactions and cursors, and what the application has put",
+        "into their inbox. A message that they can no longer see is listed without its content.",
+        "It reads all conversations.",
+        "",
+        "Examples:",
+        "  tideline messenger export-user chat bob --output json",
+      })
+  public static final class Export extends MessengerCommand {
+    private static final List<Column> COLUMNS =
+        List.of(
+            Column.text("TYPE", "type"),
+            Column.text("CONVERSATION", "conversation"),
+            Column.number("ID", "sequence_id"),
+            new Column("CONTENT", false, Export::content));
+
+    @Parameters(index = "1", paramLabel = "USER", description = "Name of the user.")
+    private String user;
+
+    @Option(
+        names = "--as-author",
+        description = "In a feed: also their profile and their followers.")
+    private boolean isAuthor;
+
+    public Export(ToolContext context) {
+      super(context);
+    }
+
+    @Override
+    int run(Messenger chat, Output output) {
+      try (TidelineClient client = connect()) {
+        StoreDefinition store = client.stores().definition(chat.store());
+        List<IdentifierField> schema = store.info().identifierSchema();
+        if (store.delivery().isEmpty()
+            || schema.size() > 1
+            || schema.getFirst().type() != IdentifierType.STRING) {
+          throw new ToolException(
+              ExitCode.FAILED,
+              "store "
+                  + chat.store()
+                  + " has no delivery, or its conversations are not named by one string",
+              "Read it with 'tideline store dump'.");
+        }
+        output.list(
+            COLUMNS,
+            new UserExport(client, chat, store.delivery().get(), user).records(isAuthor),
+            "Nothing is stored about " + user + ".");
+      }
+      return ExitCode.OK;
+    }
+
+    private static String content(ObjectNode record) {
+      return switch (record.path("type").asText()) {
+        case "reaction" -> record.path("kind").asText();
+        case "cursor" -> record.path("reader").asText();
+        case "follower" -> record.path("user").asText();
+        default -> record.has("withheld") ? "(not visible to the user)" : EntryJson.content(record);
+      };
+    }
+  }
+
   /** Erases a user. */
   @Command(
       name = "erase-user",
@@ -144,6 +217,12 @@ public final class UserCommands {
 
     @Option(names = "--with-messages", description = "Also recall all that the user has sent.")
     private boolean withMessages;
+
+    @Option(
+        names = "--as-author",
+        description =
+            "In a feed: also erase the conversation of this name, with posts, profile and followers.")
+    private boolean isAuthor;
 
     @Option(names = "--yes", description = "Required to confirm.")
     private boolean yes;
@@ -163,15 +242,20 @@ public final class UserCommands {
         OldMembers.eraseOrWarn(client, prefix(), user, output);
       }
       Set<String> told = new HashSet<>();
-      ErasureReport report =
-          chat.eraseUser(
-              user,
-              withMessages,
-              waitsFor -> {
-                if (told.add(waitsFor)) {
-                  output.note(waitsFor);
-                }
-              });
+      Consumer<String> progress =
+          waitsFor -> {
+            if (told.add(waitsFor)) {
+              output.note(waitsFor);
+            }
+          };
+      if (isAuthor) {
+        var _ = chat.eraseConversation(user, progress);
+      }
+      ErasureReport report = chat.eraseUser(user, withMessages, progress);
+      if (!isAuthor && hasOwnConversation(chat)) {
+        output.warn(
+            "A conversation has the user's name, and stays. If it is their feed, repeat this with --as-author: else the next owner of the name gets its followers.");
+      }
       EraseCommand.print(
           report,
           "Erased the user on all nodes, "
@@ -180,6 +264,19 @@ public final class UserCommands {
           Json.object().put("store", chat.store()).put("with_messages", withMessages),
           output);
       return missedTargets.exitCode(report);
+    }
+
+    private boolean hasOwnConversation(Messenger chat) {
+      try (TidelineClient client = connect()) {
+        return chat.describe(user).memberCount() > 0
+            || client.head(chat.conversation(user)).exists()
+            || client.meta().get(chat.conversation(user)).isPresent();
+      } catch (TidelineException refused) {
+        return switch (refused.code()) {
+          case IDENTIFIER_ARITY, IDENTIFIER_TYPE -> false;
+          default -> throw refused;
+        };
+      }
     }
   }
 }

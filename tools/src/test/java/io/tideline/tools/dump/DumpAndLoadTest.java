@@ -10,9 +10,11 @@ import io.tideline.client.AppendItem;
 import io.tideline.client.AppendResult;
 import io.tideline.client.CoverageStatus;
 import io.tideline.client.Entry;
+import io.tideline.client.Filter;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
+import io.tideline.client.MessengerRules;
 import io.tideline.client.Meta;
 import io.tideline.client.MetaListSpec;
 import io.tideline.client.Page;
@@ -292,6 +294,7 @@ class DumpAndLoadTest {
                 .dedupWindow(Duration.ofHours(2))
                 .auditAll(true)
                 .annotations(Map.of("owner", new byte[] {1}))
+                .rules(MessengerRules.none().ifMeta(Filter.exists("open")))
                 .messageIndex(index)
                 .metaIndex(index),
             StoreSpec.builder("options_b").storageType(StorageType.HDD));

@@ -164,6 +164,19 @@ class DumpFormatTest {
         "{'type':'ttl','timeline':['team'],'ttl_ms':0,'closed':true}");
   }
 
+  @Test
+  void anEntryHasTheIdsOfItsAdditions() {
+    Entry counted =
+        new Entry(
+            2, second(2), EntryKind.MESSAGE, Message.of("n", "x"), 2, false, 0, ChangeType.NONE);
+    assertLine(
+        new StoreItem.Entries(
+            Identifier.of("team"),
+            List.of(counted),
+            Map.of(2L, EntryExtras.NONE.withAdditions(Map.of("n", 3L), 4))),
+        "{'type':'entry','timeline':['team'],'sequence_id':'2','append_time_ms':1700000002000,'revision':2,'addition_sequence_ids':{'n':'3'},'reaction_sequence_id':'4','fields':{'n':'x'}}");
+  }
+
   private static void assertLine(StoreItem item, String singleQuoted) {
     String line = singleQuoted.replace('\'', '"');
     assertThat(Json.write(TimelineLines.write(item).getFirst())).isEqualTo(line);

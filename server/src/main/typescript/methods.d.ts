@@ -6,6 +6,7 @@ import type { BackupService } from "#proto/backup_pb.js";
 import type { ConsumerService } from "#proto/changes_pb.js";
 import type { CursorService } from "#proto/cursor_pb.js";
 import type { DeliveryService } from "#proto/members_pb.js";
+import type { MemberService } from "#proto/members_pb.js";
 import type { MetaService } from "#proto/meta_pb.js";
 import type { SearchService } from "#proto/search_pb.js";
 import type { StoreService } from "#proto/store_pb.js";
@@ -18,6 +19,7 @@ interface Services {
   ConsumerService: typeof ConsumerService;
   CursorService: typeof CursorService;
   DeliveryService: typeof DeliveryService;
+  MemberService: typeof MemberService;
   MetaService: typeof MetaService;
   SearchService: typeof SearchService;
   StoreService: typeof StoreService;

@@ -129,6 +129,48 @@ export default function (test, cluster) {
     await page.getByRole("row", { name: /^push/ }).waitFor();
   });
 
+  test("with two messengers, delivery asks which is meant, and a conversation has members", async ({
+    open,
+    inspect,
+  }) => {
+    for (const prefix of ["rival_a", "rival_b"]) {
+      const delivery = { inboxStore: `${prefix}_inboxes`, membershipStore: `${prefix}_joined` };
+      await create(cluster, delivery.inboxStore, ["user"]);
+      await create(cluster, delivery.membershipStore, ["user", "room"]);
+      await create(cluster, `${prefix}_rooms`, ["room"], { delivery });
+    }
+    const store = "rival_b_rooms";
+    const [user, eve] = id(USER, "eve").fields;
+    const set = (stringValue) => ({ set: { stringValue } });
+    for (const step of [
+      { join: [user], ban: [eve], members: [{ user, operations: { role: set("captain") } }] },
+      { message: { fields: { text: { stringValue: "first draft" } } } },
+      { update: { sequenceId: 1, operations: { text: set("final") }, keepEarlier: 1 } },
+      { update: { sequenceId: 1, reaction: { kind: "<b>like</b>", user } } },
+    ]) {
+      await cluster.call("MemberService/ChangeConversation", { store, timeline: id("team"), ...step });
+    }
+
+    const asking = await open("delivery?user=ana&conversation=team", { as: "reader" });
+    await asking.getByRole("alert").getByText("several messengers").waitFor();
+    await asking.getByLabel("Messenger").selectOption(store);
+    await byKeyboard(asking.getByRole("button", { name: "Check" }));
+    await asking.getByRole("status", { name: "Verdict" }).waitFor();
+
+    const page = await open(`timelines?store=${store}&id=team`, { as: "reader" });
+    await page.getByRole("button", { name: "Show content" }).click();
+    await page.getByRole("list", { name: "Reactions" }).getByText("<b>like</b>").waitFor();
+    await page.getByText("1 earlier version").click();
+    await page.getByText("first draft").waitFor();
+    await inspect(page, "timelines-reactions");
+    await page.getByRole("link", { name: "Members", exact: true }).click();
+    await page.getByRole("row", { name: /onerror.*captain/ }).waitFor();
+    await inspect(page, "timelines-members");
+    await page.getByRole("link", { name: "Banned users" }).click();
+    await page.getByRole("row", { name: /^eve/ }).waitFor();
+    assert.equal(await page.locator("main img, main b").count(), 0);
+  });
+
   if (cluster.isSecured) {
     test("delivery tells a viewer which permission is missing", async ({ open }) => {
       const page = await open("delivery?user=bob&conversation=lunch", { as: "viewer" });

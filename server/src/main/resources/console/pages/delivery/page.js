@@ -7,7 +7,7 @@ import { link } from "../../core/router.js";
 import { plain } from "../../core/text.js";
 import { card, heading, notice, submitted } from "../../core/widgets.js";
 import { backlogTable, loadBacklog } from "./backlog.js";
-import { hasUsualStore, ID_FIELD, MATCH_FIELDS, NONE, question } from "./question.js";
+import { hasUsualStore, ID_FIELD, MATCH_FIELDS, NONE, question, rivalMessengers } from "./question.js";
 import { showReport } from "./report.js";
 
 /** @import { StoreJson } from "#proto/store_pb.js" */
@@ -80,18 +80,26 @@ export class DeliveryPage extends Page {
       if (address === location.hash) this.#check.reload();
       else location.hash = address;
     });
-    const isOpen = !hasUsualStore(stores) || SETTINGS.some((name) => this.param(name));
+    const rivals = rivalMessengers(stores);
+    const settings = SETTINGS.filter((name) => name !== "store" || !rivals.length);
+    const isOpen = !hasUsualStore(stores) || settings.some((name) => this.param(name));
+    const chooser = this.#select(
+      "store",
+      rivals.length ? "Messenger" : "Store of conversations",
+      [...new Set([...rivals, ...stores])],
+      false,
+      rivals.length > 0,
+    );
     return html`<form class="stack delivery" @submit=${submit}>
       <div class="fields">
-        ${this.#input("user", "User", "", true)} ${this.#input("conversation", "Conversation", "", true)}
-        ${this.#input("id", "Message id", "the newest")}
+        ${rivals.length ? chooser : undefined} ${this.#input("user", "User", "", true)}
+        ${this.#input("conversation", "Conversation", "", true)} ${this.#input("id", "Message id", "the newest")}
         <button class="primary">Check</button>
       </div>
       <details ?open=${isOpen}>
         <summary>Stores and fields</summary>
         <div class="fields">
-          ${this.#select("store", "Store of conversations", stores, false)}
-          ${this.#select("memberships", "Store of memberships", stores, true)}
+          ${rivals.length ? undefined : chooser} ${this.#select("memberships", "Store of memberships", stores, true)}
           ${this.#select("inbox", "Store of inboxes", stores, true)}
           ${this.#input("reader", "Name of the cursors", "the user")}
         </div>
@@ -133,13 +141,13 @@ export class DeliveryPage extends Page {
    * @param {StoreJson[]} stores
    * @param {boolean} isOptional
    */
-  #select(name, label, stores, isOptional) {
+  #select(name, label, stores, isOptional, mustChoose = false) {
     const option = (/** @type {string} */ value, /** @type {string} */ text) =>
       html`<option value=${value} .selected=${value === this.param(name)}>${text}</option>`;
     return html`<label class="field"
       >${label}
-      <select name=${name}>
-        ${option("", "Automatic")} ${isOptional ? option(NONE, "None") : undefined}
+      <select name=${name} ?required=${mustChoose}>
+        ${option("", mustChoose ? "Choose…" : "Automatic")} ${isOptional ? option(NONE, "None") : undefined}
         ${stores.map((store) => option(store.name ?? "", plain(store.name)))}
       </select></label
     >`;

@@ -21,6 +21,18 @@ export function hasUsualStore(stores) {
 }
 
 /**
+ * The stores of conversations, if only the user can tell which is meant; else none.
+ *
+ * @param {StoreJson[]} stores
+ */
+export function rivalMessengers(stores) {
+  const all = stores.filter(
+    ({ name, options }) => options?.delivery !== undefined || name === IM.store || name === IMPORTED.store,
+  );
+  return all.length > 1 && all.some(({ name }) => name !== IM.store && name !== IMPORTED.store) ? all : [];
+}
+
+/**
  * @param {URLSearchParams} params
  * @param {StoreJson[]} stores those that the caller may read
  * @param {AbortSignal} signal
@@ -61,10 +73,11 @@ export async function question(params, stores, signal) {
  * @param {AbortSignal} signal
  */
 async function usualStore(conversation, stores, signal) {
+  if (rivalMessengers(stores).length) throw invalid("There are several messengers. Choose the one that is meant.");
   const [im, imported] = [IM, IMPORTED].map(({ store }) => stores.find(({ name }) => name === store));
   if (!im && !imported) {
-    const [only, another] = stores.filter(({ options }) => options?.delivery);
-    if (only?.name && !another) return only.name;
+    const only = stores.find(({ options }) => options?.delivery);
+    if (only?.name) return only.name;
     throw invalid("Choose the store of the conversations under “Stores and fields”.");
   }
   if (!im || !imported) return im ? IM.store : IMPORTED.store;

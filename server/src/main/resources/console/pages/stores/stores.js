@@ -60,6 +60,12 @@ export function storeFacts({ store = {}, partitionCount }, usage) {
     ["Keeps changes", options.changes ? duration(options.changes.retentionMs) : "no"],
     ["Consumers", options.ownedConsumers ? "need an owner" : "open to all readers"],
     ["Delivers to", options.delivery ? userText(options.delivery.inboxStore) : "no store"],
+    [
+      "Rules",
+      [options.rules?.memberFilter && "on members", options.rules?.metaFilter && "on meta"]
+        .filter(Boolean)
+        .join(", ") || "none",
+    ],
     ["Audits", options.auditAll ? "all callers" : "people"],
     ["Partitions", count(used?.partitionCount ?? partitionCount)],
     ["Size", sum(used, bytes(used?.sums?.bytes))],

@@ -1,6 +1,8 @@
 // The table of entries, for browsing and for the live tail.
 import { html } from "lit";
-import { time } from "../../core/format.js";
+import { count, counted, time } from "../../core/format.js";
+import { identifierText } from "../../core/identifier.js";
+import { userText } from "../../core/text.js";
 import { badge, table } from "../../core/widgets.js";
 import { content } from "./content.js";
 import { idOf } from "./slice.js";
@@ -35,7 +37,7 @@ export function entryTable(place, entries, marked) {
  * @param {Place} place
  * @param {EntryJson} entry
  */
-function body(place, { kind, changeType, targetSequenceId = "0", recalled, revision, message }) {
+function body(place, { kind, changeType, targetSequenceId = "0", recalled, revision, message, reactions, earlier }) {
   if (kind === "ENTRY_KIND_CHANGE") {
     const what = changeType?.replace("CHANGE_TYPE_", "").toLowerCase();
     return html`${badge("plain", "Change")}
@@ -46,5 +48,30 @@ function body(place, { kind, changeType, targetSequenceId = "0", recalled, revis
   // Reactions and counters raise the revision too, so it does not say that the text was edited.
   const updated = revision ? badge("plain", `Revision ${revision}`) : undefined;
   return html`${recalled ? badge("bad", "Recalled") : updated}
-  ${place.isRevealed ? content(message) : html`<span class="muted">Content hidden</span>`}`;
+  ${place.isRevealed ? content(message) : html`<span class="muted">Content hidden</span>`} ${reactionList(reactions)}
+  ${editHistory(earlier)}`;
+}
+
+/** @param {EntryJson["reactions"]} reactions */
+function reactionList(reactions = []) {
+  if (!reactions.length) return undefined;
+  return html`<ul aria-label="Reactions">
+    ${reactions.map(({ kind, count: total, latest = [] }) => {
+      const names = latest.map(({ user }) => identifierText({ fields: user ? [user] : [] })).join(", ");
+      return html`<li>${userText(kind)} × ${count(total)} <span class="muted">${userText(names)}</span></li>`;
+    })}
+  </ul>`;
+}
+
+/** @param {EntryJson["earlier"]} versions */
+function editHistory(versions = []) {
+  if (!versions.length) return undefined;
+  return html`<details>
+    <summary>${counted(versions.length, "earlier version")}</summary>
+    ${versions.map(
+      ({ editTimeMs, fields }) =>
+        html`<p class="muted">Until ${time(editTimeMs)}:</p>
+          ${content(fields)}`,
+    )}
+  </details>`;
 }

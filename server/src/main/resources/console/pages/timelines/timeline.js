@@ -8,6 +8,7 @@ import { card, facts } from "../../core/widgets.js";
 import { idRange } from "./coverage.js";
 import "./details.js";
 import "./entries.js";
+import "./members.js";
 import "./search.js";
 import { tabs } from "./tabs.js";
 import { View } from "./view.js";
@@ -55,6 +56,9 @@ class Timeline extends View {
           { view: "search", title: "Search", content: html`<tl-search .place=${place}></tl-search>` },
           { view: "meta", title: "Meta", content: html`<tl-meta .place=${place}></tl-meta>` },
           { view: "cursors", title: "Cursors", content: html`<tl-cursors .place=${place}></tl-cursors>` },
+          ...(place.options.delivery
+            ? [{ view: "members", title: "Members", content: html`<tl-members .place=${place}></tl-members>` }]
+            : []),
         ])
       }`;
   }

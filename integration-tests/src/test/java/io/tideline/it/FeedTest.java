@@ -11,6 +11,7 @@ import io.tideline.client.FeedPage;
 import io.tideline.client.FeedSpec;
 import io.tideline.client.Filter;
 import io.tideline.client.FullEntry;
+import io.tideline.client.HistorySpec;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
@@ -131,6 +132,31 @@ final class FeedTest {
     feed.unfollow("dora", "ana");
     assertThat(feed.home("dora", FeedSpec.newest()).items()).isEmpty();
     assertThat(feed.messenger().conversations("dora")).isEmpty();
+  }
+
+  @Test
+  void aVisitorReadsAnAuthorsPageAndAnErasedAuthorLeavesNoFollowers() {
+    long id = feed.post("ida", Message.of("text", "public")).sequenceId();
+    client.meta().put(feed.messenger().conversation("ida"), Message.of("name", "Ida"));
+    feed.follow("jon", "ida");
+    feed.addReaction("ida", id, "kim", "like");
+
+    assertThat(List.of("kim", "lou"))
+        .map(
+            user ->
+                feed.posts(user, "ida", HistorySpec.newest())
+                    .fullEntries()
+                    .getFirst()
+                    .reactions()
+                    .get("like")
+                    .isMine())
+        .containsExactly(true, false);
+
+    feed.eraseUser("ida");
+    feed.post("ida", Message.of("text", "of the next Ida"));
+    feed.messenger().awaitDelivery("ida");
+    assertThat(feed.messenger().conversations("jon")).isEmpty();
+    assertThat(feed.messenger().members("ida")).containsExactly("ida");
   }
 
   @Test

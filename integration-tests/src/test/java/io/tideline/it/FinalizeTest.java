@@ -7,8 +7,10 @@ import static org.awaitility.Awaitility.await;
 import io.tideline.client.AppendItem;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
+import io.tideline.client.Filter;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
+import io.tideline.client.MessengerRules;
 import io.tideline.client.MetaUpdate;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreAlteration;
@@ -176,6 +178,16 @@ class FinalizeTest {
           .hasMessageContainingAll(
               "FEATURE_NOT_ACTIVE", "owned_consumers needs cluster version 0.7");
     }
+    MessengerRules rules = MessengerRules.none().ifMeta(Filter.exists("open"));
+    for (ThrowingCallable newer :
+        List.<ThrowingCallable>of(
+            () -> client.stores().create(spec("ruled", 1).rules(rules).build()),
+            () -> client.messengerOn("chat").setRules(rules),
+            () -> client.history().conversations("chat").requireMemberExtras())) {
+      assertThatThrownBy(newer)
+          .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "cluster version 0.7");
+    }
+
     TimelineKey chat = TimelineKey.of("chat", "a");
     for (ThrowingCallable update :
         List.<ThrowingCallable>of(

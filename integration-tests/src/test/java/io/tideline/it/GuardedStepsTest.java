@@ -326,6 +326,8 @@ final class GuardedStepsTest {
     create("shut");
     long second = chat.send("shut", "cy", HELLO).sequenceId();
     chat.addReaction("shut", 1, "cy", "like");
+    chat.join("shut", "dora");
+    chat.leave("shut", "dora");
     chat.change("shut", by("ana").close().build());
 
     assertRefused(
@@ -335,8 +337,8 @@ final class GuardedStepsTest {
         () -> chat.change("shut", by("cy").recall(1).onlyOwn().build()));
     for (ConversationChange.Builder step :
         List.of(
-            by("cy").recall(1),
-            by("bob").removeReaction(1, "cy", "like"),
+            by("dora").recall(1),
+            by("dora").removeReaction(1, "cy", "like"),
             by("ana").edit(1, HELLO).onlyOwn(),
             by("ana").recall(1).onlyOwn().message(HELLO))) {
       assertRefused(

@@ -77,6 +77,23 @@ final class BadSteps {
             step("ending: ENDING_DISSOLVE", SEND),
             "ending",
             "not beside message, update or meta"),
+        malformed(
+            "ban of a user who joins",
+            step("join " + ANA, "ban " + ANA),
+            "ban[0]",
+            "each user once"),
+        missing(
+            "exception without only_own",
+            step(
+                "guard { user "
+                    + ANA
+                    + " } update { sequence_id: 1 recall: true or_member { exists: 'a' } }"),
+            "update.only_own"),
+        malformed(
+            "purge beside a recall",
+            step("update { sequence_id: 1 recall: true purge_earlier: true }"),
+            "update.purge_earlier",
+            "alone, or with operations"),
         invalid(
             "101 earlier versions",
             step("update { sequence_id: 1 keep_earlier: 101 operations " + SET + " }"),

@@ -321,7 +321,7 @@ final class BadStoreRequests {
             ERROR_REASON_INVALID_NAME,
             "update_fields[0]",
             "sequence_mode",
-            "annotations, audit_all, changes, cold_after_ms, dedup_window_ms, delivery, loading, message_index, meta_index, owned_consumers, replicas, retention_max_bytes, retention_max_entries, storage_type,"
+            "annotations, audit_all, changes, cold_after_ms, dedup_window_ms, delivery, loading, message_index, meta_index, owned_consumers, replicas, retention_max_bytes, retention_max_entries, rules, storage_type,"
                 + " ttl_ms"));
   }
 

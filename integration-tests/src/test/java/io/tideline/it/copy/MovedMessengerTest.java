@@ -9,11 +9,13 @@ import io.tideline.client.ConversationChange;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
+import io.tideline.client.Filter;
 import io.tideline.client.HistorySpec;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
+import io.tideline.client.MessengerRules;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.MetaListSpec;
 import io.tideline.client.ReactionSpec;
@@ -27,6 +29,8 @@ import io.tideline.client.TimelinePiece;
 import io.tideline.it.harness.InProcessCli;
 import io.tideline.server.node.TestNode;
 import io.tideline.tools.dump.StoreItem;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -220,9 +224,11 @@ final class MovedMessengerTest {
     }
     chat.addReaction("team", 1, "bob", "👍");
     chat.addReaction("team", 2, "bob", "👍");
+    chat.addReaction("plain", 1, "bob", "like");
     if (way.equals("copy")) {
       move(way, chat.store());
     }
+    chat.removeReaction("plain", 1, "bob", "like");
     chat.removeReaction("team", 1, "fan0", "like");
     chat.removeReaction("team", 2, "bob", "👍");
     chat.addReaction("team", 2, "bob", "👍");
@@ -241,7 +247,67 @@ final class MovedMessengerTest {
       assertThat(moved.reactions("team", ReactionSpec.to(id)).reactions())
           .isEqualTo(chat.reactions("team", ReactionSpec.to(id)).reactions());
     }
+    assertThat(moved.reactions("plain", ReactionSpec.to(1)).reactions()).isEmpty();
     assertThat(moved.addReaction("team", 1, "bob", "👍").isReactionChanged()).isFalse();
+  }
+
+  @Test
+  void aMoveFollowsErasuresSinceItWasPreparedAndCarriesTheRules() {
+    Messenger chat =
+        client.messenger("late").createStores(MessengerSettings.defaults().withoutIndex());
+    for (String group : List.of("gone", "team")) {
+      chat.join(group, "ana", "eve");
+      chat.send(group, "ana", HELLO);
+      chat.send(group, "eve", Message.of("text", "private"));
+      chat.addReaction(group, 1, "eve", "like");
+      chat.markRead(group, "eve", 1);
+    }
+    String copy = "messenger copy late --as later --from " + endpoint();
+    run(copy + " --prepare");
+    chat.eraseUser("eve", true);
+    chat.eraseConversation("gone", _ -> {});
+    client.meta().put(chat.conversation("gone"), Message.of("title", "anew"));
+    chat.setRules(MessengerRules.none().ifMeta(Filter.exists("open")));
+
+    run(copy);
+
+    Messenger moved = client.messenger("later");
+    assertThat(run("messenger export-user later eve")).contains("Nothing is stored about eve");
+    assertThat(moved.conversations("ana")).hasSize(1);
+    assertThat(moved.history("ana", "team").fullEntries())
+        .map(full -> full.entry().recalled() + " " + full.reactions())
+        .containsExactly("true {}", "false {}");
+    assertThat(client.head(moved.conversation("gone")).exists()).isFalse();
+    assertThat(client.meta().get(moved.conversation("gone"))).isPresent();
+    assertThatThrownBy(() -> moved.send("team", "ana", HELLO)).hasMessageContaining("rules");
+  }
+
+  @Test
+  void theCommandLineMakesStepsAndExportsWhatAUserMaySee() throws IOException {
+    run("messenger create cli");
+    run("messenger step cli team --if-new --by ana --join ana --join eve --share ana role=admin");
+    run("messenger step cli team --by eve -f text=typo");
+    run("messenger step cli team --by eve -f text=mine");
+    run(
+        "messenger step cli team --by eve --message 1 --set text=fixed --keep-earlier 1 --only-own");
+    run("messenger step cli team --by eve --message 1 --react like");
+    run(
+        "messenger step cli team --by ana --if-member role=admin --ban eve --message 2 --set text=later");
+    assertThat(run("messenger rules cli --unless-meta locked:bool=true"))
+        .contains("Meta: NOT (locked = true)");
+
+    assertThat(run("messenger roster cli team -o json"))
+        .contains("\"shared\":{\"role\":\"admin\"}");
+    assertThat(run("messenger roster cli team --banned")).contains("eve").doesNotContain("ana");
+    assertThat(run("timeline get cli_conversations team 1")).contains("fixed", "[like 1]", "typo");
+    assertThat(run("messenger export-user cli eve -o json"))
+        .contains("\"membership\"", "fixed", "typo", "\"like\"", "\"withheld\":true")
+        .doesNotContain("later");
+
+    Path log = directory.resolve("cli.jsonl");
+    assertThat(run("export " + log + " --store cli_conversations -o json"))
+        .contains("\"left_out_reactions\":0", "\"left_out_versions\":1");
+    assertThat(Files.readString(log)).contains("\"reaction:like\":[\"eve\"]");
   }
 
   @Test
@@ -318,8 +384,8 @@ final class MovedMessengerTest {
     }
   }
 
-  private static void run(String command) {
-    InProcessCli.run(0, command + " --timeout 2m --endpoint " + endpoint());
+  private static String run(String command) {
+    return InProcessCli.run(0, command + " --timeout 2m --endpoint " + endpoint());
   }
 
   private static String endpoint() {

@@ -49,6 +49,7 @@ final class ExpectedOutcomes {
           entry("CompactStore", "REQUIRED"),
           entry("CancelJob", "REQUIRED"),
           entry("RestoreConversation", "REQUIRED"),
+          entry("ReadMemberExtras", "REQUIRED"),
           entry("SplitPartition", "OUT_OF_RANGE"),
           entry("MergePartitions", "OUT_OF_RANGE"),
           entry("MoveReplica", "OUT_OF_RANGE"),

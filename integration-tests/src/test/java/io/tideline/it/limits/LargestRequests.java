@@ -499,6 +499,7 @@ final class LargestRequests {
             smallest("AdminService/SetBalance"),
             smallest("AdminService/SetHome"),
             smallest("HistoryService/RestoreConversation"),
+            smallest("HistoryService/ReadMemberExtras"),
             smallest("AdminService/CompactStore"),
             smallest("AdminService/FinalizeUpgrade"),
             smallest("AdminService/ReloadConfig"),

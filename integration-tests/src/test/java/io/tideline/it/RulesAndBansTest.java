@@ -1,0 +1,369 @@
+package io.tideline.it;
+
+import static io.tideline.client.ConversationChange.by;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.tideline.client.ConversationChange;
+import io.tideline.client.ConversationView;
+import io.tideline.client.Departure;
+import io.tideline.client.DeviceOptions;
+import io.tideline.client.DevicePage;
+import io.tideline.client.DeviceState;
+import io.tideline.client.Entry;
+import io.tideline.client.EntryUpdate;
+import io.tideline.client.ErrorCode;
+import io.tideline.client.Filter;
+import io.tideline.client.FullEntry;
+import io.tideline.client.HistorySpec;
+import io.tideline.client.ListOptions;
+import io.tideline.client.Message;
+import io.tideline.client.Messenger;
+import io.tideline.client.MessengerRules;
+import io.tideline.client.MessengerSettings;
+import io.tideline.client.MetaUpdate;
+import io.tideline.client.RosterMember;
+import io.tideline.client.RosterSpec;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
+import io.tideline.server.node.TestCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A messenger with rules, and what its former members learn; on three nodes. */
+@Tag("slow")
+final class RulesAndBansTest {
+
+  private static final Filter IS_ADMIN = Filter.equal("role", "admin");
+  private static final Message HELLO = Message.of("text", "hello");
+  private static final DeviceOptions STATE = DeviceOptions.defaults().withState();
+  private static final MessengerRules RULES =
+      MessengerRules.none()
+          .ifMember(Filter.not(Filter.exists("silenced")))
+          .ifMeta(Filter.not(Filter.exists("locked")));
+
+  @TempDir private static Path directory;
+  private static TestCluster cluster;
+  private static TidelineClient client;
+  private static Messenger chat;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = TestCluster.start(directory, 3).manual();
+    cluster.awaitNewestVersion();
+    client = TidelineClient.connect(cluster.grpcAddress(0)).withDeadline(Duration.ofMinutes(2));
+    chat = client.messenger("im").createStores(MessengerSettings.defaults().withoutIndex());
+    chat.setRules(RULES);
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  /** Ana is the founder, Bob an admin, and Cy has sent message 1. */
+  private static void create(String group) {
+    chat.change(
+        group,
+        by("ana")
+            .ifNew()
+            .join("ana", "bob", "cy")
+            .share("ana", Message.builder().put("role", "admin").put("founder", true).build())
+            .share("bob", Message.of("role", "admin"))
+            .build());
+    chat.send(group, "cy", HELLO);
+  }
+
+  @Test
+  void sendsStepsAndBothFormsOfReactionsObeyTheRules() {
+    create("ruled");
+    List<ThrowingCallable> ofCy =
+        List.of(
+            () -> chat.send("ruled", "cy", HELLO),
+            () -> chat.change("ruled", by("cy").message(HELLO).build()),
+            () -> chat.change("ruled", by("cy").edit(1, HELLO).onlyOwn().build()),
+            () -> chat.change("ruled", by("cy").join("eve").build()),
+            () -> chat.change("ruled", by("cy").leave("cy").message(HELLO).build()),
+            () -> chat.addReaction("ruled", 1, "cy", "like"),
+            () ->
+                chat.change(
+                    "ruled", ConversationChange.builder().addReaction(1, "cy", "like").build()),
+            () -> chat.react("ruled", 1, "cy", "like"));
+
+    chat.change("ruled", by("ana").meta(Message.of("locked", "yes")).build());
+    ofCy.forEach(write -> assertRefused("ruled", "rules.meta_filter", write));
+    chat.change(
+        "ruled",
+        by("ana")
+            .ignoreRules()
+            .meta(MetaUpdate.builder().remove("locked").build())
+            .share("cy", Message.of("silenced", "yes"))
+            .build());
+    ofCy.forEach(write -> assertRefused("ruled", "rules.member_filter", write));
+
+    chat.send("ruled", "bob", HELLO);
+    chat.change("ruled", by("cy").recall(1).onlyOwnOr(IS_ADMIN).build());
+    chat.change("ruled", by("cy").leave("cy").build());
+    assertThat(chat.members("ruled")).containsExactly("ana", "bob");
+    assertThat(chat.rules()).isEqualTo(RULES);
+  }
+
+  @Test
+  void aBanOutlastsForgettingAndKeepsOutAUserWhoWasNeverAMember() {
+    create("banning");
+    chat.change("banning", by("ana").ban("cy", "eve").build());
+    chat.forget("banning", "cy");
+
+    for (String user : List.of("cy", "eve")) {
+      assertRefused("banning", "ban", () -> chat.join("banning", "dora", user));
+      assertRefused("banning", "ban", () -> chat.change("banning", by("bob").join(user).build()));
+      assertRefused("banning", "ban", () -> chat.react("banning", 1, user, "like"));
+      assertThat(
+              failureOf(() -> chat.history(user, "banning", HistorySpec.newest().asVisitor()))
+                  .code())
+          .isEqualTo(ErrorCode.NOT_A_MEMBER);
+      assertThat(chat.conversations(user))
+          .noneMatch(row -> row.timeline().equals(chat.conversation("banning")));
+    }
+    assertThat(chat.roster("banning", RosterSpec.banned()))
+        .map(RosterMember::user)
+        .containsExactly("cy", "eve");
+
+    chat.change("banning", by("ana").unban("cy", "eve").join("eve").build());
+    assertThat(chat.members("banning")).containsExactly("ana", "bob", "eve");
+    assertThat(chat.roster("banning", RosterSpec.banned())).isEmpty();
+  }
+
+  @Test
+  void aBanInAdvanceLeavesAGroupNewAndShowsItsUserNoLaterMeta() {
+    chat.change("early", ConversationChange.builder().ban("eve").build());
+    create("early");
+    chat.leave("early", "cy");
+
+    chat.change("early", by("ana").ban("cy").meta(Message.of("code", "secret")).build());
+    chat.leave("early", "bob");
+
+    assertRefused("early", "ban", () -> chat.join("early", "eve"));
+    assertThat(chat.conversations("cy"))
+        .filteredOn(row -> row.timeline().equals(chat.conversation("early")))
+        .singleElement()
+        .matches(row -> row.meta().isEmpty());
+  }
+
+  @Test
+  void whatIsTakenAwayInAClosedGroupLeavesOldAndNewDevicesAndTheRestStays() {
+    create("tidy");
+    chat.send("tidy", "cy", Message.builder().put("text", "look").put("file", "x").build());
+    chat.addReaction("tidy", 1, "bob", "like");
+    chat.change("tidy", by("ana").close().build());
+    chat.awaitDelivery("tidy");
+    DeviceState old = synced(new DeviceState("ana"), "ana", STATE);
+
+    chat.removeReaction("tidy", 1, "bob", "like");
+    chat.change(
+        "tidy", by("cy").edit(2, EntryUpdate.builder().remove("file").build()).onlyOwn().build());
+    chat.awaitDelivery("tidy");
+
+    long last = client.head(chat.conversation("tidy")).lastSequenceId();
+    EntryUpdate nothing = EntryUpdate.builder().removeFromSet("reaction:like", "cy").build();
+    chat.change("tidy", by("cy").edit(1, nothing).build());
+    assertThat(client.head(chat.conversation("tidy")).lastSequenceId()).isEqualTo(last);
+    for (DeviceState device : List.of(old, new DeviceState("ana"))) {
+      assertThat(synced(device, "ana", STATE).fullMessages("tidy"))
+          .hasSize(2)
+          .allMatch(held -> held.reactions().isEmpty())
+          .allMatch(
+              held -> held.entry().message().fields().keySet().equals(Set.of("text", "sender")));
+    }
+  }
+
+  @Test
+  void noMessageFollowsABanThatRacesWithAThousandSendsThroughAChangeOfLeader() throws Exception {
+    create("flood");
+    long partition = client.stores().describe(chat.store()).partitions().getFirst().partitionId();
+    Semaphore ended = new Semaphore(0);
+    List<Future<Long>> sends = new ArrayList<>();
+    long notice;
+    try (ExecutorService senders = Executors.newFixedThreadPool(16);
+        ExecutorService operator = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < 1_000; i++) {
+        sends.add(senders.submit(() -> sendAsCy(ended)));
+      }
+      ended.acquire(100);
+      Future<?> handOver = operator.submit(() -> client.admin().transferLeader(partition, ""));
+      ended.acquire(16);
+      notice = chat.change("flood", by("ana").ban("cy").message(HELLO).build()).sequenceId();
+      handOver.get();
+    }
+
+    List<Long> ids = new ArrayList<>();
+    for (Future<Long> send : sends) {
+      ids.add(send.get());
+    }
+    ids.removeIf(id -> id == 0);
+    assertThat(ids).hasSize((int) notice - 2).doesNotHaveDuplicates().allMatch(id -> id < notice);
+    assertThat(client.head(chat.conversation("flood")).lastSequenceId()).isEqualTo(notice);
+  }
+
+  /** Returns 0 if Cy is refused. */
+  private static long sendAsCy(Semaphore ended) {
+    try {
+      return chat.send("flood", "cy", HELLO).sequenceId();
+    } catch (TidelineException refused) {
+      assertThat(refused.code()).isEqualTo(ErrorCode.NOT_A_MEMBER);
+      return 0;
+    } finally {
+      ended.release();
+    }
+  }
+
+  @Test
+  void anAdminRemovesAnyMessageButNotTheFounder() {
+    create("founded");
+    long ofBob = chat.send("founded", "bob", HELLO).sequenceId();
+    Filter isPlain = Filter.not(Filter.exists("founder"));
+
+    for (ConversationChange.Builder step :
+        List.of(
+            by("bob").leave("ana"),
+            by("bob").ban("cy", "ana"),
+            by("bob").share("ana", Message.of("role", "guest")))) {
+      assertRefused(
+          "founded",
+          "guard.target_filter",
+          () -> chat.change("founded", step.ifTargets(isPlain).build()));
+    }
+    assertRefused(
+        "founded",
+        "update.only_own",
+        () -> chat.change("founded", by("cy").recall(ofBob).onlyOwnOr(IS_ADMIN).build()));
+
+    chat.change("founded", by("cy").recall(1).onlyOwnOr(IS_ADMIN).build());
+    chat.change(
+        "founded",
+        by("ana").recall(ofBob).onlyOwnOr(IS_ADMIN).ifTargets(isPlain).leave("bob").build());
+    assertThat(chat.history("ana", "founded").entries()).hasSize(2).allMatch(Entry::recalled);
+  }
+
+  @Test
+  void nothingThatIsAddedAfterARemovalReachesTheRemovedUser() {
+    create("counted");
+    chat.react("counted", 1, "bob", "early");
+    chat.change(
+        "counted",
+        by("ana")
+            .leave("cy")
+            .edit(1, EntryUpdate.builder().addToSet("codes", "secret").build())
+            .build());
+    chat.addReaction("counted", 1, "bob", "secret");
+    chat.awaitDelivery("counted");
+
+    FullEntry told = chat.history("cy", "counted").fullEntries().getFirst();
+    assertThat(told.entry().message().fields())
+        .containsOnlyKeys("text", "sender", "reaction:early");
+    assertThat(told.reactions()).isEmpty();
+    assertThat(told.areAdditionsWithheld()).isTrue();
+    assertThat(
+            chat.history("cy", "counted", HistorySpec.newest().withFilter(Filter.exists("codes")))
+                .entries())
+        .isEmpty();
+    assertThat(synced(new DeviceState("cy"), "cy", STATE).fullMessages("counted"))
+        .singleElement()
+        .matches(held -> held.entry().equals(told.entry()) && held.reactions().isEmpty());
+    for (ListOptions options :
+        List.of(ListOptions.defaults(), ListOptions.defaults().fromInbox())) {
+      assertThat(chat.conversations("cy", options))
+          .filteredOn(row -> row.timeline().equals(chat.conversation("counted")))
+          .map(row -> row.lastMessage())
+          .containsExactly(told.entry());
+    }
+  }
+
+  @Test
+  void aClosedGroupTakesAPurgeWhichReachesDevicesAndTheyKnowWhyTheyLeft() {
+    create("ending");
+    chat.join("ending", "dora");
+    chat.change("ending", by("cy").edit(1, Message.of("text", "clean")).keepEarlier(3).build());
+    chat.change("ending", by("ana").ban("dora").build());
+    chat.change("ending", by("ana").close().build());
+    chat.awaitDelivery("ending");
+    DeviceState cy = synced(new DeviceState("cy"), "cy", STATE);
+    assertThat(cy.fullMessages("ending").getFirst().earlier()).hasSize(1);
+    assertThat(cy.conversation("ending").flatMap(ConversationView::departure))
+        .hasValue(Departure.CLOSED);
+
+    chat.change("ending", by("bob").purgeEarlier(1).onlyOwnOr(IS_ADMIN).build());
+    chat.awaitDelivery("ending");
+    assertThat(synced(cy, "cy", STATE).fullMessages("ending").getFirst().earlier()).isEmpty();
+
+    chat.change("ending", by("ana").ifMember(IS_ADMIN).dissolve().build());
+    chat.awaitDelivery("ending");
+    assertThat(synced(cy, "cy", STATE).conversation("ending").flatMap(ConversationView::departure))
+        .hasValue(Departure.DISSOLVED);
+    ConversationView ofDora =
+        synced(new DeviceState("dora"), "dora", STATE).conversation("ending").orElseThrow();
+    assertThat(ofDora.departure()).hasValue(Departure.REMOVED);
+    assertThat(ofDora.isBanned()).isTrue();
+  }
+
+  @Test
+  void aDeviceWithAFilterCountsAsTheListDoes() {
+    Filter roots = Filter.not(Filter.exists("thread"));
+    DeviceOptions options = STATE.withMessages(roots);
+    chat.join("threads", "fay", "gus");
+    DeviceState device = synced(new DeviceState("gus"), "gus", options);
+    chat.send("threads", "fay", Message.of("text", "root"));
+    chat.send("threads", "fay", Message.builder().put("text", "reply").put("thread", 1).build());
+    chat.awaitDelivery("threads");
+
+    for (DeviceState one : List.of(device, new DeviceState("gus"))) {
+      ConversationView view = synced(one, "gus", options).conversation("threads").orElseThrow();
+      assertThat(view.row().lastMessage().message().getString("text")).hasValue("root");
+      assertThat(one.unread())
+          .hasToString(chat.unread("gus", ListOptions.defaults().withMessages(roots)).toString());
+      assertThat(one.messages("threads")).hasSize(2);
+    }
+    assertThat(synced(device, "gus", STATE).unread().messages())
+        .as("without the filter")
+        .isEqualTo(2);
+  }
+
+  private static DeviceState synced(DeviceState device, String user, DeviceOptions options) {
+    DevicePage page;
+    do {
+      page = chat.sync(user, device.position(), options);
+      device.apply(page);
+    } while (page.hasMore());
+    return device;
+  }
+
+  private static TidelineException failureOf(ThrowingCallable call) {
+    TidelineException failure = catchThrowableOfType(TidelineException.class, call);
+    assertThat(failure).as("the call's failure").isNotNull();
+    return failure;
+  }
+
+  private static void assertRefused(String group, String field, ThrowingCallable call) {
+    long last = client.head(chat.conversation(group)).lastSequenceId();
+    long members = chat.describe(group).memberCount();
+    TidelineException failure = failureOf(call);
+    assertThat(failure.code()).as("%s", failure).isEqualTo(ErrorCode.CONDITION_FAILED);
+    assertThat(failure.field()).isEqualTo(field);
+    assertThat(client.head(chat.conversation(group)).lastSequenceId()).isEqualTo(last);
+    assertThat(chat.describe(group).memberCount()).isEqualTo(members);
+  }
+}

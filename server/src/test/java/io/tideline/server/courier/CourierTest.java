@@ -398,7 +398,7 @@ final class CourierTest {
       chat.leave("team", "ana");
       chat.react("team", 1);
       chat.settle();
-      assertThat(chat.inbox("ana")).containsExactly("COPY 1", "CHANGES 2");
+      assertThat(chat.inbox("ana")).containsExactly("REFERENCE 1", "CHANGES 2");
     }
   }
 

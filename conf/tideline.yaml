@@ -184,7 +184,7 @@ memory:
   # of -Xmx. Acknowledged ones that wait for this node's slower disk may hold as much beside it.
   write_bytes: 0
   # Heap of the HTTP port: half for connections, half for their calls and tails (docs/coding/http.md#limits). 0 =
-  # automatic: an eighth of -Xmx.
+  # automatic: a quarter of -Xmx.
   http_bytes: 0
   # Search indexes take up to 32 MiB of heap for writes that wait, and a twentieth of -Xmx for buffers (docs/internals/indexes.md).
 

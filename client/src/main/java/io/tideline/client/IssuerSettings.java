@@ -63,7 +63,7 @@ public final class IssuerSettings {
 
     /**
      * Replaces the whole policy: at most 32 rules. By default users may read nothing. A {@link
-     * io.tideline.client.access.Policy} can add receipts.
+     * io.tideline.client.access.Policy} can add receipts and actions.
      */
     public Builder policy(List<PolicyRule> rules) {
       wire.setPolicy(WireIssuers.toWire(rules));

@@ -7,6 +7,7 @@ import io.tideline.client.search.SearchSpec;
 import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.DescribeBacklogRequest;
 import io.tideline.proto.v1.ListReactionsRequest;
+import io.tideline.proto.v1.TailSignalsRequest;
 import io.tideline.proto.v1.UserServiceGrpc;
 import java.time.Duration;
 import java.util.Arrays;
@@ -35,6 +36,8 @@ public final class Messenger {
   public static final String REACTION_PREFIX = "reaction:";
 
   static final String TEXT = "text";
+
+  private static final Duration TYPING_TTL = Duration.ofSeconds(6);
 
   /** The server's default for entries. */
   private static final int PAGE_LIMIT = 100;
@@ -357,6 +360,87 @@ public final class Messenger {
    */
   public void forget(String conversation, String user) {
     of(user).forget(conversation(conversation));
+  }
+
+  // --- Signals. They live only in memory, and need cluster version 0.7. ---
+
+  /** Shows that a member types, for six seconds. Call it again every three while they do. */
+  public void typing(String conversation, String user) {
+    signal(conversation, user, Signal.TYPING, "", TYPING_TTL);
+  }
+
+  /**
+   * Sets a member's signal, such as "here" for presence.
+   *
+   * @param ttl 1 to 60 seconds
+   * @throws TidelineException NOT_A_MEMBER; CONDITION_FAILED by the {@link #rules}; TOO_LARGE above
+   *     64 KiB, or 1 KiB with an end user's token; TOO_MANY beyond 4 of a user, or 200 in all
+   */
+  public void signal(String conversation, String user, String name, String text, Duration ttl) {
+    long ttlMillis = Math.max(1, Limits.positive("ttl", ttl).toMillis());
+    SignalSender signal = new SignalSender(calls, conversation(conversation), user, name);
+    Caller.await(signal.send(0, Utf8.requireWellFormed(text), ttlMillis), false);
+  }
+
+  /** Ends a signal before its time, such as {@link Signal#TYPING}. */
+  public void clearSignal(String conversation, String user, String name) {
+    Caller.await(new SignalSender(calls, conversation(conversation), user, name).clear(), false);
+  }
+
+  /** Follows the signals of up to 100 of a user's conversations. Close it. */
+  public SignalTail signals(String user, Collection<String> conversations) {
+    TailSignalsRequest.Builder request =
+        TailSignalsRequest.newBuilder().setStore(store()).setUser(WireNames.toWire(user));
+    conversations.stream()
+        .distinct()
+        .forEach(name -> request.addTimelines(WireValues.toWire(Identifier.of(name))));
+    return new SignalTail(core, calls.settings(), request.build()).begin();
+  }
+
+  /**
+   * Shows an answer while its pieces come, and then sends it as one message with the field "text".
+   * Meanwhile it is a signal, which the message names in {@link Signal#DRAFT_FIELD}. If the pieces
+   * throw, the draft is cleared and nothing is sent.
+   *
+   * @throws TidelineException as {@link #send}; a lost draft is no failure
+   */
+  public AppendResult streamAnswer(String conversation, String sender, Iterable<String> pieces) {
+    return streamAnswer(
+        conversation, sender, pieces, Message.builder().build(), SendOptions.defaults());
+  }
+
+  /**
+   * As above, with further fields and options for the message. A repetition with a message key has
+   * the same draft name, so it is the same message if its text is.
+   */
+  public AppendResult streamAnswer(
+      String conversation,
+      String sender,
+      Iterable<String> pieces,
+      Message fields,
+      SendOptions options) {
+    String key = options.messageKey == null ? core.requestIds().next() : options.messageKey;
+    String name = AnswerDraft.nameOf(key);
+    CallSettings brief = calls.settings().withDeadlineNanos(AnswerDraft.WHOLE_NANOS);
+    AnswerDraft draft =
+        new AnswerDraft(
+            new SignalSender(
+                new StoreCalls(core.caller(), brief, store()),
+                conversation(conversation),
+                sender,
+                name));
+    boolean wasSent = false;
+    draft.begin();
+    try {
+      pieces.forEach(draft::append);
+      Message message =
+          fields.toBuilder().put(TEXT, draft.text()).put(Signal.DRAFT_FIELD, name).build();
+      AppendResult sent = send(conversation, sender, message, options.withMessageKey(key));
+      wasSent = true;
+      return sent;
+    } finally {
+      draft.end(wasSent);
+    }
   }
 
   // --- What a user sees. ---

@@ -4,10 +4,13 @@ import io.tideline.client.access.Issuer;
 import io.tideline.client.access.IssuerChange;
 import io.tideline.client.access.Policy;
 import io.tideline.client.access.PolicyRule;
+import io.tideline.client.access.UserAction;
+import io.tideline.client.access.UserActions;
 import io.tideline.proto.v1.IssuerKey;
 import io.tideline.proto.v1.UserTimelines;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -29,9 +32,38 @@ final class WireIssuers {
                   : UserTimelines.USER_TIMELINES_OWN)
           .setMembershipStore(rule.membershipStore().orElse(""))
           .setCommitCursors(rule.commitsCursors())
-          .setReadCursors(given.hasReceipts(rule.store()));
+          .setReadCursors(given.hasReceipts(rule.store()))
+          .mergeFrom(toWire(given.actions(rule.store())));
     }
     return policy.build();
+  }
+
+  private static io.tideline.proto.v1.PolicyRule toWire(UserActions actions) {
+    return io.tideline.proto.v1.PolicyRule.newBuilder()
+        .addAllActions(actions.actions().stream().map(WireIssuers::toWire).toList())
+        .addAllMessageFields(actions.messageFields())
+        .addAllReactionKinds(actions.reactionKinds())
+        .addAllMemberFields(actions.memberFields())
+        .setKeepEarlier(actions.keepEarlier())
+        .setWritesPerMinute(actions.writesPerMinute())
+        .build();
+  }
+
+  private static io.tideline.proto.v1.UserAction toWire(UserAction action) {
+    return io.tideline.proto.v1.UserAction.valueOf("USER_ACTION_" + action.name());
+  }
+
+  /** Without those that this client is too old to know. */
+  private static UserActions actionsOf(io.tideline.proto.v1.PolicyRule rule) {
+    return UserActions.of(
+            Arrays.stream(UserAction.values())
+                .filter(action -> rule.getActionsList().contains(toWire(action)))
+                .toList())
+        .withMessageFields(rule.getMessageFieldsList())
+        .withReactionKinds(rule.getReactionKindsList())
+        .withMemberFields(rule.getMemberFieldsList())
+        .withKeepEarlier(rule.getKeepEarlier())
+        .withWritesPerMinute(rule.getWritesPerMinute());
   }
 
   static IssuerChange fromWire(io.tideline.proto.v1.IssuerChange change) {
@@ -80,6 +112,9 @@ final class WireIssuers {
     for (io.tideline.proto.v1.PolicyRule rule : wire.getRulesList()) {
       if (rule.getReadCursors() && fromWire(rule).isPresent()) {
         policy = policy.withReceipts(rule.getStore());
+      }
+      if (fromWire(rule).isPresent()) {
+        policy = policy.withActions(rule.getStore(), actionsOf(rule));
       }
     }
     return policy;

@@ -42,13 +42,14 @@ function keys({ name = "", keys: all = [] }) {
 }
 
 /** @param {PolicyRuleJson} policyRule */
-function rule({ store, timelines, membershipStore, commitCursors, readCursors }) {
+function rule({ store, timelines, membershipStore, commitCursors, readCursors, actions = [] }) {
+  const allowed = actions.map((action) => action.replace("USER_ACTION_", "").toLowerCase()).join(", ");
   const which =
     timelines === "USER_TIMELINES_MEMBER"
       ? html`timelines that <code>${userText(membershipStore)}</code> makes them members of`
       : "their own timelines";
   return html`<p>
     <code>${userText(store)}</code>:
-    ${which}${commitCursors ? "; they move their cursors" : ""}${readCursors ? "; they see the cursors of others" : ""}
+    ${which}${commitCursors ? "; they move their cursors" : ""}${readCursors ? "; they see the cursors of others" : ""}${allowed && `; their actions: ${allowed}`}
   </p>`;
 }

@@ -97,7 +97,7 @@ final class ArchitectureTest {
 
   private static final PackageOrder MESSENGER =
       new PackageOrder(SERVER + ".service.messenger")
-          .layer("device", "person", "erase")
+          .layer("device", "person", "erase", "signal")
           .layer("member")
           .layer("backlog");
 

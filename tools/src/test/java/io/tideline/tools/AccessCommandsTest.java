@@ -282,6 +282,23 @@ class AccessCommandsTest {
         .startsWith("eyJ");
   }
 
+  @Test
+  void presetTakesAnyMessengerWithFurtherWords() throws Exception {
+    String create = "issuer create web --dir " + directory + " --preset ";
+
+    assertThat(admin(ExitCode.USAGE, create + "talk")).contains("no store talk_conversations");
+    admin(ExitCode.OK, "messenger create talk");
+    assertThat(admin(ExitCode.USAGE, create + "talk --allow sned")).contains("sned");
+    admin(ExitCode.OK, create + "talk --allow signal,send");
+
+    assertThat(admin(ExitCode.OK, "issuer show web"))
+        .contains(
+            "talk_inboxes:own", "talk_conversations:member=talk_memberships,cursors,signal,send");
+    assertThat(admin(ExitCode.USAGE, "issuer policy web feeds:own --allow send"))
+        .contains("--preset");
+    admin(ExitCode.OK, "issuer drop web");
+  }
+
   /** The options that show a new token of an end user. */
   private static String asUser(String user, String options) throws Exception {
     Path file = Files.createTempFile(directory, user, ".token");

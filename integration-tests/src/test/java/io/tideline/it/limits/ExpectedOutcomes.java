@@ -50,6 +50,8 @@ final class ExpectedOutcomes {
           entry("CancelJob", "REQUIRED"),
           entry("RestoreConversation", "REQUIRED"),
           entry("ReadMemberExtras", "REQUIRED"),
+          entry("SendSignal", "REQUIRED"),
+          entry("TailSignals", "REQUIRED"),
           entry("SplitPartition", "OUT_OF_RANGE"),
           entry("MergePartitions", "OUT_OF_RANGE"),
           entry("MoveReplica", "OUT_OF_RANGE"),

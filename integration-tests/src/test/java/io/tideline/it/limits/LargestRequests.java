@@ -500,6 +500,8 @@ final class LargestRequests {
             smallest("AdminService/SetHome"),
             smallest("HistoryService/RestoreConversation"),
             smallest("HistoryService/ReadMemberExtras"),
+            smallest("SignalService/SendSignal"),
+            smallest("SignalService/TailSignals"),
             smallest("AdminService/CompactStore"),
             smallest("AdminService/FinalizeUpgrade"),
             smallest("AdminService/ReloadConfig"),

@@ -25,6 +25,7 @@ import io.tideline.proto.v1.MessengerRules;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
+import io.tideline.proto.v1.SignalServiceGrpc;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
@@ -94,6 +95,7 @@ final class AuditRules {
         MemberServiceGrpc.getSetConversationTtlMethod(),
         MemberServiceGrpc.getSetMessageTimerMethod(),
         DeliveryServiceGrpc.getAwaitDeliveryMethod(),
+        SignalServiceGrpc.getSendSignalMethod(),
         UserServiceGrpc.getHideMessagesMethod(),
         UserServiceGrpc.getForgetConversationMethod());
   }
@@ -126,6 +128,7 @@ final class AuditRules {
     reads(UserServiceGrpc.getListReactionsMethod(), _ -> READ);
     // The line of a stream is written before its first reply.
     reads(InboxServiceGrpc.getTailInboxMethod(), _ -> READ);
+    reads(SignalServiceGrpc.getTailSignalsMethod(), _ -> READ);
     reads(
         UserServiceGrpc.getTotalUnreadMethod(),
         total ->

@@ -7,6 +7,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.NeedsOption;
+import io.tideline.proto.v1.UserAction;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -41,6 +42,7 @@ public final class MethodRule {
   private final Need need;
   private final @Nullable FieldDescriptor storeField;
   private final boolean isForUsers;
+  private final List<UserAction> userActions;
   private final boolean isTail;
   private final @Nullable AuditRule audit;
 
@@ -50,6 +52,7 @@ public final class MethodRule {
     this.need = Need.NEED_IDENTITY;
     this.storeField = null;
     this.isForUsers = false;
+    this.userActions = List.of();
     this.isTail = false;
     this.audit = null;
   }
@@ -64,6 +67,7 @@ public final class MethodRule {
     this.need = need;
     this.storeField = storeField;
     this.isForUsers = method.getOptions().getExtension(NeedsOption.forEndUsers);
+    this.userActions = List.copyOf(method.getOptions().getExtension(NeedsOption.userActions));
     this.isTail = need == Need.NEED_READ && method.isServerStreaming();
     this.audit = UNAUDITED.contains(need) ? null : AuditRules.of(name);
   }
@@ -140,6 +144,11 @@ public final class MethodRule {
 
   boolean isForUsers() {
     return isForUsers;
+  }
+
+  /** If there are any, an end user's rule must have one of them. */
+  List<UserAction> userActions() {
+    return userActions;
   }
 
   boolean isTail() {

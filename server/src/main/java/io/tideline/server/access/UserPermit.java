@@ -2,6 +2,7 @@ package io.tideline.server.access;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
 
+import com.google.common.base.Ascii;
 import com.google.protobuf.Message;
 import io.grpc.Status;
 import io.tideline.manager.AccessImage;
@@ -10,10 +11,13 @@ import io.tideline.proto.v1.Issuer;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.PolicyRule;
+import io.tideline.proto.v1.UserAction;
 import io.tideline.proto.v1.UserLimits;
 import io.tideline.proto.v1.UserTimelines;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +61,8 @@ public final class UserPermit implements Permit {
 
   /** Whether the audit log has counted a refusal of the call. */
   private volatile boolean isRefused;
+
+  private volatile boolean hasWritten;
 
   /** Of a call about content, until it has a line or is answered. */
   private volatile @Nullable Message unaudited;
@@ -103,10 +109,40 @@ public final class UserPermit implements Permit {
       throw deny(
           store, "a rule", "neither the issuer's policy nor the token gives the user this store");
     }
-    if (method.need() == Need.NEED_APPEND && !rule.getCommitCursors()) {
+    if (!method.userActions().isEmpty()) {
+      requireAny(method.userActions(), rule);
+    } else if (method.need() == Need.NEED_APPEND && !rule.getCommitCursors()) {
       throw deny(store, "commit_cursors", "the issuer's policy lets users move no cursors here");
     }
     return rule;
+  }
+
+  /** Refuses unless the user's rule for a store has this action. */
+  public void require(UserAction action, String store) {
+    requireAny(List.of(action), ruleOn(store));
+  }
+
+  private void requireAny(List<UserAction> actions, PolicyRule rule) {
+    if (Collections.disjoint(actions, rule.getActionsList())) {
+      String names =
+          actions.stream()
+              .map(action -> Ascii.toLowerCase(action.name().replace("USER_ACTION_", "")))
+              .collect(Collectors.joining(" or "));
+      throw deny(
+          rule.getStore(),
+          "the action " + names,
+          "the issuer's policy lacks the action "
+              + names
+              + ", so only the application's server may");
+    }
+  }
+
+  /** Counts the call as a write, or refuses it. A call that is handled again counts once. */
+  public void takeWrite(String store) {
+    if (!hasWritten) {
+      user.usage().takeWrite(ruleOn(store));
+      hasWritten = true;
+    }
   }
 
   /** Whether the policy gives the user their own timelines of a store. */

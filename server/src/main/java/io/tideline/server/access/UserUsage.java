@@ -3,6 +3,7 @@ package io.tideline.server.access;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_RATE_LIMITED;
 
+import io.tideline.proto.v1.PolicyRule;
 import io.tideline.proto.v1.UserLimits;
 import io.tideline.server.clock.MonotonicClock;
 import java.util.concurrent.atomic.LongAdder;
@@ -24,8 +25,17 @@ final class UserUsage {
   /** About as long as an ordinary call takes over a mobile network. */
   private static final long CALL_RETRY_MILLIS = 100;
 
+  /** Unless the rule has a limit of its own: more than a person types. */
+  private static final int WRITES_PER_MINUTE = 120;
+
+  private static final int SECONDS_PER_MINUTE = 60;
+
   private final Allowance calls;
   private final Allowance bytes;
+
+  /** In sixtieths of a write, so that a limit for a minute is its rate for a second. */
+  private final Allowance writes;
+
   private final LongAdder refusals;
 
   // Guarded by this.
@@ -37,6 +47,7 @@ final class UserUsage {
   UserUsage(MonotonicClock monotonic, LongAdder refusals) {
     this.calls = new Allowance(monotonic);
     this.bytes = new Allowance(monotonic);
+    this.writes = new Allowance(monotonic);
     this.refusals = refusals;
   }
 
@@ -47,6 +58,17 @@ final class UserUsage {
     if (waitMillis > 0) {
       throw refusal(limits.getCallsPerSecond() + " calls a second", waitMillis);
     }
+  }
+
+  /** Counts a write, or refuses it. */
+  synchronized void takeWrite(PolicyRule rule) {
+    long rate = rule.getWritesPerMinute() == 0 ? WRITES_PER_MINUTE : rule.getWritesPerMinute();
+    long burst = rate * SECONDS_PER_MINUTE;
+    long waitMillis = writes.millisUntil(SECONDS_PER_MINUTE, rate, burst);
+    if (waitMillis > 0) {
+      throw refusal(rate + " writes a minute", waitMillis);
+    }
+    writes.take(SECONDS_PER_MINUTE, rate, burst);
   }
 
   /** Counts what is done already, also beyond the limit: his next call waits for longer. */

@@ -245,6 +245,14 @@ public final class CommandTraits {
     return write.hasForgetFor() ? List.of(write.getForgetFor()) : write.getChange().getJoinList();
   }
 
+  /** Whether somebody may have ceased to be a member. */
+  public static boolean mayRemoveMembers(ConversationWrite write) {
+    ConversationStep step = write.getStep();
+    return write.getClose()
+        || write.getChange().getRemoveCount() + step.getRemoveCount() + step.getBanCount() > 0
+        || step.getEnding() != Ending.ENDING_UNSPECIFIED;
+  }
+
   /** Whether a rewrite of the files may free space after these commands. A TTL may be a new one. */
   public static boolean mayFreeSpace(List<Command> commands) {
     for (Command command : commands) {

@@ -1,8 +1,6 @@
 package io.tideline.server.command;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.tideline.proto.internal.v1.ConversationStep;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.internal.v1.StepOutcome.Fault;
@@ -10,10 +8,8 @@ import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.IdentifierValue;
-import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.MessengerRules;
-import io.tideline.server.command.delivery.SharedFields;
-import io.tideline.server.command.delivery.StepChecks;
+import io.tideline.server.command.delivery.MemberRules;
 import io.tideline.server.command.format.ByteKey;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.fields.ReactionCounts;
@@ -129,49 +125,24 @@ final class RuleChecks {
 
   private Fault faultOf(byte[] conversation, Optional<MemberState> member, boolean withRules)
       throws IOException {
-    if (member.filter(MemberState::getBanned).isPresent()) {
-      return Fault.BANNED;
-    }
-    MessengerRules rules = context.state().options().store().getRules();
-    if (withRules
-        && rules.hasMemberFilter()
-        && !matches(
-            rules.getMemberFilter(),
-            member.map(SharedFields::of).orElse(Message.getDefaultInstance()))) {
-      return Fault.MEMBER_RULE;
-    }
-    return withRules && rules.hasMetaFilter() && !metaMatches(conversation, rules.getMetaFilter())
-        ? Fault.META_RULE
-        : Fault.NONE;
+    return MemberRules.faultOf(
+        member,
+        withRules
+            ? context.state().options().store().getRules()
+            : MessengerRules.getDefaultInstance(),
+        filter -> metaMatches(conversation, filter));
   }
 
   private boolean metaMatches(byte[] conversation, Filter filter) throws IOException {
     MetaRecord meta = context.meta(conversation);
     if (meta == null) {
-      return matches(filter, Message.getDefaultInstance());
+      return MemberRules.matches(filter, null);
     }
     Verdict known = verdicts.get(new ByteKey(conversation));
     if (known == null || known.metaVersion() != meta.version() || !known.filter().equals(filter)) {
-      known = new Verdict(filter, meta.version(), matches(filter, meta.value()));
+      known = new Verdict(filter, meta.version(), MemberRules.matches(filter, meta));
       verdicts.put(new ByteKey(conversation), known);
     }
     return known.matches();
-  }
-
-  private static boolean matches(Filter filter, byte[] meta) {
-    try {
-      return matches(filter, Message.parseFrom(meta));
-    } catch (InvalidProtocolBufferException _) {
-      return false; // Damage must not stop every replica. The meta's readers report it.
-    }
-  }
-
-  /** A filter that reads more than a guard may does not match. */
-  private static boolean matches(Filter filter, Message fields) {
-    try {
-      return new StepChecks(ConversationStep.getDefaultInstance()).matches(filter, fields);
-    } catch (StepChecks.Refused _) {
-      return false;
-    }
   }
 }

@@ -41,10 +41,12 @@ public record MemoryPlan(
 
   /**
    * Share of the heap for calls, and the same for writes. A request lives about three times (bytes,
-   * message, command), so calls and writes together stay within three quarters. The HTTP port has
-   * as much, and counts its copies itself.
+   * message, command), so calls and writes together stay within three quarters.
    */
   private static final int HEAP_SHARE = 8;
+
+  /** The HTTP port counts its copies itself. With 2 GiB, room for 9,000 devices with TLS. */
+  private static final int HTTP_SHARES = 2;
 
   /**
    * Share of the pool for one memtable: while one is flushed another fills up, and there is as much
@@ -102,7 +104,7 @@ public record MemoryPlan(
             or(config, ConfigKey.NETWORK_BYTES, offHeap / 4),
             or(config, ConfigKey.CALL_BYTES, heapShare),
             or(config, ConfigKey.WRITE_BYTES, heapShare),
-            or(config, ConfigKey.HTTP_BYTES, heapShare));
+            or(config, ConfigKey.HTTP_BYTES, HTTP_SHARES * heapShare));
     Optional<String> excess = plan.excess(machineBytes);
     if (excess.isPresent() && (!isAutomatic || givenParts > Math.max(0, left))) {
       throw new ConfigException(excess.get() + "; lower -Xmx or memory.off_heap_bytes");

@@ -15,6 +15,7 @@ import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.TailCursorsRequest;
 import io.tideline.proto.v1.TailRequest;
+import io.tideline.proto.v1.TailSignalsRequest;
 import io.tideline.server.access.Sessions;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
@@ -53,6 +54,9 @@ final class Api {
    * Measured: 9 KiB.
    */
   static final long CALL_BYTES = 10 << 10;
+
+  /** The same with the headers of a browser that shows a token. */
+  static final long DEVICE_CALL_BYTES = CALL_BYTES + (3 << 10);
 
   /** Scrapes at once. They run on Jetty's threads, so that a node full of calls still tells so. */
   static final int SCRAPES_MAX = 4;
@@ -163,6 +167,7 @@ final class Api {
     Descriptors.Descriptor request = method.schema().getInputType();
     return request.equals(TailRequest.getDescriptor())
         || request.equals(TailCursorsRequest.getDescriptor())
+        || request.equals(TailSignalsRequest.getDescriptor())
         || (request.equals(SyncInboxRequest.getDescriptor())
             && method.schema().isServerStreaming());
   }

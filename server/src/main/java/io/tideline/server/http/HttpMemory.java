@@ -43,6 +43,11 @@ final class HttpMemory {
     return limitBytes;
   }
 
+  /** What is left for calls that have yet to begin; it may be negative. */
+  long roomForCalls() {
+    return limitBytes - limitBytes / SMALL_SHARE / 2 - usedBytes();
+  }
+
   /** What one call holds. */
   final class Share implements AutoCloseable {
     // Guarded by this.

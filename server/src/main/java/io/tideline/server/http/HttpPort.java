@@ -45,8 +45,14 @@ public final class HttpPort implements AutoCloseable {
    */
   static final long CONNECTION_BYTES = 24 << 10;
 
-  /** The same with TLS: keys take 10 KiB, and a record may wait. */
-  private static final long TLS_CONNECTION_BYTES = 48 << 10;
+  /** The same with TLS: keys take 10 KiB, and few connections hold a whole record at once. */
+  private static final long TLS_CONNECTION_BYTES = 28 << 10;
+
+  /** Health warns when so much of the room for devices is taken. */
+  private static final int WARNING_PERCENT = 85;
+
+  /** If fewer fill the port's memory, it is by large calls, which pass. */
+  private static final int FEW_CONNECTIONS = 32;
 
   /** Free buffers that Jetty keeps for the next read or write: some dozens are in use at once. */
   static final long POOL_BYTES = 1 << 20;
@@ -165,6 +171,32 @@ public final class HttpPort implements AutoCloseable {
     metrics.gauge(
         "tideline.http.calls", "Heap of calls and tails by HTTP", "bytes", memory::usedBytes);
     metrics.gauge("tideline.http.calls.limit", "Byte limit", "bytes", memory::limitBytes);
+    metrics.gauge(
+        "tideline.http.devices.room",
+        "Further devices that fit, each with a connection and a tail",
+        "",
+        this::deviceRoom);
+  }
+
+  /** How many more devices fit, each with a connection and a tail. */
+  private long deviceRoom() {
+    return Math.clamp(
+        memory.roomForCalls() / Api.DEVICE_CALL_BYTES,
+        0,
+        Math.max(0, connectionsMax - listening.connectionCount()));
+  }
+
+  /** That the room for devices runs out. */
+  public List<String> warnings() {
+    long connections = listening.connectionCount();
+    long room = deviceRoom();
+    return 100 * connections < WARNING_PERCENT * (connections + room)
+            || connections < FEW_CONNECTIONS
+        ? List.of()
+        : List.of(
+            ("its HTTP port has %d connections, and room for %d more devices; add a node, or raise"
+                    + " memory.http_bytes and the limit of open files")
+                .formatted(connections, room));
   }
 
   /** The port chosen, if 0 was asked for. */

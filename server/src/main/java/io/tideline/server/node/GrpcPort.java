@@ -209,7 +209,8 @@ final class GrpcPort {
                         eraser.warnings(),
                         courier.warnings(),
                         tls.map(NodeTls::warnings).orElse(List.of()),
-                        door.warnings())
+                        door.warnings(),
+                        http.warnings())
                     .flatMap(List::stream)
                     .toList(),
             reloads,

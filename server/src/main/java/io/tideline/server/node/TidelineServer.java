@@ -42,6 +42,7 @@ import io.tideline.server.job.Jobs;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionFailure;
+import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.call.CallMemory;
 import io.tideline.server.service.local.LocalDoor;
 import io.tideline.server.service.routing.NodeAddress;
@@ -99,6 +100,7 @@ public final class TidelineServer implements AutoCloseable {
 
   private final CompletableFuture<Reloads> reloader = new CompletableFuture<>();
   private final CompletableFuture<LocalDoor> localDoor = new CompletableFuture<>();
+  private final CompletableFuture<TimelineWatchers> watchers = new CompletableFuture<>();
 
   /** Completes with the error that ends this node, if one does. */
   private final CompletableFuture<Throwable> fatal = new CompletableFuture<>();
@@ -326,6 +328,7 @@ public final class TidelineServer implements AutoCloseable {
                     host.failingWork(),
                     monotonic)));
     host.addListener(courier.listener());
+    watchers.complete(host.watchers());
     InboundBudget inbound = new InboundBudget(memory.networkBytes(), monotonic);
     Jobs jobs =
         new Jobs(
@@ -619,6 +622,11 @@ public final class TidelineServer implements AutoCloseable {
   /** The {@code host:port} of the Tablestore gateway; empty if it is off. */
   public Optional<String> tablestoreAddress() {
     return tablestoreAddress;
+  }
+
+  /** Of a node that has started. A watcher that blocks holds its replica back, as tests need. */
+  TimelineWatchers watchers() {
+    return watchers.join();
   }
 
   /** The node's services, for callers in this process. */

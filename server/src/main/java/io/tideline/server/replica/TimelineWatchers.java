@@ -2,6 +2,7 @@ package io.tideline.server.replica;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.primitives.Bytes;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandTraits;
 import io.tideline.server.command.CommandTraits.Trait;
@@ -201,6 +202,16 @@ public final class TimelineWatchers implements ChangeListener {
     return TaggedKeys.member(conversation, user);
   }
 
+  /** What to watch for a conversation's signals. The only commands that end any are removals. */
+  public static byte[] signalsOf(byte[] conversation) {
+    return Bytes.concat(TaggedKeys.end(conversation), new byte[] {(byte) 0xFF, 1});
+  }
+
+  /** What to watch only for erasures in a timeline's partition, and for its new snapshots. */
+  public static byte[] erasuresAround(byte[] timeline) {
+    return Bytes.concat(TaggedKeys.end(timeline), new byte[] {(byte) 0xFF, 2});
+  }
+
   /** From now on the watcher hears of changes that views made before do not show. */
   public Watch watch(long partitionId, byte[] timeline, Watcher watcher, int place) {
     count.incrementAndGet();
@@ -290,6 +301,9 @@ public final class TimelineWatchers implements ChangeListener {
     if (command instanceof Command.WriteConversation c) {
       CommandTraits.formerMembersOf(c.write())
           .forEach(user -> changed(partitionId, memberOf(timeline, user.toByteArray())));
+      if (CommandTraits.mayRemoveMembers(c.write())) {
+        changed(partitionId, signalsOf(timeline));
+      }
     }
   }
 
@@ -366,6 +380,14 @@ public final class TimelineWatchers implements ChangeListener {
   public void changed(long partitionId, byte[] watched, List<String> readers) {
     Key key = new Key(partitionId, watched);
     tell(key, chains.get(key), readers);
+  }
+
+  /** As {@link #changed}, of a replica here: those who watch its predecessors hear of it too. */
+  public void changedHere(long partitionId, byte[] watched, List<String> readers) {
+    changed(partitionId, watched, readers);
+    for (long earlier : predecessors.getOrDefault(partitionId, Set.of())) {
+      changed(earlier, watched, readers);
+    }
   }
 
   private void tell(Key key, @Nullable Watch newest, List<String> readers) {

@@ -20,6 +20,7 @@ public final class GrpcServices {
   private final TailServices tails;
   private final TimelineServices timelines;
   private final MessengerServices messenger;
+  private final SignalServices signals;
   private final ChangeServices streams;
   private final SearchServices search;
   private final StoreServices stores;
@@ -34,6 +35,7 @@ public final class GrpcServices {
     tails = new TailServices(node, shared);
     timelines = new TimelineServices(node, shared, tails.tails);
     messenger = new MessengerServices(node, shared);
+    signals = new SignalServices(node, shared);
     streams = new ChangeServices(node, shared);
     search = new SearchServices(node, shared);
     stores = new StoreServices(node, shared, search.descriptions);
@@ -54,13 +56,16 @@ public final class GrpcServices {
             node.monotonic());
     Supplier<List<String>> warnings =
         () ->
-            Stream.concat(node.warnings().get().stream(), streams.consumerLags.warnings().stream())
+            Stream.of(
+                    node.warnings().get(), streams.consumerLags.warnings(), tails.tails.warnings())
+                .flatMap(List::stream)
                 .toList();
     definitions =
         Stream.of(
                 tails.definitions(),
                 timelines.definitions(multiplexer),
                 messenger.definitions(tails.tails),
+                signals.definitions(tails.tails),
                 streams.definitions(),
                 search.definitions(),
                 stores.definitions(),
@@ -92,7 +97,8 @@ public final class GrpcServices {
 
   /** Registers the metrics of the services. */
   public void bindTo(NodeMetrics metrics) {
-    metrics.gauge("tideline.tails", "Open tails", "", tails.tails::count);
+    tails.tails.bindTo(metrics);
+    signals.bindTo(metrics);
     search.searches.bindTo(metrics);
     metrics.gauge(
         "tideline.search.late.refusals",
@@ -121,6 +127,7 @@ public final class GrpcServices {
     stores.restoreCalls.close();
     repairer.close();
     streams.consumerLags.close();
+    signals.close();
     messenger.cleanups.close();
     search.searches.close();
   }

@@ -40,6 +40,8 @@ import io.tideline.server.service.messenger.person.UserLists;
 import io.tideline.server.service.records.CursorRemovals;
 import io.tideline.server.service.rpc.ServiceTable;
 import io.tideline.server.service.tail.Tails;
+import io.tideline.server.service.user.UserMembers;
+import io.tideline.server.service.user.UserWrites;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -91,6 +93,16 @@ final class MessengerServices {
   private List<ServerServiceDefinition> memberServices() {
     ConversationTtls ttls =
         new ConversationTtls(shared.stores, shared.versions, shared.forwarding, node.clock());
+    StepCalls steps =
+        new StepCalls(
+            shared.stores, shared.versions, waits, shared.messages, shared.operations.locks());
+    MemberUpdates updates =
+        new MemberUpdates(
+            shared.stores, shared.versions, shared.inspections, shared.metaCalls, shared.messages);
+    MemberQueries queries =
+        new MemberQueries(shared.stores, shared.versions, rosters, shared.metaBatches);
+    UserWrites users = new UserWrites(shared.gate);
+    UserMembers members = new UserMembers(shared.gate, rosters::list, queries::query);
     return List.of(
         new ServiceTable(MemberServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(
@@ -98,27 +110,14 @@ final class MessengerServices {
                 new MemberCalls(shared.stores, rosters, waits, shared.messages)::change)
             .onWrite(
                 MemberServiceGrpc.getChangeConversationMethod(),
-                new StepCalls(
-                        shared.stores,
-                        shared.versions,
-                        waits,
-                        shared.messages,
-                        shared.operations.locks())
-                    ::plan)
-            .onRead(MemberServiceGrpc.getListMembersMethod(), rosters::list)
+                steps::plan,
+                (request, context) -> users.change(request, steps::takeAllowed, context))
+            .onRead(MemberServiceGrpc.getListMembersMethod(), rosters::list, members::list)
             .on(
                 MemberServiceGrpc.getUpdateMemberMethod(),
-                new MemberUpdates(
-                        shared.stores,
-                        shared.versions,
-                        shared.inspections,
-                        shared.metaCalls,
-                        shared.messages)
-                    ::update)
-            .on(
-                MemberServiceGrpc.getQueryMembersMethod(),
-                new MemberQueries(shared.stores, shared.versions, rosters, shared.metaBatches)
-                    ::query)
+                updates::update,
+                (request, context) -> users.updateMember(request, updates::update, context))
+            .on(MemberServiceGrpc.getQueryMembersMethod(), queries::query, members::query)
             .on(MemberServiceGrpc.getSetConversationTtlMethod(), ttls::set)
             .on(MemberServiceGrpc.getSetMessageTimerMethod(), ttls::setTimer)
             .on(MemberServiceGrpc.getListConversationTtlsMethod(), rosterListing::listTtls)

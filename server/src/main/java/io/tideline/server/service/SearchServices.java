@@ -11,6 +11,7 @@ import io.tideline.server.service.search.QueryParsing;
 import io.tideline.server.service.search.ReplicaSearches;
 import io.tideline.server.service.search.ScatterSearch;
 import io.tideline.server.service.search.SearchCalls;
+import io.tideline.server.service.user.UserSearches;
 import java.util.List;
 
 /** Binds the methods for searches. */
@@ -51,7 +52,10 @@ final class SearchServices {
     return List.of(
         new ServiceTable(SearchServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .onDelayingRefusals(
-                SearchServiceGrpc.getSearchMessagesMethod(), search::searchMessages, lateRefusals)
+                SearchServiceGrpc.getSearchMessagesMethod(),
+                search::searchMessages,
+                new UserSearches(shared.gate, search::searchMessages)::search,
+                lateRefusals)
             .onDelayingRefusals(
                 SearchServiceGrpc.getSearchMetaMethod(), search::searchMeta, lateRefusals)
             .onDelayingRefusals(

@@ -31,6 +31,7 @@ import io.tideline.server.service.user.UserMeta;
 import io.tideline.server.service.user.UserReads;
 import io.tideline.server.service.user.UserSyncs;
 import io.tideline.server.service.user.UserTails;
+import io.tideline.server.service.user.UserWrites;
 import io.tideline.server.service.write.AppendTimes;
 import io.tideline.server.service.write.BatchWrites;
 import io.tideline.server.service.write.FanOutWrites;
@@ -110,13 +111,19 @@ final class TimelineServices {
             new CursorCalls(shared.stores, shared.forwarding),
             shared.inspections,
             node.clock());
+    UserWrites userWrites = new UserWrites(shared.gate);
     UserSyncs userSyncs = new UserSyncs(shared.gate, shared.validator, shared.sync, shared.reads);
     UserTails userTails = new UserTails(shared.validator, userSyncs, tails);
     return new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), node.runner(), true)
         .onWrite(
             TimelineServiceGrpc.getAppendMethod(),
             SingleAppend.reader(shared.messages.bytesMax()),
-            writes::planAppend)
+            writes::planAppend,
+            (append, context) ->
+                userWrites.append(
+                    ((SingleAppend.Parsed) append).request(),
+                    (own, call) -> writes.planAppend(new SingleAppend.Parsed(own), call).run(),
+                    context))
         .onWrite(
             TimelineServiceGrpc.getBatchAppendMethod(),
             BatchWrites.reader(shared.messages.bytesMax()),

@@ -23,6 +23,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.Need;
+import io.tideline.proto.v1.PolicyRule;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.GeneratedPage;
 import io.tideline.server.access.Visitor.Answer;
@@ -99,6 +100,10 @@ final class AccessMatrixTest {
     }
     TestIssuer app = TestIssuer.create(node, "app", InstantSource.system(), TestIssuer.own(OWN));
     all.put("end user", callers.visitor(node, app.token("ana")));
+    PolicyRule acting =
+        TestIssuer.member(OWN).toBuilder().addAllActions(TestIssuer.ACTIONS).build();
+    TestIssuer live = TestIssuer.create(node, "live", InstantSource.system(), acting);
+    all.put("end user with all actions", callers.visitor(node, live.token("ana")));
     all.put("node", callers.certifiedVisitor(node, callers.certificates().node("node-2")));
     // The last, for it drops the other store.
     all.put("admin", callers.certifiedVisitor(node, callers.certificates().account("admin")));

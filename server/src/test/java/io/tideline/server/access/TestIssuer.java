@@ -16,6 +16,7 @@ import io.tideline.proto.v1.RevokeUserRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.proto.v1.UserAction;
 import io.tideline.proto.v1.UserLimits;
 import io.tideline.proto.v1.UserTimelines;
 import io.tideline.proto.v1.Value;
@@ -28,6 +29,7 @@ import java.security.spec.ECGenParameterSpec;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.EnumSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,9 @@ public final class TestIssuer {
 
   /** The store of membership records. */
   public static final String MEMBERSHIPS = "memberships";
+
+  public static final List<UserAction> ACTIONS =
+      List.copyOf(EnumSet.range(UserAction.USER_ACTION_SEARCH, UserAction.USER_ACTION_MEMBERS));
 
   private final String name;
   private final String keyId;

@@ -118,6 +118,12 @@ final class ThroughEveryNodeTest {
       GetCursors {$D,"reader":"ana","timelines":[$I]}
       ListCursors {$D,$T}
       TailCursors {$D,"timelines":[$I]}
+      SendSignal {$D,$T,"user":$U,"name":"here","text":"x"}
+      SendSignal {$D,$T,"user":$U,"name":"here","clear":true}
+      SearchMessages {$D,"user":$U}
+      Append {$D,$T,"memberMessage":{"sender":$U,"message":{"fields":{"text":$V}}}}
+      ChangeConversation {$D,$T,"guard":{"user":$U},"message":{"fields":{"text":$V}}}
+      UpdateMember {$D,$T,"user":$U,"operations":{"muted":{"set":$V}}}
       CountUnread {$D,"reader":"ana","timelines":[$I]}
       DescribeStore {"name":"$P_chat"}
       ReadHistory {$D,$T,"user":{"stringValue":"guest"},"asVisitor":true}
@@ -358,6 +364,7 @@ final class ThroughEveryNodeTest {
           TestIssuer.member(name + "_chat").toBuilder()
               .setMembershipStore(name + "_of")
               .setReadCursors(true)
+              .addAllActions(TestIssuer.ACTIONS)
               .build());
     }
 

@@ -19,6 +19,7 @@ import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServiceResponse;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.InboxServiceGrpc;
+import io.tideline.proto.v1.SignalServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.node.TestNode;
@@ -58,6 +59,7 @@ final class Visitor {
     static List<Way> of(MethodDescriptor<?, ?> method) {
       return method.equals(TimelineServiceGrpc.getTailMethod())
               || method.equals(CursorServiceGrpc.getTailCursorsMethod())
+              || method.equals(SignalServiceGrpc.getTailSignalsMethod())
               || method.equals(InboxServiceGrpc.getTailInboxMethod())
           ? List.of(values())
           : List.of(GRPC, CONNECT);

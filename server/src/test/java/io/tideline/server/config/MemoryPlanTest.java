@@ -19,7 +19,7 @@ final class MemoryPlanTest {
         .isEqualTo(
             new MemoryPlan(
                 512 * MIB, 256 * MIB, 64 * MIB, 128 * MIB, 128 * MIB, 64 * MIB, 64 * MIB,
-                64 * MIB));
+                128 * MIB));
     assertThat(plan.offHeapBytes()).isEqualTo(512 * MIB);
     assertThat(plan.describe()).contains("heap up to 512 MiB", "off-heap up to 512 MiB");
   }

@@ -18,6 +18,7 @@ import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.ReadChangesRequest;
 import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.proto.v1.SearchMessagesRequest;
+import io.tideline.proto.v1.SendSignalRequest;
 import io.tideline.proto.v1.SyncInboxRequest;
 import java.util.Arrays;
 import java.util.List;
@@ -36,6 +37,7 @@ final class Contract {
               EraseRequest.getDescriptor(),
               ChangeMembersRequest.getDescriptor(),
               SyncInboxRequest.getDescriptor(),
+              SendSignalRequest.getDescriptor(),
               ReadChangesRequest.getDescriptor(),
               LoadTimelinesRequest.getDescriptor(),
               CreateBackupRequest.getDescriptor(),

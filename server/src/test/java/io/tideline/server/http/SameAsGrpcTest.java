@@ -154,7 +154,7 @@ final class SameAsGrpcTest {
             .as("%s as %s", line, codec)
             .isEqualTo(expected);
       }
-      if (line.contains("messageIndex")) {
+      if (line.contains("metaIndex")) {
         grpc.awaitIndexes();
         ways.values().forEach(Way::awaitIndexes);
       }

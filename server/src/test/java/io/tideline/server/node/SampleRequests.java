@@ -67,6 +67,8 @@ public final class SampleRequests {
       Append {$D,$T,"expiringMessage":{"memberMessage":{"sender":$U,"message":$M},"ttlMs":3600000}}
       HideMessages {$D,$T,"user":$U,"sequenceIds":[1]}
       ForgetConversation {$D,$T,"user":{"stringValue":"stranger"}}
+      SendSignal {$D,$T,"user":$U,"name":"typing","clear":true}
+      TailSignals {$D,"timelines":[$I],"user":$U}
       AwaitDelivery {$D,$T}
       ListMembers {$D,$T}
       UpdateMember {$D,$T,"user":$U,"operations":{"nickname":{"set":$V}}}
@@ -124,7 +126,7 @@ public final class SampleRequests {
       """
       CreateStore {"name":"$P_in","identifierSchema":[{"name":"u","type":"IDENTIFIER_TYPE_STRING"}],$X}
       CreateStore {"name":"$P_of","identifierSchema":[{"name":"u","type":"IDENTIFIER_TYPE_STRING"},{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],$W}
-      CreateStore {"name":"$P_chat","identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"changes":{"retentionMs":3600000},"delivery":{"inboxStore":"$P_in","membershipStore":"$P_of"}},$X}
+      CreateStore {"name":"$P_chat","identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"messageIndex":{"fields":[{"name":"text","type":"INDEX_FIELD_TYPE_TEXT"}]},"changes":{"retentionMs":3600000},"delivery":{"inboxStore":"$P_in","membershipStore":"$P_of"}},$X}
       DescribeBacklog {$D}
       AdoptMembers {$D}
       """

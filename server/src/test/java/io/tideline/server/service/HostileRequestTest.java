@@ -45,6 +45,7 @@ import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SignalServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
@@ -350,6 +351,7 @@ final class HostileRequestTest {
             DeliveryServiceGrpc.getServiceDescriptor(),
             InboxServiceGrpc.getServiceDescriptor(),
             UserServiceGrpc.getServiceDescriptor(),
+            SignalServiceGrpc.getServiceDescriptor(),
             ChangeServiceGrpc.getServiceDescriptor(),
             ConsumerServiceGrpc.getServiceDescriptor(),
             HistoryServiceGrpc.getServiceDescriptor(),

@@ -42,7 +42,9 @@ final class MemberFields {
             .putOperations(MemberSteps.MUTED, operation.build())
             .build();
     Runnable call =
-        () -> MemberServiceGrpc.newBlockingStub(run.application.channel()).updateMember(request);
+        () ->
+            MemberServiceGrpc.newBlockingStub(run.own.channel("mute", user, true))
+                .updateMember(request);
     if (conversation.knows(user)) {
       call.run();
       conversation.mute(user, mutes);

@@ -5,13 +5,16 @@ import static io.tideline.server.service.Samples.text;
 import static io.tideline.server.simulation.SimulatedNode.CONVERSATIONS;
 import static io.tideline.server.simulation.SimulatedNode.userId;
 
+import io.grpc.Channel;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeleteTimelineRequest;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.MemberMessage;
+import io.tideline.proto.v1.MessageChange;
 import io.tideline.proto.v1.RecallRequest;
+import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.server.node.TestNode;
@@ -75,8 +78,9 @@ final class MessageSteps {
           () -> run.application.timelines().append(request.build()));
       return Optional.empty();
     }
-    long id = run.application.timelines().append(request.build()).getSequenceId();
-
+    run.own.signal(conversation, sender, text);
+    Channel channel = run.own.channel("send", sender, ttlMillis == 0);
+    long id = TimelineServiceGrpc.newBlockingStub(channel).append(request.build()).getSequenceId();
     MessageModel message = new MessageModel(id, sender, run.node.millis(), text);
     message.ttlMillis = ttlMillis;
     conversation.add(message);
@@ -95,6 +99,12 @@ final class MessageSteps {
       request.putOperations(Content.TEXT, FieldOperation.newBuilder().setSet(text(text)).build());
     }
     message.edit(text);
+    if (run.own.draws(
+        "edit", message.sender, OwnActions.sees(message.sender, conversation, message))) {
+      FieldOperation set = FieldOperation.newBuilder().setSet(text(text)).build();
+      return run.own.change(
+          conversation, message, MessageChange.newBuilder().putOperations(Content.TEXT, set));
+    }
     return run.application.timelines().update(request.build()).getChangeSequenceId();
   }
 
@@ -131,6 +141,12 @@ final class MessageSteps {
 
   static void recall(Simulation run, ConversationModel conversation, MessageModel message) {
     run.transcript.add("recall", conversation, message.id);
+    if (run.own.draws(
+        "recall", message.sender, OwnActions.sees(message.sender, conversation, message))) {
+      message.recall(
+          run.own.change(conversation, message, MessageChange.newBuilder().setRecall(true)));
+      return;
+    }
     RecallRequest request =
         RecallRequest.newBuilder()
             .setStore(CONVERSATIONS)

@@ -10,6 +10,7 @@ import io.tideline.proto.v1.ChangeConversationResponse;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.ListReactionsRequest;
 import io.tideline.proto.v1.ListReactionsResponse;
+import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.Reaction;
 import io.tideline.proto.v1.ReactionCount;
 import io.tideline.proto.v1.UserServiceGrpc;
@@ -42,6 +43,15 @@ final class ReactionSteps {
         .setUser(userId(user))
         .setRemove(message.stars.contains(user));
     message.toggleStar(user);
+    if (run.own.draws("react", user, OwnActions.sees(user, conversation, message))) {
+      request.setStore(CONVERSATIONS).setTimeline(timeline(conversation.name));
+      var members = MemberServiceGrpc.newBlockingStub(run.node.as(user));
+      for (int repetition = 0; repetition < (run.oneIn(4) ? 2 : 1); repetition++) {
+        assertThat(members.changeConversation(request.build()).getReactionChanged())
+            .isEqualTo(repetition == 0);
+      }
+      return;
+    }
 
     for (int repetition = 0; repetition < (run.oneIn(4) ? 2 : 1); repetition++) {
       ChangeConversationResponse reply = GuardedSteps.change(run, conversation, request);

@@ -76,7 +76,11 @@ final class SimulatedNode implements AutoCloseable {
               node,
               "app",
               clock,
-              TestIssuer.member(CONVERSATIONS).toBuilder().setMembershipStore(MEMBERSHIPS).build(),
+              TestIssuer.member(CONVERSATIONS).toBuilder()
+                  .setMembershipStore(MEMBERSHIPS)
+                  .addAllActions(TestIssuer.ACTIONS)
+                  .setWritesPerMinute(1_000_000)
+                  .build(),
               TestIssuer.own(INBOXES),
               TestIssuer.own(MEMBERSHIPS));
     } catch (RuntimeException | AssertionError e) {

@@ -62,6 +62,7 @@ final class Simulation {
   final Map<String, ConversationModel> conversations = new TreeMap<>();
 
   final List<Device> devices = new ArrayList<>();
+  final OwnActions own;
   final ChangeCopy changes = new ChangeCopy();
 
   /** The model at the last backup; empty if none may be restored. */
@@ -93,6 +94,7 @@ final class Simulation {
     this.courier = node.courier();
     this.random = random;
     this.transcript = transcript;
+    this.own = new OwnActions(this, seed);
     Stream.concat(BUSY.stream(), QUIET.stream())
         .forEach(name -> conversations.put(name, new ConversationModel(name)));
     for (String user : USERS) {

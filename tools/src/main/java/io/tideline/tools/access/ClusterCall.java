@@ -8,6 +8,7 @@ import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.data.ConnectionOptions;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.ToIntBiFunction;
 import picocli.CommandLine.Mixin;
 
@@ -28,7 +29,18 @@ final class ClusterCall {
 
   /** The same for work that tells the exit code. */
   int judge(ToolContext context, ToIntBiFunction<AccessClient, Output> work) {
+    return judge(context, _ -> {}, work);
+  }
+
+  /**
+   * @param check may refuse before the work begins
+   */
+  int judge(
+      ToolContext context,
+      Consumer<TidelineClient> check,
+      ToIntBiFunction<AccessClient, Output> work) {
     try (TidelineClient client = connection.connect()) {
+      check.accept(client);
       return work.applyAsInt(client.access(), outputOptions.output(context));
     }
   }

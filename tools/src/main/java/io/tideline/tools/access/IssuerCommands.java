@@ -2,6 +2,7 @@ package io.tideline.tools.access;
 
 import io.tideline.client.AccessClient;
 import io.tideline.client.IssuerSettings;
+import io.tideline.client.TidelineClient;
 import io.tideline.client.access.IssuerChange;
 import io.tideline.client.access.PolicyRule;
 import io.tideline.tools.cli.ExitCode;
@@ -43,6 +44,7 @@ public final class IssuerCommands {
         "",
         "Examples:",
         "  tideline issuer create app --preset im",
+        "  tideline issuer create web --preset chat --allow receipts,signal,react,send",
         "  tideline issuer create news feeds:own,cursors --ttl-max 1h",
         "  tideline issuer create shop orders:own --public-key shop.pub",
       })
@@ -53,6 +55,11 @@ public final class IssuerCommands {
 
     public Create(ToolContext context) {
       super(context);
+    }
+
+    @Override
+    void check(TidelineClient client) {
+      policy.requireMessenger(client);
     }
 
     @Override
@@ -143,6 +150,11 @@ public final class IssuerCommands {
 
     public SetPolicy(ToolContext context) {
       super(context);
+    }
+
+    @Override
+    void check(TidelineClient client) {
+      policy.requireMessenger(client);
     }
 
     @Override

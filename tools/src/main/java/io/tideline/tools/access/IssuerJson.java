@@ -70,6 +70,7 @@ final class IssuerJson {
               .put("cursors", rule.commitsCursors())
               .put("receipts", Policy.of(issuer.policy()).hasReceipts(rule.store()));
       rule.membershipStore().ifPresent(store -> one.put("membership_store", store));
+      ActionText.addTo(one, Policy.of(issuer.policy()).actions(rule.store()));
     }
     return json;
   }

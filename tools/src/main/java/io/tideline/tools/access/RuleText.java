@@ -4,6 +4,7 @@ import io.tideline.client.access.Policy;
 import io.tideline.client.access.PolicyRule;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -20,16 +21,43 @@ final class RuleText {
         STORE:own             those whose first identifier field is the user
         STORE:member=OTHER    each (x) for which the timeline (user, x) of the store OTHER has meta
       With ,cursors after it they may also move their cursors there. With ,receipts after that,
-      members see the cursors of all readers. Nothing else is allowed.""";
+      members see the cursors of all readers. Nothing else is allowed.
+      """
+          + ActionText.HELP;
 
-  private static final String RECEIPTS = ",receipts";
+  private static final String CURSORS = "cursors";
+  private static final String RECEIPTS = "receipts";
 
-  private static final Pattern RULE =
-      Pattern.compile("([^:,=]+):(?:own|member=([^:,=]+))(,cursors)?(,receipts)?");
+  private static final Pattern RULE = Pattern.compile("([^:,=]+):(?:own|member=([^:,=]+))(,.+)?");
 
   private RuleText() {}
 
-  static PolicyRule read(String text) {
+  /** The store of a rule. */
+  static String storeOf(String text) {
+    return parts(text).group(1);
+  }
+
+  static Policy read(List<String> texts) {
+    List<PolicyRule> rules = new ArrayList<>();
+    for (String text : texts) {
+      Matcher parts = parts(text);
+      rules.add(
+          new PolicyRule(
+              parts.group(1), Optional.ofNullable(parts.group(2)), words(text).contains(CURSORS)));
+    }
+    Policy policy = Policy.of(rules);
+    for (String text : texts) {
+      List<String> words = new ArrayList<>(words(text));
+      if (words.contains(RECEIPTS)) {
+        policy = policy.withReceipts(storeOf(text));
+      }
+      words.removeAll(List.of(CURSORS, RECEIPTS));
+      policy = policy.withActions(storeOf(text), ActionText.read(words));
+    }
+    return policy;
+  }
+
+  private static Matcher parts(String text) {
     Matcher parts = RULE.matcher(text);
     if (!parts.matches()) {
       throw new ToolException(
@@ -37,26 +65,31 @@ final class RuleText {
           "'" + text + "' is no rule",
           "Write STORE:own or STORE:member=OTHER, with or without ,cursors and ,receipts after it.");
     }
-    return new PolicyRule(
-        parts.group(1), Optional.ofNullable(parts.group(2)), parts.group(3) != null);
+    return parts;
   }
 
-  /** Whether a rule that {@link #read} takes allows receipts. */
-  static boolean hasReceipts(String text) {
-    return text.endsWith(RECEIPTS);
+  private static List<String> words(String text) {
+    String words = parts(text).group(3);
+    return words == null ? List.of() : List.of(words.substring(1).split(",", -1));
   }
 
   /** As they are read, with blanks between them. */
   static String write(List<PolicyRule> rules) {
     Policy policy = Policy.of(rules);
-    return policy.stream()
-        .map(rule -> write(rule) + (policy.hasReceipts(rule.store()) ? RECEIPTS : ""))
-        .collect(Collectors.joining(" "));
+    return policy.stream().map(rule -> write(rule, policy)).collect(Collectors.joining(" "));
   }
 
-  private static String write(PolicyRule rule) {
-    return rule.store()
-        + rule.membershipStore().map(other -> ":member=" + other).orElse(":own")
-        + (rule.commitsCursors() ? ",cursors" : "");
+  private static String write(PolicyRule rule, Policy policy) {
+    List<String> words = new ArrayList<>();
+    words.add(
+        rule.store() + rule.membershipStore().map(other -> ":member=" + other).orElse(":own"));
+    if (rule.commitsCursors()) {
+      words.add(CURSORS);
+    }
+    if (policy.hasReceipts(rule.store())) {
+      words.add(RECEIPTS);
+    }
+    words.addAll(ActionText.write(policy.actions(rule.store())));
+    return String.join(",", words);
   }
 }

@@ -397,6 +397,9 @@ public final class AccessCalls {
   }
 
   private void requireActive(Policy policy) {
+    if (policy.getRulesList().stream().anyMatch(rule -> rule.getActionsCount() > 0)) {
+      new VersionGate(catalog, stores).require(ClusterVersion.V0_7, "a rule with actions");
+    }
     if (policy.getRulesList().stream().anyMatch(PolicyRule::getReadCursors)) {
       new VersionGate(catalog, stores).require(ClusterVersion.V0_4, "a rule with read_cursors");
     }

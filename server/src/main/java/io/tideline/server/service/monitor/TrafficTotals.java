@@ -16,6 +16,7 @@ import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.NeedsOption;
 import io.tideline.proto.v1.SearchServiceGrpc;
+import io.tideline.proto.v1.SignalServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TrafficStep;
 import io.tideline.proto.v1.UserServiceGrpc;
@@ -51,6 +52,7 @@ final class TrafficTotals {
               MemberServiceGrpc.getServiceDescriptor(),
               InboxServiceGrpc.getServiceDescriptor(),
               UserServiceGrpc.getServiceDescriptor(),
+              SignalServiceGrpc.getServiceDescriptor(),
               HistoryServiceGrpc.getServiceDescriptor())
           .flatMap(TrafficTotals::methods)
           .filter(method -> !method.isServerStreaming() && need(method) != Need.NEED_ANY_RIGHT)

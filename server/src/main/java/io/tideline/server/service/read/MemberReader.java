@@ -97,6 +97,11 @@ public final class MemberReader {
     return sight == null;
   }
 
+  /** Whether the user is a member now. */
+  public boolean isPresent() {
+    return sight != null && sight.isMember();
+  }
+
   /** Whether a restore in place has taken the rows away, so that any answer might be partial. */
   public boolean isRestoring() throws IOException {
     return user.length > 0 && state().getRestoring().getCleared();

@@ -20,6 +20,11 @@ public record PageTokens(long storeId, ByteString scope, String subject) {
   private static final int START_BYTES_MAX =
       Limits.IDENTIFIER_BYTES_MAX + Limits.FIELD_NAME_BYTES_MAX + 2 * Long.BYTES;
 
+  /** Of a conversation's members, by their encoded names. */
+  public static PageTokens ofMembers(long storeId, ByteString conversation) {
+    return new PageTokens(storeId, conversation, "this conversation's members");
+  }
+
   /** Empty for no key. */
   public ByteString of(ByteString start) {
     byte[] checksum =

@@ -85,10 +85,25 @@ public final class ServiceTable {
     return on(method, reader, handler, ServiceTable::refuseUser, Manner.ORDINARY, null);
   }
 
+  /** As above, if end users may make the write too. */
+  public <Q> ServiceTable onWrite(
+      MethodDescriptor<?, ?> method,
+      RequestReader<Q> reader,
+      WriteHandler<Q> handler,
+      Handler<Q> forUsers) {
+    return on(method, reader, handler, forUsers, Manner.ORDINARY, null);
+  }
+
   /** The same for a method whose refusals may be held back. */
   public <Q extends Message> ServiceTable onDelayingRefusals(
       MethodDescriptor<Q, ?> method, Handler<Q> handler, RefusalDelay delay) {
-    return on(method, reader(method), handler, ServiceTable::refuseUser, Manner.ORDINARY, delay);
+    return onDelayingRefusals(method, handler, ServiceTable::refuseUser, delay);
+  }
+
+  /** As above, if end users may call it too. */
+  public <Q extends Message> ServiceTable onDelayingRefusals(
+      MethodDescriptor<Q, ?> method, Handler<Q> handler, Handler<Q> forUsers, RefusalDelay delay) {
+    return on(method, reader(method), handler, forUsers, Manner.ORDINARY, delay);
   }
 
   private static Reply refuseUser(Object request, CallContext context) {

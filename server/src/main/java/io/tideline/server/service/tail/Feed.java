@@ -62,7 +62,7 @@ interface Feed {
   /** What an open tail may take in addition, until it ends. It is ended if there is no room. */
   interface Extras {
     /**
-     * Has news of a further timeline count as news of the first place.
+     * Has the first place read after news of a further timeline, without a {@link Feed#note}.
      *
      * @param keys what to watch of it, as {@code TimelineWatchers} names that
      * @param onNews runs first, on any thread

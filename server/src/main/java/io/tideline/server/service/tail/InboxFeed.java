@@ -21,17 +21,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The tail of a device. It has one place, which news of the inbox or of any of the user's large
- * groups wakes. Each read is a pull, without the groups that have no news.
+ * groups wakes. Each read is a pull, without the inbox and the groups that have no news.
  */
 public final class InboxFeed implements Feed {
   /** Pulls as InboxService.SyncInbox does. */
   public interface Source {
-    Pulled pull(SyncInboxRequest request, GroupChoice groups, CallContext context) throws Exception;
+    /**
+     * @param isInboxQuiet whether the last pull was complete, and the inbox has had no news since
+     */
+    Pulled pull(
+        SyncInboxRequest request, GroupChoice groups, boolean isInboxQuiet, CallContext context)
+        throws Exception;
   }
 
   /** Chooses the large groups that a pull reads, in the given order. */
@@ -66,6 +72,12 @@ public final class InboxFeed implements Feed {
 
   /** With the reader's position. Guarded by the stream's lock. */
   private SyncInboxRequest request;
+
+  /** Since the last read began. Any thread sets it. */
+  private final AtomicBoolean inboxHasNews = new AtomicBoolean(true);
+
+  /** Whether the last read was sent, and has left nothing. Guarded by the stream's lock. */
+  private boolean isComplete;
 
   // Confined to the one read at a time.
 
@@ -105,7 +117,10 @@ public final class InboxFeed implements Feed {
     if (request.getWithState()) {
       var _ =
           ofTheTail.watch(
-              stores.inboxes(), user, List.of(TimelineWatchers.stateOf(user)), () -> {});
+              stores.inboxes(),
+              user,
+              List.of(TimelineWatchers.stateOf(user)),
+              () -> inboxHasNews.set(true));
     }
   }
 
@@ -114,7 +129,13 @@ public final class InboxFeed implements Feed {
   }
 
   @Override
+  public void note(int place, List<String> readers) {
+    inboxHasNews.set(true);
+  }
+
+  @Override
   public void doubtAll() {
+    inboxHasNews.set(true);
     if (groups != null) {
       groups.doubtAll();
     }
@@ -123,8 +144,10 @@ public final class InboxFeed implements Feed {
   @Override
   public Read next(List<Integer> places, ReadOptions options) {
     SyncInboxRequest asked = request;
+    boolean isInboxQuiet = !inboxHasNews.getAndSet(false) && isComplete;
+    isComplete = false;
     return context -> {
-      Pulled pulled = source.pull(asked, groups().beginRead(), context);
+      Pulled pulled = source.pull(asked, groups().beginRead(), isInboxQuiet, context);
       long bytes =
           pulled.reply().getPosition().size() * (pulled.groups().isEmpty() ? 1 : PARSED_GROWTH);
       if (bytes > heldBytes) {
@@ -167,6 +190,7 @@ public final class InboxFeed implements Feed {
       }
       groups().sent(pulled);
       request = request.toBuilder().setPosition(reply.getPosition()).build();
+      isComplete = !hasMore;
       return hasMore ? Left.MORE : Left.NOTHING;
     }
   }

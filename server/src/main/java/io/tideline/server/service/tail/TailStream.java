@@ -146,9 +146,16 @@ final class TailStream implements TimelineWatchers.Watcher {
 
   @Override
   public void moved(int place, List<String> readers) {
-    Lane lane = laneOf[place];
     synchronized (this) {
       feed.note(place, readers);
+    }
+    wake(place);
+  }
+
+  /** Has a timeline read, of whose news the feed knows already. */
+  void wake(int place) {
+    Lane lane = laneOf[place];
+    synchronized (this) {
       lane.pending.set(place);
       if (lane.away) {
         lane.retryAtOnce();

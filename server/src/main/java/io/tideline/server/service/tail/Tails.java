@@ -10,6 +10,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.ObjectSize;
@@ -114,9 +115,13 @@ public final class Tails {
     this.threads = threads;
   }
 
-  /** How many are open. */
-  public int count() {
-    return room.tails();
+  public void bindTo(NodeMetrics metrics) {
+    room.bindTo(metrics);
+  }
+
+  /** That the room for tails runs out. */
+  public List<String> warnings() {
+    return room.warnings();
   }
 
   /** Opens a tail. */
@@ -202,7 +207,7 @@ public final class Tails {
             + subject.heapBytes()
             + keys.stream().mapToLong(key -> TIMELINE_BYTES + key.length).sum();
     Held held = new Held();
-    held.add(room.take(context.account(), keys.size(), bytes));
+    held.add(room.take(context.account(), bytes));
     TailStream stream =
         new TailStream(
             feed, parts, heartbeat, out, new TailStream.Surroundings(threads, held::giveBack));
@@ -284,7 +289,7 @@ public final class Tails {
         StoreDescriptor store, byte[] timeline, List<byte[]> keys, Runnable onNews) {
       Held own = new Held();
       held.add(own::giveBack);
-      take(own, 1, PART_BYTES + keys.size() * (TIMELINE_BYTES + 2L * timeline.length));
+      take(own, PART_BYTES + keys.size() * (TIMELINE_BYTES + 2L * timeline.length));
       BitSet all = new BitSet();
       all.set(0, keys.size());
       Subject subject = new Subject(store, List.of(Identifiers.decode(timeline)), keys, 0, 0);
@@ -295,7 +300,7 @@ public final class Tails {
           stream,
           _ -> {
             onNews.run();
-            stream.changed(0);
+            stream.wake(0);
           },
           own);
       return own::giveBack;
@@ -303,12 +308,12 @@ public final class Tails {
 
     @Override
     public void hold(long heapBytes) {
-      take(held, 0, heapBytes);
+      take(held, heapBytes);
     }
 
-    private void take(Held holder, int timelines, long bytes) {
+    private void take(Held holder, long bytes) {
       try {
-        holder.add(room.takeMore(account, timelines, bytes));
+        holder.add(room.takeMore(account, bytes));
       } catch (FailureException noRoom) {
         stream.close(noRoom.failure()); // Else the read would only be tried again.
         throw noRoom;

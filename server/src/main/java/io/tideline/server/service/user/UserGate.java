@@ -35,6 +35,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +93,33 @@ public final class UserGate {
 
   StoreDescriptor store(String name, CallContext context) {
     return stores.require(name, context);
+  }
+
+  StoreDescriptor conversations(String name, CallContext context) {
+    return stores.requireConversations(name, context);
+  }
+
+  /**
+   * What an end user sees of a conversation; refuses a stranger. A replica may lag, so the sight is
+   * read again linearizably unless it suffices.
+   */
+  Sight sight(
+      StoreDescriptor store, TimelineId timeline, Predicate<Sight> suffices, CallContext context)
+      throws Exception {
+    FieldPath path = FieldPath.of("timeline");
+    UserPermit permit = context.userPermit();
+    Identifiers.validate(path, true, timeline, store.schema());
+    IdentifierValue user = self(store, IdentifierValue.getDefaultInstance(), context);
+    StoreDescriptor records = membershipStore(permit.ruleOn(store.name()), store, permit);
+    ByteString key = keyOf(user, timeline.getFieldsList(), records);
+    if (key == null) {
+      throw notHis(permit, store.name(), path);
+    }
+    RosterSights rosters =
+        new RosterSights(statuses, memberships, records, user, List.of(key), context);
+    Optional<Sight> sight = rosters.read(store, false).getFirst().filter(suffices);
+    return (sight.isPresent() ? sight : rosters.read(store, true).getFirst())
+        .orElseThrow(() -> notHis(permit, store.name(), path));
   }
 
   /**

@@ -178,6 +178,7 @@ public final class IssuerValidator {
     for (int i = 0; i < policy.getRulesCount(); i++) {
       PolicyRule rule = policy.getRules(i);
       validate(rules.index(i), rule);
+      UserActionValidator.validate(rules.index(i), rule);
       if (!stores.add(rule.getStore())) {
         throw Check.refuse(
             ERROR_REASON_OUT_OF_RANGE,

@@ -23,7 +23,7 @@ public sealed interface SingleAppend permits SingleAppend.Parsed, PlainAppend {
   FieldPath TIMELINE = FieldPath.of("timeline");
 
   /**
-   * Reads it in wire form where it can.
+   * Reads it in wire form where it can. An end user's is always {@link Parsed}.
    *
    * @param messageBytesMax as {@code MessageValidator.bytesMax}
    */
@@ -32,7 +32,8 @@ public sealed interface SingleAppend permits SingleAppend.Parsed, PlainAppend {
         AppendRequest.getDefaultInstance(),
         Parsed::new,
         (bytes, context) -> {
-          PlainAppend append = PlainAppend.read(bytes, messageBytesMax);
+          PlainAppend append =
+              context.isOfAUser() ? null : PlainAppend.read(bytes, messageBytesMax);
           if (append != null) {
             context.permit().accept(append.store(), append::audited, bytes.length);
           }

@@ -14,12 +14,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
-import io.grpc.stub.StreamObserver;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.GatedFileSystem;
-import io.tideline.proto.internal.v1.FollowRequest;
-import io.tideline.proto.internal.v1.FollowResponse;
-import io.tideline.proto.internal.v1.NewsServiceGrpc;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.CoverageStatus;
@@ -64,7 +60,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -312,48 +307,6 @@ final class TailEndToEndTest {
     } finally {
       if (channel != null) {
         channel.shutdownNow();
-      }
-    }
-  }
-
-  /** The tails of other nodes, which have a limit of their own. */
-  @Tag("slow")
-  @Test
-  void whatOtherNodesFollowHereLeavesRoomForTails() throws Exception {
-    try (TestNode node = TestNode.start(directory)) {
-      node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
-      long partition = node.partitions("im").getFirst().getPartition().getPartitionId();
-      AtomicInteger followed = new AtomicInteger();
-      StreamObserver<FollowRequest> others =
-          NewsServiceGrpc.newStub(node.channel())
-              .follow(
-                  new StreamObserver<>() {
-                    @Override
-                    public void onNext(FollowResponse news) {
-                      followed.addAndGet(news.getChangedCount());
-                    }
-
-                    @Override
-                    public void onError(Throwable endsWithTheNode) {}
-
-                    @Override
-                    public void onCompleted() {}
-                  });
-      int atOnce = 10_000;
-      for (int from = 0; from < TailRoom.TIMELINES_MAX; from += atOnce) {
-        FollowRequest.Builder request = FollowRequest.newBuilder().setPartitionId(partition);
-        for (int id = from; id < from + atOnce; id++) {
-          request.addBeginBuilder().setId(id).setTimeline(ByteString.copyFromUtf8("t" + id));
-        }
-        others.onNext(request.build());
-        int sent = from + atOnce;
-        await().atMost(LONG).until(() -> followed.get() == sent);
-      }
-      try (Reader reader = Reader.of(node, "im", Map.of("a", 0L))) {
-        await()
-            .atMost(LONG)
-            .until(() -> !reader.heartbeats.isEmpty() || reader.ended.get() != null);
-        assertThat(reader.ended.get()).isNull();
       }
     }
   }

@@ -108,7 +108,8 @@ public final class InboxCalls {
             kept.build(),
             device.stores(),
             device.user(),
-            (next, groups, step) -> readOn(next, groups, parsed, inboxStoreId, step),
+            (next, groups, isInboxQuiet, step) ->
+                readOn(next, groups, isInboxQuiet, parsed, inboxStoreId, step),
             request.getPositionPatches()
                 ? PositionPatch.stream(request.getPosition())
                 : (reply, sink) -> sink.accept(reply))
@@ -118,6 +119,7 @@ public final class InboxCalls {
   private InboxFeed.Pulled readOn(
       SyncInboxRequest request,
       InboxFeed.GroupChoice groups,
+      boolean isInboxQuiet,
       AtomicReference<Position.@Nullable Parsed> parsed,
       long inboxStoreId,
       CallContext context)
@@ -126,6 +128,9 @@ public final class InboxCalls {
     var _ = SyncReads.requireSame(device.stores().inboxes(), inboxStoreId);
     try (ClusterSources sources = new ClusterSources(readers, device, context)) {
       Pull pull = Pull.resume(device, sources, request.getPosition(), parsed.get(), groups);
+      if (isInboxQuiet) {
+        pull.skipInboxOnce();
+      }
       byte[] reply =
           encode(
               next(

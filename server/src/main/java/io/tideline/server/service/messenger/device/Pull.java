@@ -43,6 +43,8 @@ final class Pull {
 
   private final InboxFeed.GroupChoice withNews;
 
+  private boolean skipsInbox;
+
   /**
    * @param given the device's position; empty for a new one
    */
@@ -81,6 +83,18 @@ final class Pull {
     this.given = given;
     this.position = position;
     this.withNews = withNews;
+  }
+
+  /**
+   * Its first step reads only the large groups. For a tail that has everything else: to it, this is
+   * a pull that has read the inbox earlier.
+   */
+  void skipInboxOnce() {
+    skipsInbox = true;
+  }
+
+  boolean skipsInbox() {
+    return skipsInbox;
   }
 
   Position position() {
@@ -149,6 +163,7 @@ final class Pull {
   }
 
   Coverage restart() throws Exception {
+    skipsInbox = false;
     Coverage inbox = sources.inbox(0, 1, 1).coverage();
     position.restart(device, inbox);
     return inbox;
@@ -184,6 +199,10 @@ final class Pull {
   /** Whether the device then has everything. */
   boolean readNews(EventPage page) throws Exception {
     Room room = page.room();
+    if (skipsInbox) {
+      skipsInbox = false;
+      return readGroups(new Room(room.events(), room.bytes()), page);
+    }
     long after = position.inboxAfter();
     // Nearly all doubted rows are dropped.
     int rowsMax = position.doubts(after + 1) ? Limits.PAGE_ENTRIES_MAX : room.events();

@@ -98,6 +98,9 @@ final class StatePull {
 
   /** Whether nothing is left in the user's log of changes, the inbox and the large groups. */
   private boolean readNews() throws Exception {
+    if (pull.skipsInbox()) {
+      return pull.readNews(page);
+    }
     UserIndexPage changes =
         sources.index(
             ReadUserIndexRequest.newBuilder()

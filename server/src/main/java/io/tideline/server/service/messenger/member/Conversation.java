@@ -46,7 +46,7 @@ import java.util.function.Predicate;
 /** The conversation that a request is about. */
 public record Conversation(StoreDescriptor store, TimelineId timeline, byte[] key) {
 
-  static Conversation of(StoreDescriptor store, TimelineId timeline) {
+  public static Conversation of(StoreDescriptor store, TimelineId timeline) {
     return new Conversation(
         store,
         timeline,
@@ -54,7 +54,7 @@ public record Conversation(StoreDescriptor store, TimelineId timeline, byte[] ke
   }
 
   /** Encodes a user who can have a membership record for it. */
-  ByteString user(FieldPath path, IdentifierValue named, IdentifierField field) {
+  public ByteString user(FieldPath path, IdentifierValue named, IdentifierField field) {
     byte[] user = Identifiers.encodeField(path, named, field);
     Check.bytes(
         path,
@@ -202,7 +202,7 @@ public record Conversation(StoreDescriptor store, TimelineId timeline, byte[] ke
             .withLimit("at most " + last));
   }
 
-  FailureException refuse(Failure failure) {
+  public FailureException refuse(Failure failure) {
     return failure.withStore(store.name()).withTimeline(timeline).toException();
   }
 }

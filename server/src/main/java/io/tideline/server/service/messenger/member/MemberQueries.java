@@ -50,8 +50,7 @@ public record MemberQueries(
       versions.require(ClusterVersion.V0_7, "listing bans");
     }
     ByteString key = ByteString.copyFrom(conversation.key());
-    PageTokens tokens =
-        new PageTokens(conversation.store().storeId(), key, "this conversation's members");
+    PageTokens tokens = PageTokens.ofMembers(conversation.store().storeId(), key);
     ReadRosterResponse roster =
         rosters.read(
             ReadRosterRequest.newBuilder()

@@ -65,8 +65,7 @@ public final class Rosters {
         Conversation.of(
             stores.requireConversations(request.getStore(), context), request.getTimeline());
     ByteString key = ByteString.copyFrom(conversation.key());
-    PageTokens tokens =
-        new PageTokens(conversation.store().storeId(), key, "this conversation's members");
+    PageTokens tokens = PageTokens.ofMembers(conversation.store().storeId(), key);
     ReadRosterResponse page =
         read(
             ReadRosterRequest.newBuilder()

@@ -46,15 +46,31 @@ public record StepCalls(
     UpdateLocks locks) {
 
   public Write<Reply> plan(ChangeConversationRequest sent, CallContext context) throws Exception {
-    ChangeConversationRequest request =
-        sent.getEnding() == Ending.ENDING_NONE ? sent.toBuilder().clearEnding().build() : sent;
-    StepValidator.validate(request, messages.of(request.getStore()));
+    ChangeConversationRequest request = validated(sent);
     if (StepValidator.isMoreThanASend(request)) {
       context.permit().requireAlso(Need.NEED_EDIT, request.getStore());
     }
     if (request.getGuard().hasMetaFilter()) {
       context.permit().requireAlso(Need.NEED_READ, request.getStore());
     }
+    return planAllowed(sent, request, context);
+  }
+
+  /** Takes a step that an end user's policy has allowed. */
+  public Reply takeAllowed(ChangeConversationRequest sent, CallContext context) throws Exception {
+    return planAllowed(sent, validated(sent), context).run();
+  }
+
+  private ChangeConversationRequest validated(ChangeConversationRequest sent) {
+    ChangeConversationRequest request =
+        sent.getEnding() == Ending.ENDING_NONE ? sent.toBuilder().clearEnding().build() : sent;
+    StepValidator.validate(request, messages.of(request.getStore()));
+    return request;
+  }
+
+  private Write<Reply> planAllowed(
+      ChangeConversationRequest sent, ChangeConversationRequest request, CallContext context)
+      throws Exception {
     var _ = stores.requireConversations(request.getStore(), context);
     versions.require(ClusterVersion.V0_6, "ChangeConversation");
     if (needsVersion07(sent)) {

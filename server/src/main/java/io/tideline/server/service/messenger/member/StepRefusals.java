@@ -18,6 +18,7 @@ import io.tideline.server.fields.EarlierVersions;
 import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.MissingMessage;
 import io.tideline.server.service.write.OperationRefusals;
 import io.tideline.server.service.write.RuleRefusals;
 import io.tideline.server.service.write.TimelineWrites;
@@ -67,11 +68,7 @@ final class StepRefusals {
               FieldPath.of("update").field("operations"),
               request.getUpdate().getOperationsMap());
       case MESSAGE_MISSING ->
-          failure(
-                  ERROR_REASON_ENTRY_NOT_FOUND,
-                  "update.sequence_id",
-                  "is " + id + ", which is no message, or was deleted, trimmed or has expired")
-              .withValue(id);
+          MissingMessage.failure("update.sequence_id", request.getUpdate().getSequenceId());
       case MESSAGE_UNSEEN ->
           failure(
                   ERROR_REASON_ENTRY_NOT_FOUND,

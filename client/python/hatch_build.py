@@ -22,7 +22,7 @@ IS_SDIST = (HERE / "PKG-INFO").exists()  # It has the generated files, and no pr
 # Besides these words, the two clients differ only in _io_async.py and _io_sync.py.
 BLOCKING_FORMS = {
     r"\b(async|await) ": "",
-    r"\bAsync(?=Iterator\b)": "",
+    r"\bAsync(?=Itera(tor|ble)\b)": "",
     r"\bStopAsyncIteration\b": "StopIteration",
     r"\b__a(enter|exit|iter|next)__\b": r"__\1__",
     r"_async\b": "_sync",

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, rmSync } from "node:fs";
 
 const PROTOS = "../../proto/src/main/proto";
-const SERVICES = ["changes", "cursor", "inbox", "members", "meta", "search", "store", "timeline"];
+const SERVICES = ["changes", "cursor", "inbox", "members", "meta", "search", "signal", "store", "timeline"];
 
 const buf = (args, input) => execFileSync("buf", args, { input, maxBuffer: 1 << 26, encoding: "utf8" });
 

@@ -44,6 +44,7 @@ export type { Fields, Stored, Typed } from "./data/values.js";
 export type { Reason } from "./errors.js";
 export type { InboxBatch, InboxEvent, InboxOptions, InboxReference, Membership } from "./inbox/events.js";
 export type { InboxSync } from "./inbox/sync.js";
+export type { AnswerOptions } from "./messenger/answers.js";
 export type { DeviceEvent, DeviceOptions, DevicePage, StateOptions, StatePage } from "./messenger/devices.js";
 export type { Feed, Posted, PostOptions } from "./messenger/feed.js";
 export type {
@@ -68,6 +69,7 @@ export type { Messenger } from "./messenger/messenger.js";
 export type { MessengerRules } from "./messenger/rules.js";
 export type { PartitionBacklog, SendOptions, Sent } from "./messenger/sends.js";
 export type { MessengerOptions } from "./messenger/setup.js";
+export type { ConversationSignals, Signal, SignalOptions } from "./messenger/signals.js";
 export type { ConversationView, StateEvent } from "./messenger/state-events.js";
 export type { ConversationChange, ConversationChanged, MessageTarget } from "./messenger/steps.js";
 export type {

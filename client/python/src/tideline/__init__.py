@@ -43,6 +43,7 @@ from tideline._sync.feed import Feed
 from tideline._sync.inbox import InboxSync
 from tideline._sync.messenger import Messenger
 from tideline._sync.pages import Listing, Scan
+from tideline._sync.signals import SignalTail
 from tideline._sync.store import Store
 from tideline._sync.tails import CursorTail, Tail
 from tideline._values import GeoPoint, Json, TimelineId
@@ -90,6 +91,7 @@ __all__ = [
     "Retention",
     "Scan",
     "SetIfAbsent",
+    "SignalTail",
     "StateTail",
     "Store",
     "Synced",

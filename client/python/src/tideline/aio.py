@@ -8,6 +8,7 @@ from tideline._async.feed import Feed
 from tideline._async.inbox import InboxSync
 from tideline._async.messenger import Messenger
 from tideline._async.pages import Listing, Scan
+from tideline._async.signals import SignalTail
 from tideline._async.store import Store
 from tideline._async.tails import CursorTail, Tail
 
@@ -22,6 +23,7 @@ __all__ = [
     "Listing",
     "Messenger",
     "Scan",
+    "SignalTail",
     "StateTail",
     "Store",
     "Tail",

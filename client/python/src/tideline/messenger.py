@@ -244,6 +244,29 @@ class StatePage:
 
 
 @dataclass(frozen=True, slots=True)
+class Signal:
+    """A member's short-lived text in a conversation."""
+
+    user: str
+    name: str
+    """It is "typing", a draft's name that begins with "draft:", or one of the application's."""
+    text: str
+    """All of it so far."""
+    expire_time: datetime
+    """By this machine's clock. A tail tells of the end, unless it has lost its node."""
+
+
+@dataclass(frozen=True, slots=True)
+class ConversationSignals:
+    """All signals that a conversation has now. They replace those of its last event."""
+
+    conversation: str
+    signals: list[Signal]
+    error: TidelineError | None = None
+    """Set if the user is no member of it, or it is damaged. The tail goes on."""
+
+
+@dataclass(frozen=True, slots=True)
 class UnreadTotal:
     messages: int
     conversations: int

@@ -2,6 +2,7 @@ import type { Conversation } from "../calls/conversations.js";
 import type { Cursor } from "../calls/cursors.js";
 import type { Edited, RecallOptions, Updated, UpdateOptions } from "../calls/edits.js";
 import { search, type SearchOptions } from "../calls/search.js";
+import type { StreamOptions } from "../calls/tail.js";
 import type { Target } from "../calls/target.js";
 import type { Changes } from "../data/changes.js";
 import type { Entry } from "../data/entries.js";
@@ -15,12 +16,14 @@ import type { PageOptions, Pages } from "../pages.js";
 import type { Caller, CallOptions } from "../rpc/caller.js";
 import { interruptible } from "../rpc/waits.js";
 import { Store } from "../store.js";
+import { type AnswerOptions, streamAnswer } from "./answers.js";
 import * as devices from "./devices.js";
 import * as history from "./history.js";
 import * as members from "./members.js";
 import { type MessengerRules, setRules } from "./rules.js";
 import * as sends from "./sends.js";
 import { conversationStoreOf, type MessengerOptions, Setup } from "./setup.js";
+import * as signals from "./signals.js";
 import * as steps from "./steps.js";
 import * as users from "./users.js";
 
@@ -30,6 +33,7 @@ type EditOptions = Omit<UpdateOptions, "announce">;
 type WithoutState = devices.DeviceOptions & { state?: false };
 
 const REACTION_PREFIX = "reaction:";
+const TYPING_TTL_MS = 6000;
 
 /**
  * Conversations whose messages the cluster delivers to their members' devices, once and in order. It keeps no state,
@@ -248,6 +252,49 @@ export class Messenger<M extends object = Fields> {
   /** Makes a former member a stranger, who has nothing of the conversation. CONDITION_FAILED for a present one. */
   async forget(conversation: string, user: string, options: CallOptions = {}): Promise<void> {
     return users.forget(this.#target, conversation, user, options);
+  }
+
+  /**
+   * Shows that a member types, for six seconds. Call it again every three while they do. It is the signal "typing".
+   * Signals live only in memory, and need cluster version 0.7.
+   */
+  typing(conversation: string, user: string, options: CallOptions = {}): Promise<void> {
+    return this.signal(conversation, user, "typing", { ...options, text: "", ttlMs: TYPING_TTL_MS });
+  }
+
+  /** Sets a member's signal, such as "here" for presence. A user may have 4 in a conversation, and all members 200. */
+  async signal(conversation: string, user: string, name: string, options: signals.SignalOptions = {}): Promise<void> {
+    const { text, ttlMs } = options;
+    await signals.change(this.#target, { conversation, user, name }, { text, ttlMs }, options);
+  }
+
+  /** Ends a signal before its time. */
+  async clearSignal(conversation: string, user: string, name: string, options: CallOptions = {}): Promise<void> {
+    await signals.change(this.#target, { conversation, user, name }, { clear: true }, options);
+  }
+
+  /** The signals of up to 100 of a user's conversations, and again whenever they change. It resumes on any node. */
+  signals(
+    user: string,
+    conversations: readonly string[],
+    options: StreamOptions = {},
+  ): AsyncGenerator<signals.ConversationSignals, void> {
+    return interruptible(options.signal, (signal) =>
+      signals.tail(this.#target, user, conversations, { ...options, signal }),
+    );
+  }
+
+  /**
+   * Shows an answer while its pieces come, and then sends it as one message with the field "text". Meanwhile it is a
+   * signal, which the message names in its field "draft". If the pieces throw, that is cleared and nothing is sent.
+   */
+  streamAnswer(
+    conversation: string,
+    sender: string,
+    pieces: AsyncIterable<string> | Iterable<string>,
+    options: AnswerOptions<M> = {},
+  ): Promise<sends.Sent> {
+    return streamAnswer(this.#target, conversation, sender, pieces, options);
   }
 
   /** What is new for a device. Call again with the page's position while it `hasMore`. */

@@ -10,6 +10,16 @@ export function within<T>(promise: Promise<T>, ms: number, signal: AbortSignal, 
   });
 }
 
+/** Settles as the promise does, or rejects earlier with the signal's reason. */
+export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  return new Promise<T>((resolve, reject) => {
+    promise
+      .then(resolve, reject)
+      .finally(forward(signal, { abort: reject }))
+      .catch(reject);
+  });
+}
+
 export function sleep(ms: number, signal: AbortSignal): Promise<undefined> {
   return race(signal, ms, (resolve) => () => {
     resolve(undefined);

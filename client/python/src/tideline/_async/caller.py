@@ -21,6 +21,7 @@ from tideline.v1 import (
     members_pb2,
     meta_pb2,
     search_pb2,
+    signal_pb2,
     store_pb2,
     timeline_pb2,
 )
@@ -44,6 +45,7 @@ METHODS = {
         members_pb2,
         meta_pb2,
         search_pb2,
+        signal_pb2,
         store_pb2,
         timeline_pb2,
     )
@@ -119,12 +121,13 @@ class Caller:
         kind: Kind = Kind.READ,
         key: str | None = None,
         wait: float = 0,
+        timeout: float = math.inf,  # noqa: ASYNC109 (the blocking client has no other way)
     ) -> R:
         """Tries until the timeout. `request` may be a function that makes each attempt's.
 
-        The seconds that a long poll may `wait` extend the timeout.
+        The seconds that a long poll may `wait` extend the timeout, and `timeout` shortens it.
         """
-        attempts = Attempts(kind, self.timeout + wait)
+        attempts = Attempts(kind, min(self.timeout + wait, timeout))
         maybe_written = False
         while True:
             try:

@@ -10,7 +10,7 @@ from tideline._async.devices import Devices
 from tideline._async.history import History
 from tideline._async.members import Members
 from tideline._async.pages import Listing
-from tideline._async.sends import Sends
+from tideline._async.signals import Signals
 from tideline._async.steps import Steps
 from tideline._async.store import Store
 from tideline._async.store_setup import MessengerSetup
@@ -27,7 +27,7 @@ INDEX: Index = MappingProxyType({"sender": "keyword", "text": "text"})
 _REACTION_PREFIX = "reaction:"
 
 
-class Messenger(Members, Steps, Sends, Devices, History, Users):
+class Messenger(Members, Steps, Signals, Devices, History, Users):
     """Conversations that the cluster delivers to their members' devices, once and in order.
 
     Get it from `Client.messenger`. It keeps no state, and needs cluster version 0.5.

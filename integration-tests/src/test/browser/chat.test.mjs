@@ -40,8 +40,8 @@ before(async () => {
   page = await newWindow();
 });
 
-async function newWindow() {
-  const page = await browser.newPage({ viewport: { width: 1000, height: 640 } });
+async function newWindow(device = { viewport: { width: 1000, height: 640 } }) {
+  const page = await browser.newPage(device);
   page.setDefaultTimeout(60_000);
   page.on("pageerror", (error) => scriptErrors.push(error.stack));
   page.on("console", (line) => /Content Security Policy/.test(line.text()) && scriptErrors.push(line.text()));
@@ -66,6 +66,24 @@ async function type(text) {
 const texts = () => page.locator("#messages .text");
 const shown = (text) => texts().getByText(text, { exact: true }).waitFor();
 const state = (text) => page.getByRole("status").getByText(text).waitFor();
+
+/** Presses a button in the dialog that is open. */
+const inDialog = (window, name) => window.getByRole("dialog").getByRole("button", { name, exact: true }).click();
+
+async function choose(message, option) {
+  await message.getByRole("button", { name: "Message options" }).click();
+  await inDialog(message.page(), option);
+}
+
+const openMenu = () => page.getByRole("button", { name: "Conversation menu" }).click();
+
+/** In the menu of her first window. `answer` is for the question that follows; "" only agrees. */
+async function press(name, answer) {
+  await openMenu();
+  await inDialog(page, name);
+  if (answer) await page.locator("#answer").fill(answer);
+  if (answer !== undefined) await inDialog(page, "OK");
+}
 
 /** All that the conversation must show by now. */
 const story = [];
@@ -98,12 +116,12 @@ test("reactions are counted, also if an answer is lost, and are no edits", async
   const last = page.locator("#messages li").last();
   const id = Number(await last.getAttribute("data-id"));
   const react = (more) => post("/react", { user: "bob", conversation: CHAT, id, reaction: "👍", on: true, key: randomUUID(), ...more });
-  await page.route("**/react", async (route) => {
+  await page.route("**/ChangeConversation", async (route) => {
     await route.fetch();
     await route.abort();
   }, { times: 1 });
-  const repeated = page.waitForResponse("**/react");
-  await last.getByRole("button", { name: "👍" }).click();
+  const repeated = page.waitForResponse("**/ChangeConversation");
+  await choose(last, "👍");
   await repeated;
   assert.equal((await react({})).status, 200);
   assert.equal((await react({ reaction: "<b>" })).status, 200);
@@ -133,7 +151,7 @@ test("she sees when he has read, and marks the conversation as unread", async ()
   await goesOn("read");
   await seen.waitFor();
 
-  await page.getByRole("button", { name: "Mark unread" }).press("Enter");
+  await press("Mark unread");
   const row = page.locator("#list button");
   await row.getByText("1 new").waitFor();
   assert.equal(await row.locator(".preview").textContent(), "read");
@@ -151,7 +169,7 @@ test("H3: a cut stream loses nothing and doubles nothing", async () => {
 });
 
 test("a message whose answer was lost is sent again, and is there once", async () => {
-  await page.route("**/send", async (route) => {
+  await page.route("**/Append", async (route) => {
     await route.fetch();
     await route.abort();
   }, { times: 1 });
@@ -169,7 +187,7 @@ test("S16: when her token has ended she gets another, and misses nothing", async
   assert.ok(tokensShown.size > 1);
 });
 
-test("S13: her token opens her inbox, not his, and writes nothing", async () => {
+test("S13: her token opens her inbox, not his, and writes to none", async () => {
   const status = (method, user) => page.evaluate(async ([url, token, user]) => {
     const message = url.endsWith("Append") ? { fields: { text: { stringValue: "forged" } } } : undefined;
     const reply = await fetch(url, {
@@ -244,12 +262,6 @@ const message = (window, text) => window.locator("#messages li").filter({ hasTex
 const titled = (window, title) => window.locator(`//title[.="${title}"]`).waitFor({ state: "attached" });
 const GONE = { state: "detached" };
 
-/** In her first window. `answer` is for the dialog that it opens. */
-async function press(name, answer) {
-  if (answer !== undefined) page.once("dialog", (dialog) => dialog.accept(answer));
-  await page.getByRole("button", { name, exact: true }).click();
-}
-
 test("a second window follows her reading and muting, with one call", async () => {
   await sendAs("carl", TEAM, "lunch?");
   other = await newWindow();
@@ -272,7 +284,7 @@ test("a second window follows her reading and muting, with one call", async () =
 test("what she deletes or clears in one window leaves the other", async () => {
   for (const window of [page, other]) await teamRow(window).press("Enter");
   await message(other, "news 20").waitFor();
-  await message(page, "lunch?").getByRole("button", { name: "Delete for me" }).click();
+  await choose(message(page, "lunch?"), "Delete for me");
   await message(other, "lunch?").waitFor(GONE);
   await teamRow(other).getByText("news 51").waitFor();
 
@@ -287,6 +299,7 @@ test("a new name, a new member and a timer reach it, and its own clock ends a me
   await press("Add member", "dora");
   await sendAs("carl", TEAM, "this stays");
   await message(other, "dora joined").waitFor();
+  await openMenu();
   await page.locator("#timer").selectOption("Timer: 1 day");
   await other.locator("#timer :checked").getByText("1 day").waitFor({ state: "attached" });
   await sendAs("dora", TEAM, "a secret");
@@ -300,6 +313,7 @@ test("a new name, a new member and a timer reach it, and its own clock ends a me
   await message(other, "a secret").waitFor(GONE);
   assert.equal(await message(other, "this stays").count(), 1);
   assert.doesNotMatch(await teamRow(other).textContent(), /secret/);
+  await openMenu();
   await page.locator("#timer").selectOption("Timer: off");
   await other.locator("#timer :checked").getByText("off").waitFor({ state: "attached" });
 });
@@ -312,7 +326,7 @@ test("she is removed from the group, and forgets it", async () => {
   }
   assert.equal((await asCarl("/add", { ...any, user: "bob", conversation: CHAT })).status, 400);
 
-  await press("Remove member", "dora");
+  await press("Remove dora");
   await message(other, "dora left").waitFor();
   await press("Leave");
   await other.getByPlaceholder("You have left this group").waitFor();
@@ -327,6 +341,110 @@ test("she is removed from the group, and forgets it", async () => {
   await other.close();
 });
 
+/** Fay's window, and the paths of the page's server that her and Ana's windows have called. */
+let phone;
+const askedOfServer = new Set();
+const fays = (text) => message(phone, text).filter({ has: phone.locator(".text", { hasText: text }) });
+const anas = (text) => message(page, text).filter({ has: page.locator(".text", { hasText: text }) });
+
+async function write(window, text) {
+  await window.locator("#text").fill(text);
+  await window.getByRole("button", { name: "Send" }).click();
+}
+
+async function onPhone(text, option) {
+  await fays(text).locator(".text").tap();
+  await inDialog(phone, option);
+}
+
+test("she and Fay, who has a phone, see each other come and type", async () => {
+  phone = await newWindow({ viewport: { width: 360, height: 800 }, hasTouch: true, isMobile: true });
+  await phone.goto(`${SITE}/?user=fay`);
+  for (const window of [page, phone]) {
+    window.on("request", (request) => request.url().startsWith(SITE) && askedOfServer.add(new URL(request.url()).pathname));
+  }
+  await page.locator("#whom").fill("#trip");
+  await page.getByRole("button", { name: "Open", exact: true }).click();
+  await page.getByRole("heading", { name: "#trip" }).waitFor();
+  await press("Add member", "fay");
+  await press("Add member", "robo");
+  await phone.getByRole("button", { name: "#trip" }).tap();
+  await page.getByText("fay is here").waitFor();
+  await phone.getByText("ana is here").waitFor();
+
+  await phone.locator("#text").fill("Who brings");
+  await page.getByText("fay is typing…").waitFor();
+  await write(phone, "Who brings the tent?");
+  await anas("Who brings the tent?").waitFor();
+  await page.getByText("fay is typing…").waitFor(GONE);
+  assert.ok((await phone.locator("#log").boundingBox()).height > 620, "the controls leave room for the messages");
+  assert.equal(await phone.locator("#messages").getByText("Delete for me").count(), 0);
+});
+
+test("they reply, edit, react and recall, and each only changes their own", async () => {
+  await choose(anas("Who brings the tent?"), "Reply");
+  await write(page, "I will");
+  await fays("I will").getByText("fay: Who brings the tent?").waitFor();
+  await onPhone("Who brings", "Edit");
+  await write(phone, "Who brings the <b>big</b> tent?");
+  await anas("I will").getByText("fay: Who brings the <b>big</b> tent?").waitFor();
+  await anas("Who brings").getByText("edited").waitFor();
+  assert.equal(await page.locator("#messages b").count(), 0);
+
+  await choose(anas("I will"), "🎉");
+  await fays("I will").getByRole("button", { name: "🎉 1", pressed: false }).tap();
+  await anas("I will").getByRole("button", { name: "🎉 2", pressed: true }).waitFor();
+  await fays("I will").locator(".text").tap();
+  assert.deepEqual(await phone.getByRole("dialog").locator("div > [id]:not(#emoji):visible").allTextContents(), ["Reply", "Delete for me"]);
+  await picture(phone, "phone-options");
+  await phone.keyboard.press("Escape");
+
+  await write(phone, "wrong chat");
+  await anas("wrong chat").waitFor();
+  await onPhone("wrong chat", "Recall for everyone");
+  await shown("(recalled)");
+  assert.equal(await anas("wrong chat").count(), 0);
+});
+
+test("the bot's answer grows in both windows, and then is one message", async () => {
+  await page.evaluate(() => {
+    globalThis.drafts = new Set();
+    const list = document.getElementById("drafts");
+    new MutationObserver(() => list.firstChild && globalThis.drafts.add(list.querySelector(".text").textContent)).observe(list, { childList: true });
+  });
+  await write(page, "@robo what do you know?");
+  await phone.locator("#drafts").getByText("Your message has 5 words").waitFor();
+  await Promise.all([picture(page, "desktop"), picture(phone, "phone")]);
+  for (const window of [page, phone]) {
+    await message(window, "one ordinary message").getByText("ana: @robo what do you know?").waitFor();
+    assert.equal(await window.locator("#drafts li").count(), 0);
+  }
+  const answer = await anas("one ordinary message").locator(".text").textContent();
+  const drafts = await page.evaluate(() => [...globalThis.drafts]);
+  assert.ok(drafts.length > 1 && drafts.every((draft) => answer.startsWith(draft)), drafts.join("\n"));
+});
+
+test("they search, mute and leave, and have asked the server only to change the group", async () => {
+  await openMenu();
+  await page.getByRole("button", { name: "Remove robo" }).waitFor();
+  assert.deepEqual(await page.locator("#members bdi").allTextContents(), ["ana", "fay", "robo"]);
+  await picture(page, "desktop-menu");
+  await inDialog(page, "Mute");
+  await page.locator("#list").getByText("muted").waitFor();
+  await press("Unmute");
+  await page.locator("#list").getByText("muted").waitFor(GONE);
+
+  await phone.getByRole("button", { name: "Back" }).tap();
+  await page.getByText("fay is here").waitFor(GONE);
+  await phone.getByRole("searchbox").fill("tent");
+  await phone.locator("#hits mark").getByText("tent").waitFor();
+  await picture(phone, "phone-search");
+  askedOfServer.delete("/token");
+  assert.deepEqual([...askedOfServer].sort(), ["/add", "/open"]);
+  assert.equal(await phone.locator("#problem").textContent(), "");
+  await phone.close();
+});
+
 test("she can chat while the cluster refuses state", async () => {
   const json = { message: "not finalized", details: [{ debug: { reason: "ERROR_REASON_FEATURE_NOT_ACTIVE" } }] };
   await page.route("**/TailInbox", (route) => route.fulfill({ status: 400, json }), { times: 1 });
@@ -334,7 +452,25 @@ test("she can chat while the cluster refuses state", async () => {
   await page.locator(`[data-conversation="${CHAT}"]`).press("Enter");
   await type("say as before");
   await goesOn("say as before", "as before");
-  assert.ok(await page.locator("#mute").isHidden());
+  assert.equal(await page.locator("#mute").getAttribute("hidden"), "");
+});
+
+test("under a policy without actions, her page acts through its server", async () => {
+  await page.reload();
+  await page.locator(`[data-conversation="${CHAT}"]`).press("Enter");
+  await type("let me only read");
+  await shown("as you wish");
+  const asked = new Set();
+  page.on("request", (request) => request.url().startsWith(SITE) && asked.add(new URL(request.url()).pathname));
+  await type("say by proxy");
+  await shown("by proxy");
+  await choose(page.locator("#messages li").last(), "🎉");
+  await page.getByRole("button", { name: "🎉 1", pressed: true }).waitFor();
+  await press("Mute");
+  await page.locator("#list").getByText("muted").waitFor();
+  await page.getByRole("searchbox").fill("proxy");
+  await page.locator("#hits mark").first().waitFor();
+  assert.deepEqual([...asked].sort(), ["/mute", "/react", "/search", "/send"]);
 });
 
 test("the server takes no calls of other sites, and no message of who is no member", async () => {
@@ -354,11 +490,15 @@ test("no script has failed, and no problem is shown", async () => {
 });
 
 /** For people to look at, if SCREENSHOTS names a directory. */
+async function picture(page, name) {
+  if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${name}.png` });
+}
+
 async function pictures(page, name) {
   if (!SCREENSHOTS) return;
   for (const [colorScheme, width] of [["dark", 360], ["light", 1000]]) {
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize({ width, height: 640 });
-    await page.screenshot({ path: `${SCREENSHOTS}/${name}-${colorScheme}.png` });
+    await picture(page, `${name}-${colorScheme}`);
   }
 }

@@ -42,7 +42,7 @@ class BrowserChatIT {
 
   private static final Path PROGRAM = Path.of("src", "test", "browser");
   private static final int NODE_JS_VERSION_MIN = 20;
-  private static final int TESTS_MIN = 19;
+  private static final int TESTS_MIN = 24;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String CHAT = "single:ana:bob";
 
@@ -76,14 +76,14 @@ class BrowserChatIT {
             new ClosedNode(directory, clock, "http.port=" + nodePort, "http.origins=" + site);
         ExecutorService threads = Executors.newCachedThreadPool()) {
       node.tideline(
-          "issuer create app --preset im --dir ./"
-              + " im_conversations:member=im_memberships,cursors,receipts");
+          "issuer create app --preset im --dir ./ --allow receipts,all,fields=text+reply_to");
+      node.tideline("issuer limit app --tails 12");
       node.tideline("account create chat owner:im_* --service");
       String token = node.tideline("token create chat");
       Files.writeString(directory.resolve("chat.token"), token);
       StringWriter greeting = new StringWriter();
       String serve =
-          "im serve --token-file ./chat.token --ca ./certs/ca.crt --issuer-key ./app.1.pem"
+          "im serve --bot robo --token-file ./chat.token --ca ./certs/ca.crt --issuer-key ./app.1.pem"
               + (" --port " + sitePort + " --node-url https://localhost:" + relayPort);
       Future<?> serving = threads.submit(() -> node.tideline(serve, greeting));
       Future<?> bob = serving;
@@ -130,7 +130,7 @@ class BrowserChatIT {
           if (update instanceof ImUpdate.Received(String in, ImMessage message)
               && in.equals(CHAT)
               && message.sender().equals("ana")) {
-            obey(message, application);
+            obey(message, application, node);
           }
         }
         if (!pulled.hasMore()) {
@@ -141,7 +141,7 @@ class BrowserChatIT {
     return null;
   }
 
-  private void obey(ImMessage order, TidelineClient application) {
+  private void obey(ImMessage order, TidelineClient application, ClosedNode node) {
     Im im = new Im(application);
     switch (order.text()) {
       case "edit" -> im.edit(CHAT, said, "second thoughts");
@@ -161,6 +161,10 @@ class BrowserChatIT {
                             .sequenceId()
                         == order.id());
         say(im, "you have");
+      }
+      case "let me only read" -> {
+        node.tideline("issuer policy app --preset im --allow receipts");
+        say(im, "as you wish");
       }
       case "let an hour pass" -> {
         ahead = Duration.ofHours(1);

@@ -13,14 +13,17 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * What a page cannot do at a node, and asks its application server for: a token, searches, and all
- * writing. Each call may be repeated. Thread-safe.
+ * What a page cannot do at a node, and asks its application server for: a token, and changes of
+ * groups. It also sends, reacts, searches and mutes for a page whose token may not. Each call may
+ * be repeated. Thread-safe.
  *
  * @param node where the page reads, by HTTP
  * @param signer empty if the node is open, and the page needs no token
  * @param ttl of each token
+ * @param bot the user whom the page offers to talk to
  */
-record ImCalls(Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl) {
+record ImCalls(
+    Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl, Optional<String> bot) {
 
   static final List<String> PATHS =
       List.of(
@@ -84,6 +87,7 @@ record ImCalls(Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl) 
   private ObjectNode token(String user) {
     ObjectNode reply = Json.object().put("node", node.toString()).put("ttlMs", ttl.toMillis());
     signer.ifPresent(key -> reply.put("token", key.sign(user, ttl)));
+    bot.ifPresent(name -> reply.put("bot", name));
     return reply;
   }
 

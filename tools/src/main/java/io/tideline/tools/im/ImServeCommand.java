@@ -27,15 +27,17 @@ import picocli.CommandLine.Spec;
     description = {
       "Serve the same chat to browsers on this machine. An example: it has no login.",
       "",
-      "It is the application server: it hands out a page and the users' tokens, and writes their"
-          + " messages. The page reads from a node's HTTP port itself, so the node must list the"
-          + " page's site in http.origins, and the browser must trust the node's certificate.",
+      "It is the application server: it hands out a page and the users' tokens, and changes groups."
+          + " The page does the rest at a node's HTTP port, so the node must list the"
+          + " page's site in http.origins, and the browser must trust the node's certificate."
+          + " Where the issuer's policy lacks the action, this server sends, reacts, searches and mutes for the page.",
     },
     footer = {
       "",
       "Examples:",
       "  tideline dev --set http.origins=http://localhost:7480 &",
-      "  tideline im serve",
+      "  tideline im serve --bot robo",
+      "  tideline issuer create app --preset im --allow receipts,all,fields=text+reply_to",
       "  tideline im serve --token-file chat.token --issuer-key app.1.pem",
     })
 public final class ImServeCommand implements Callable<Integer> {
@@ -64,6 +66,12 @@ public final class ImServeCommand implements Callable<Integer> {
               + " endpoint's host).")
   private @Nullable URI nodeUrl;
 
+  @Option(
+      names = "--bot",
+      paramLabel = "USER",
+      description = "Also run a scripted bot of this name, whose answers grow on the screen.")
+  private @Nullable String botName;
+
   @Mixin private IssuerKeyFlags issuerKey;
   @Mixin private ConnectionOptions connection;
 
@@ -83,8 +91,9 @@ public final class ImServeCommand implements Callable<Integer> {
       im.createStores();
       signer.ifPresent(key -> tryOut(key, client));
       URI node = node();
-      ImCalls calls = new ImCalls(im, node, signer, issuerKey.ttl());
-      try (ImServer server = ImServer.start(port, ImPage.reading(node), calls)) {
+      ImCalls calls = new ImCalls(im, node, signer, issuerKey.ttl(), Optional.ofNullable(botName));
+      try (ImServer server = ImServer.start(port, ImPage.reading(node), calls);
+          ImBot _ = botName == null ? null : new ImBot(ImStores.messenger(client), botName)) {
         greet(server.origin(), node);
         new CountDownLatch(1).await();
       } catch (InterruptedException stopped) {
@@ -101,6 +110,9 @@ public final class ImServeCommand implements Callable<Integer> {
   }
 
   private void checkOptions() {
+    if (botName != null && !botName.matches("[a-zA-Z0-9_.-]{1,40}")) {
+      throw usage("--bot '" + botName + "' is not 1 to 40 letters, digits, '_', '.' or '-'");
+    }
     if (port < 0 || port > PORT_MAX) {
       throw usage("--port " + port + " is outside 0.." + PORT_MAX);
     }

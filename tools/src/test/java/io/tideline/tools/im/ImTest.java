@@ -546,7 +546,9 @@ class ImTest {
   void aUserWithALongNameWritesFromTheBrowser(int bytes) {
     String user = "é" + "x".repeat(bytes - 2);
     String chat = im.single(user, "short");
-    var calls = new ImCalls(im, URI.create("http://localhost"), Optional.empty(), Duration.ZERO);
+    var calls =
+        new ImCalls(
+            im, URI.create("http://localhost"), Optional.empty(), Duration.ZERO, Optional.empty());
     var request = Json.object().put("user", user).put("conversation", chat).put("text", "hi");
     request.put("key", new UUID(0, 1).toString());
 

@@ -5,6 +5,7 @@ import io.tideline.lab.bench.CompactionModelCommand;
 import io.tideline.lab.bench.cluster.ClusterBenchCommand;
 import io.tideline.lab.bench.cluster.EchoNode;
 import io.tideline.lab.bench.conversations.ConversationsBenchCommand;
+import io.tideline.lab.bench.devices.DevicesBenchCommand;
 import io.tideline.lab.bench.engine.EngineBenchCommand;
 import io.tideline.lab.bench.fanout.FanOutBenchCommand;
 import io.tideline.lab.bench.history.HistoryBenchCommand;
@@ -58,6 +59,7 @@ public final class LabMain {
         .addSubcommand(new ClusterBenchCommand(context))
         .addSubcommand(new FanOutBenchCommand(context))
         .addSubcommand(new SyncBenchCommand(context))
+        .addSubcommand(new DevicesBenchCommand(context))
         .addSubcommand(new ConversationsBenchCommand(context))
         .addSubcommand(new TablestoreBenchCommand(context))
         .addSubcommand(new PeersBenchCommand(context))

@@ -19,6 +19,7 @@ public final class BenchCommands {
         "  tideline bench cluster --nodes 3 --partitions 30",
         "  tideline bench fanout",
         "  tideline bench sync --users 10000 --tails 50000",
+        "  tideline bench devices",
         "  tideline bench tablestore",
         "  tideline bench peers",
         "  tideline bench messenger --peers postgres",

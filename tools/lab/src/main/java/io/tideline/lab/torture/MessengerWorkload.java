@@ -30,6 +30,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration WRITER_PAUSE = Duration.ofMillis(10);
   private static final Duration DEVICE_PAUSE = Duration.ofMillis(50);
+  private static final Duration LIVE_PAUSE = Duration.ofMillis(500);
   private static final Duration SENDER_PAUSE = Duration.ofSeconds(1);
   private static final Duration RESHAPE_PAUSE = Duration.ofSeconds(5);
 
@@ -55,6 +56,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   private final TidelineClient client;
   private final MessengerWorld world;
   private final StateWorld state;
+  private final LiveWorld live;
   private final Random seeds;
   private final Actors actors;
 
@@ -81,6 +83,10 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
       this.world = new MessengerWorld(client, tally);
       this.state =
           new StateWorld(client, world, seeds, tally, cluster.clocks(), wallClock, nanoClock);
+      this.live =
+          new LiveWorld(
+              client, cluster.adminFolder().isPresent(), cluster.clocks().right(wallClock), tally);
+      live.checkVersion();
     } catch (RuntimeException e) {
       client.close();
       throw e;
@@ -113,6 +119,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
           device.toString(), DEVICE_PAUSE.plusMillis(restMillis), () -> device.step(random));
     }
     startState(restMillis);
+    startLive(restMillis);
     long longRestMillis = COSTLY_REST_FACTOR * restMillis;
     Random ofSenders = new Random(seeds.nextLong());
     actors.start(
@@ -152,6 +159,16 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
     }
   }
 
+  private void startLive(long restMillis) {
+    Duration pause = LIVE_PAUSE.plusMillis(COSTLY_REST_FACTOR * restMillis);
+    Random ofGuests = new Random(seeds.nextLong());
+    Random ofActions = new Random(seeds.nextLong());
+    actors.start("bot", pause, live::answer);
+    actors.start("drafts", WRITER_PAUSE, live::watch);
+    actors.start("guests", pause, () -> live.removeAGuest(ofGuests));
+    actors.start("own-actions", pause, () -> live.act(ofActions));
+  }
+
   private static String anyUser(Random random) {
     return MessengerWorld.USERS.get(random.nextInt(MessengerWorld.USERS.size()));
   }
@@ -185,6 +202,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   public void step() throws IOException, InterruptedException {
     beside.step();
     state.checkVersion();
+    live.checkVersion();
   }
 
   @Override
@@ -193,6 +211,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
     beside.finish().forEach(tally::find);
     world.judge().forEach(tally::find);
     state.judge(seeds).forEach(tally::find);
+    live.judge().forEach(tally::find);
     if (tally.count("sent") == 0) {
       tally.find("the messenger has sent nothing; give the run more --seconds");
     }
@@ -232,6 +251,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   @Override
   public void close() {
     actors.close();
+    live.close();
     state.close();
     world.close();
     client.close();

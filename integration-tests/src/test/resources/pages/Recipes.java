@@ -69,6 +69,7 @@ public final class Recipes implements Callable<List<String>> {
         List.of(
             "Dora joined", "welcome",
             "group welcome 2", "group welcome 2",
+            "ana typing", "ana typing",
             "group welcome 1", "single hello 1", "group welcome 1", "single hello 1",
             "at noon", "at noon",
             "bob has read 2", "bob has read 2"));
@@ -87,6 +88,13 @@ public final class Recipes implements Callable<List<String>> {
 
   void showRow(Message meta, Entry last, String badge) {
     shown.add(meta.getString("kind").orElseThrow() + " " + text(last) + " " + badge);
+  }
+
+  void showSignals(List<Signal> signals) {
+    for (Signal signal : signals) {
+      shown.add(signal.user() + " " + signal.name());
+      running = false;
+    }
   }
 
   void showReply(Entry reply) {

@@ -39,6 +39,9 @@ final class Sizes {
           row("tideline bench cluster", "--seconds 1 --warm-up 0 --in-flight 500"),
           row("tideline bench fanout", "--seconds 1 --warm-up 0 --users 2000"),
           row("tideline bench sync", "--seconds 1 --warm-up 0 --users 50 --tails 50 --rate 50"),
+          row(
+              "tideline bench devices",
+              "--nodes 3 --partitions 2 --heap 512 --devices 20 --rate 20 --seconds 1 --warm-up 0"),
           row("tideline bench conversations", "--conversations 20 --calls 10 --warm-up 0"),
           row("tideline bench tablestore", "--calls 20 --rounds 1 --warm-up 0"),
           row("tideline bench messenger", "--seconds 0.1 --rounds 1 --first-minute 0 --scale 0.05"),

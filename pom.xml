@@ -63,7 +63,7 @@
     <maven.deploy.skip>${tideline.internal}</maven.deploy.skip>
 
     <!-- Libraries. -->
-    <awssdk.version>2.61.5</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <!-- What JRaft ${jraft.version} is built with; declared because our transport names its classes. -->
     <bolt.version>1.6.12</bolt.version>
     <caffeine.version>3.3.1</caffeine.version>
@@ -94,7 +94,7 @@
     <lit-reactive-element.version>2.1.2</lit-reactive-element.version>
     <logback.version>1.6.10</logback.version>
     <lucene.version>10.6.1</lucene.version>
-    <lz4.version>1.16.0</lz4.version>
+    <lz4.version>1.17.1</lz4.version>
     <micrometer.version>1.18.1</micrometer.version>
     <!-- Shared by gRPC and Bolt, JRaft's transport. -->
     <netty.version>4.2.22.Final</netty.version>
@@ -102,7 +102,7 @@
     <picocli.version>4.7.7</picocli.version>
     <postgresql.version>42.7.15</postgresql.version>
     <protobuf.version>4.37.1</protobuf.version>
-    <re2j.version>1.8</re2j.version>
+    <re2j.version>1.9</re2j.version>
     <rocksdbjni.version>11.14.0</rocksdbjni.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.7</snakeyaml.version>
@@ -123,9 +123,9 @@
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
     <junit.version>6.1.3</junit.version>
-    <nimbus.version>10.11.1</nimbus.version>
-    <s3proxy.version>4.1.0</s3proxy.version>
-    <tablestore.version>5.17.10</tablestore.version>
+    <nimbus.version>10.11.2</nimbus.version>
+    <s3proxy.version>4.1.1</s3proxy.version>
+    <tablestore.version>5.17.14</tablestore.version>
     <!-- What that SDK is built with. -->
     <tablestore.disruptor.version>3.4.4</tablestore.disruptor.version>
 
@@ -160,21 +160,20 @@
     <deploy.plugin.version>3.2.0</deploy.plugin.version>
     <gpg.plugin.version>3.2.8</gpg.plugin.version>
     <install.plugin.version>3.2.0</install.plugin.version>
-    <japicmp.plugin.version>0.27.0</japicmp.plugin.version>
+    <japicmp.plugin.version>1.1.0</japicmp.plugin.version>
     <jar.plugin.version>3.5.1</jar.plugin.version>
     <javadoc.plugin.version>3.12.0</javadoc.plugin.version>
     <jdeb.plugin.version>1.15</jdeb.plugin.version>
     <resources.plugin.version>3.5.0</resources.plugin.version>
     <shade.plugin.version>3.6.2</shade.plugin.version>
     <site.plugin.version>3.22.0</site.plugin.version>
-    <source.plugin.version>3.4.0</source.plugin.version>
+    <source.plugin.version>3.5.0</source.plugin.version>
     <spotless.plugin.version>3.12.0</spotless.plugin.version>
     <toolchains.plugin.version>3.3.0</toolchains.plugin.version>
-    <!-- Held: later versions need Maven 3.9, and Debian and Ubuntu ship 3.8. -->
-    <enforcer.plugin.version>3.7.0</enforcer.plugin.version>
-    <exec.plugin.version>3.6.4</exec.plugin.version>
-    <protobuf.plugin.version>3.10.3</protobuf.plugin.version>
-    <surefire.plugin.version>3.6.1</surefire.plugin.version>
+    <enforcer.plugin.version>3.8.0</enforcer.plugin.version>
+    <exec.plugin.version>3.8.1</exec.plugin.version>
+    <protobuf.plugin.version>5.1.14</protobuf.plugin.version>
+    <surefire.plugin.version>3.7.0</surefire.plugin.version>
 
     <!-- Tests: which tier runs (the profiles `slow` and `long` choose the others), and at which size, small or full.
          -Dseed=N, which repeats a randomised run, reaches the test JVM by itself, as every -D does. -->
@@ -934,7 +933,7 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
                   <version>[17,)</version>

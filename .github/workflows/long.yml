@@ -16,7 +16,7 @@ jobs:
     outputs:
       shards: ${{ steps.list.outputs.shards }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - id: list
@@ -32,11 +32,11 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       # Tests mount file systems, make network namespaces, and use IPv6 on loopback.
       options: --init --privileged --sysctl net.ipv6.conf.lo.disable_ipv6=0
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # Tests build earlier releases.
           persist-credentials: false

@@ -14,16 +14,16 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The clients are also installed from git.
           persist-credentials: false
       - uses: ./.github/actions/tools
       - run: .ci/release --folder-only "${GITHUB_REF_NAME#v}" target/release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: tideline-${{ github.ref_name }}
           path: target/release

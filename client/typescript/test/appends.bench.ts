@@ -34,7 +34,7 @@ async function work(address: string, checkout: string): Promise<void> {
   const store = await tideline.createStore(name, { id: { name: "string" } });
   process.on("message", (load: Load) => void measure(store, load).then((figures) => process.send?.(figures)));
   process.send?.("ready");
-  await once(process, "disconnect");
+  await new Promise((done) => process.once("disconnect", done));
   await tideline.dropStore(name);
 }
 

@@ -1,7 +1,6 @@
 // The calls and options that the table of ClientBehavioursIT does not have.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { getTextEncoding } from "@bufbuild/protobuf/wire";
 import { BatchError, double, filter, type Gap, jsonReplacer, query } from "@tideline/client";
 import { newStore, tideline } from "./real-node.js";
 
@@ -77,13 +76,12 @@ test("a result can be written as JSON", async () => {
   assert.match(text, /"bytes":"AQI="/);
 });
 
-test("a leading U+FEFF is kept, and other users of Protobuf-ES keep its default", async () => {
+test("a leading U+FEFF is kept", async () => {
   await rooms.append("\uFEFFmarked", { text: "\uFEFFa" });
 
   const { value } = await rooms.tail([{ timeline: "\uFEFFmarked" }]).next();
 
   assert.deepEqual([value?.timeline, value?.message], ["\uFEFFmarked", { text: "\uFEFFa" }]);
-  assert.equal(getTextEncoding().decodeUtf8(Buffer.from("\uFEFFa")), "a");
 });
 
 test("a filter compares numbers as JavaScript does, however they are stored", async () => {

@@ -1,6 +1,12 @@
 // A stand-in for a node, for failures that a real one does not show on demand.
 import { once } from "node:events";
-import { createServer, type Http2Server, type Http2Session, type OutgoingHttpHeaders } from "node:http2";
+import {
+  createServer,
+  type Http2Server,
+  type Http2Session,
+  type OutgoingHttpHeaders,
+  type ServerHttp2Stream,
+} from "node:http2";
 import { type AddressInfo, createConnection, createServer as createTcpServer, type Socket } from "node:net";
 import type { TestContext } from "node:test";
 import {
@@ -39,7 +45,7 @@ export function resettingProxy(t: TestContext, code: number): Promise<string> {
 
 /** Answers each request with these headers and bytes. */
 export function answeringProxy(t: TestContext, headers: OutgoingHttpHeaders, body?: Buffer): Promise<string> {
-  const server = createServer().on("stream", (stream) => {
+  const server = createServer().on("stream", (stream: ServerHttp2Stream) => {
     // The client may reset the stream once it has the answer.
     stream.on("error", () => undefined).resume();
     stream.respond({ "content-type": "application/grpc", ...headers });

@@ -11,7 +11,6 @@ import {
   MultiplexResponseSchema,
   TimelineService,
 } from "../gen/tideline/v1/timeline_pb.js";
-import { keepingByteOrderMarks } from "./replies.js";
 import { Writer } from "./writer.js";
 
 const REQUEST = MultiplexRequestSchema.field;
@@ -96,5 +95,5 @@ function readReply(reader: BinaryReader): Reply {
 }
 
 function readError(bytes: Uint8Array): MultiplexError {
-  return keepingByteOrderMarks(() => fromBinary(MultiplexErrorSchema, bytes));
+  return fromBinary(MultiplexErrorSchema, bytes);
 }

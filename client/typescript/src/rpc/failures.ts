@@ -4,7 +4,6 @@ import { type Reason, TidelineError } from "../errors.js";
 import { type ErrorDetail, ErrorDetailSchema, ErrorReason } from "../gen/tideline/v1/error_pb.js";
 import type { MultiplexError } from "../gen/tideline/v1/timeline_pb.js";
 import type { ItemError } from "../gen/tideline/v1/types_pb.js";
-import { keepingByteOrderMarks } from "./replies.js";
 
 /** A repeatable write has no second effect when it is sent twice; a single one might. */
 export type CallKind = "read" | "repeatable" | "single";
@@ -54,7 +53,7 @@ const VALUE = /(fields\[".*"]|\.comparison\.value)$/s;
 
 /** The error of an attempt that may have reached the node. */
 export function ofCall(error: ConnectError, kind: CallKind, address: string): TidelineError {
-  const [detail] = keepingByteOrderMarks(() => error.findDetails(ErrorDetailSchema));
+  const [detail] = error.findDetails(ErrorDetailSchema);
   if (detail) return ofDetail(detail, error.code, error.rawMessage, kind);
   if (isRefusal(error))
     return new TidelineError("OTHER", `${address} refuses the request: ${error.message}`, { cause: error });

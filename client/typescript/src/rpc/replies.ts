@@ -1,5 +1,4 @@
-// Protobuf-ES drops U+FEFF at the start of a string, which would change a text or name another timeline. Its only
-// setting for that is global. So the client parses replies itself, in one step during which no other code can run.
+// Messages as bytes, so that a call is encoded and parsed the same way alone and on a shared stream.
 import {
   create,
   type DescMessage,
@@ -9,11 +8,8 @@ import {
   type MessageShape,
   toBinary,
 } from "@bufbuild/protobuf";
-import { configureTextEncoding, getTextEncoding } from "@bufbuild/protobuf/wire";
 import { EmptySchema } from "@bufbuild/protobuf/wkt";
 import { Code, ConnectError } from "@connectrpc/connect";
-
-const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
 
 type Raw<M> = Omit<M, "input" | "output"> & Record<"input" | "output", typeof EmptySchema>;
 
@@ -34,18 +30,8 @@ export function ofBytes<S extends DescMessage>(schema: S, ...parts: Uint8Array[]
 
 export function parseReply<O extends DescMessage>(schema: O, bytes: Uint8Array): MessageShape<O> {
   try {
-    return keepingByteOrderMarks(() => fromBinary(schema, bytes));
+    return fromBinary(schema, bytes);
   } catch (cause) {
     throw ConnectError.from(cause, Code.Internal);
-  }
-}
-
-export function keepingByteOrderMarks<T>(parse: () => T): T {
-  const usual = getTextEncoding();
-  configureTextEncoding({ ...usual, decodeUtf8: (bytes) => decoder.decode(bytes) });
-  try {
-    return parse();
-  } finally {
-    configureTextEncoding(usual);
   }
 }

@@ -41,7 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
 class BrowserChatIT {
 
   private static final Path PROGRAM = Path.of("src", "test", "browser");
-  private static final int NODE_JS_VERSION_MIN = 20;
   private static final int TESTS_MIN = 24;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String CHAT = "single:ana:bob";
@@ -64,7 +63,7 @@ class BrowserChatIT {
   @Test
   void s13s16h3APageOfAnotherSiteChatsWithItsUsersToken() throws Exception {
     Programs programs = new Programs(directory);
-    programs.requireNodeJs(NODE_JS_VERSION_MIN);
+    programs.requireNodeJs();
     String chromium = programs.requireChromium();
     programs.install(PROGRAM);
     int sitePort = FreePorts.take();

@@ -26,7 +26,6 @@ final class ConsoleIT {
   /** Just below the limit at which the watchdog ends this JVM. */
   private static final Duration PATIENCE = Duration.ofMinutes(19);
 
-  private static final int NODE_JS_VERSION_MIN = 20;
   private static final int TESTS_MIN = 10;
   private static final int CHAT_LINES = 1_000;
 
@@ -62,7 +61,7 @@ final class ConsoleIT {
 
   private void passTests(String mode, String tier, String nodes, String chosen) throws IOException {
     Programs programs = new Programs(directory, PATIENCE);
-    programs.requireNodeJs(NODE_JS_VERSION_MIN);
+    programs.requireNodeJs();
     String chromium = programs.requireChromium();
     programs.install(PROGRAM);
     Path pages = Files.createDirectory(directory.resolve("pages"));

@@ -256,7 +256,7 @@ class LauncherIT {
     assertThat(result.exitCode()).isEqualTo(EX_CONFIG);
     assertThat(result.output())
         .contains("Maven (mvn) is not on the PATH")
-        .contains("apt-get install maven", "brew install maven", "sdk install maven");
+        .contains("Maven 3.10 or newer", "brew install maven", "sdk install maven");
   }
 
   @Test

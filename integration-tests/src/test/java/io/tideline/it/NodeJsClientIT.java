@@ -19,7 +19,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class NodeJsClientIT {
 
   private static final Path PROGRAM = Path.of("src", "test", "node");
-  private static final int VERSION_MIN = 18;
   private static final int TESTS_MIN = 23;
 
   @RegisterExtension final Nodes nodes = new Nodes();
@@ -27,7 +26,7 @@ class NodeJsClientIT {
   @Test
   void h2OtherClientsOfGrpcAndOfConnectFindTheContractKept() throws IOException {
     Programs programs = new Programs(nodes.directory());
-    programs.requireNodeJs(VERSION_MIN);
+    programs.requireNodeJs();
     programs.install(PROGRAM);
     ServerProcess node = nodes.start(NodeConfig.shortLived());
 

@@ -76,7 +76,7 @@ class UserTokenLibrariesIT {
 
   @Test
   void s12NodeJsWithJose() throws IOException {
-    programs.requireNodeJs(20);
+    programs.requireNodeJs();
     follow("sign.mjs", Map.of(), text -> text);
   }
 

@@ -69,7 +69,7 @@ class TypeScriptInstallIT {
     Files.writeString(application.resolve("package.json"), "{}");
     Files.writeString(application.resolve("main.mjs"), PROGRAM);
     Programs programs = new Programs(application, Duration.ofMinutes(10));
-    programs.requireNodeJs(20);
+    programs.requireNodeJs();
 
     Programs.Ran installed =
         programs.run(

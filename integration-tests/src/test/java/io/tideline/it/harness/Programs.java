@@ -22,6 +22,7 @@ public final class Programs {
 
   private static final Pattern PASSED = Pattern.compile("(?m)^# pass (\\d+)$");
   private static final Pattern FAILED = Pattern.compile("(?ms)^ *not ok .*?^ +\\.\\.\\.$");
+  private static final int NODE_JS_VERSION_MIN = 26;
   private static final Pattern VERSION = Pattern.compile("v(\\d+)\\.");
 
   /** How a command ended, and what it printed to both streams. */
@@ -61,11 +62,11 @@ public final class Programs {
     return probe.output().strip();
   }
 
-  public void requireNodeJs(int versionMin) {
-    String needed = "Node.js " + versionMin + " or later";
+  public void requireNodeJs() {
+    String needed = "Node.js " + NODE_JS_VERSION_MIN + " or later";
     String version = require(needed, "node --version");
     Matcher number = VERSION.matcher(version);
-    if (!number.find() || Integer.parseInt(number.group(1)) < versionMin) {
+    if (!number.find() || Integer.parseInt(number.group(1)) < NODE_JS_VERSION_MIN) {
       abort(needed + " is needed, and here is: " + version);
     }
   }

@@ -25,7 +25,6 @@ public final class TypeScriptPackage {
   /** What packs it, at the top of a checkout. */
   public static final List<String> COMMANDS = List.of("npm pack ./client/typescript");
 
-  private static final int NODE_JS_VERSION_MIN = 20;
   private static final Path CHECKOUT = Path.of("..").toAbsolutePath().normalize();
   private static final Path COPY = CHECKOUT.resolve("integration-tests/target/typescript");
   private static final String PACKAGE = "client/typescript";
@@ -76,7 +75,7 @@ public final class TypeScriptPackage {
     Nodes.deleteTree(COPY);
     copySources(COPY);
     Programs programs = new Programs(COPY);
-    programs.requireNodeJs(NODE_JS_VERSION_MIN);
+    programs.requireNodeJs();
     COMMANDS.forEach(command -> run(programs, command));
     run(programs, "npm run build:tests --prefix " + PACKAGE);
     Files.writeString(stamp, checksum);

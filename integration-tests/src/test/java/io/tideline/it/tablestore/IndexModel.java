@@ -278,6 +278,7 @@ final class IndexModel {
   private PrimaryKeyValue value(String column, int margin) {
     String text = any(TEXTS.subList(margin, TEXTS.size()));
     return switch (type(column)) {
+      case BOOLEAN -> throw new AssertionError("the gateway has no boolean keys");
       case STRING -> PrimaryKeyValue.fromString(text);
       case BINARY -> PrimaryKeyValue.fromBinary(text.getBytes(ISO_8859_1));
       case INTEGER ->
@@ -287,6 +288,7 @@ final class IndexModel {
 
   private static ColumnValue attribute(PrimaryKeyValue value) {
     return switch (value.getType()) {
+      case BOOLEAN -> throw new AssertionError("the gateway has no boolean keys");
       case STRING -> ColumnValue.fromString(value.asString());
       case BINARY -> ColumnValue.fromBinary(value.asBinary());
       case INTEGER -> ColumnValue.fromLong(value.asLong());

@@ -12,13 +12,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class NodeJsSdkIT {
 
-  private static final int VERSION_MIN = 18;
   private static final int TESTS_MIN = 4;
 
   @Test
   void createsTablesAndPutsGetsAndRangesOverRows(@TempDir Path directory) throws Exception {
     Programs programs = new Programs(Files.createDirectory(directory.resolve("program")));
-    programs.requireNodeJs(VERSION_MIN);
+    programs.requireNodeJs();
     programs.install(Path.of("src", "test", "tablestore"));
 
     try (GatewayNodes nodes = GatewayNodes.start(directory.resolve("node"), 1)) {

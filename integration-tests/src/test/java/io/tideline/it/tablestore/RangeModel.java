@@ -143,6 +143,7 @@ final class RangeModel {
       IdentifierValue.Builder field = IdentifierValue.newBuilder();
       timeline.addFields(
           switch (value.getType()) {
+            case BOOLEAN -> throw new AssertionError("the gateway has no boolean keys");
             case STRING -> field.setStringValue(value.asString());
             case INTEGER -> field.setInt64Value(value.asLong());
             case BINARY -> field.setBytesValue(ByteString.copyFrom(value.asBinary()));
@@ -242,6 +243,7 @@ final class RangeModel {
   private PrimaryKeyValue value(int column, int firstText) {
     String text = TEXTS.get(random.nextInt(firstText, TEXTS.size()));
     return switch (kind.type(column)) {
+      case BOOLEAN -> throw new AssertionError("the gateway has no boolean keys");
       case STRING -> PrimaryKeyValue.fromString(text);
       case BINARY -> PrimaryKeyValue.fromBinary(text.getBytes(StandardCharsets.UTF_8));
       case INTEGER -> PrimaryKeyValue.fromLong(NUMBERS.get(random.nextInt(NUMBERS.size())));

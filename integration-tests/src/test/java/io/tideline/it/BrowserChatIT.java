@@ -97,6 +97,7 @@ class BrowserChatIT {
             Map.of(
                 "CHROMIUM", chromium,
                 "NODE_KEY_SHA256", keyHash(node.certificates().node("node-1").resolve("tls.crt")),
+                "NODE_EXTRA_CA_CERTS", directory.resolve("certs/ca.crt").toString(),
                 "NODE_PORT", Integer.toString(nodePort),
                 "RELAY_PORT", Integer.toString(relayPort),
                 "SITE", site),

@@ -106,10 +106,16 @@
     <rocksdbjni.version>11.14.0</rocksdbjni.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.7</snakeyaml.version>
-    <spring-ai.version>2.0.2</spring-ai.version>
+    <spring-ai.version>2.1.1</spring-ai.version>
+    <spring-ai.session.version>2.1.0</spring-ai.session.version>
+    <!-- The oldest line that the chat memory is for. -->
+    <spring-ai-2.0.version>2.0.2</spring-ai-2.0.version>
     <!-- What Spring AI is built with. -->
-    <spring-ai.jackson.version>3.1.7</spring-ai.jackson.version>
-    <spring-ai.reactor.version>3.8.8</spring-ai.reactor.version>
+    <spring-ai.boot.version>4.2.1</spring-ai.boot.version>
+    <spring-ai.genai.version>2.7.0</spring-ai.genai.version>
+    <spring-ai.anthropic.version>3.18.0</spring-ai.anthropic.version>
+    <spring-ai.jackson.version>3.1.9</spring-ai.jackson.version>
+    <spring-ai.reactor.version>3.9.1</spring-ai.reactor.version>
     <!-- The oldest of each line that the starter is for. -->
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <spring-boot-4.version>4.0.11</spring-boot-4.version>
@@ -178,6 +184,7 @@
     <!-- Tests: which tier runs (the profiles `slow` and `long` choose the others), and at which size, small or full.
          -Dseed=N, which repeats a randomised run, reaches the test JVM by itself, as every -D does. -->
     <skipTests>false</skipTests>
+    <skipITs>${skipTests}</skipITs>
     <tideline.test.groups>!slow &amp; !long</tideline.test.groups>
     <tideline.scale>small</tideline.scale>
     <tideline.test.heap>1g</tideline.test.heap>
@@ -696,6 +703,10 @@
               <accessModifier>protected</accessModifier>
               <onlyModified>true</onlyModified>
               <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
+              <!-- A class of the released jars that is not public extends one of these. -->
+              <ignoreMissingClassesByRegularExpressions>
+                <expression>io\.grpc\.netty\.shaded\..*</expression>
+              </ignoreMissingClassesByRegularExpressions>
               <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
               <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
             </parameter>
@@ -800,8 +811,6 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>${surefire.plugin.version}</version>
           <configuration>
-            <!-- By itself Failsafe hears only of skipITs. -->
-            <skipTests>${skipTests}</skipTests>
             <groups>${tideline.test.groups}</groups>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             <argLine>${tideline.test.argLine}</argLine>

@@ -30,6 +30,19 @@
       <artifactId>tideline-client-core</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- Only here: beside a node they would change its transport too. -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-native-epoll</artifactId>
+      <classifier>linux-x86_64</classifier>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-native-epoll</artifactId>
+      <classifier>linux-aarch_64</classifier>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
@@ -87,6 +100,7 @@
                 <includes>
                   <include>io.tideline:tideline-proto</include>
                   <include>io.grpc:*</include>
+                  <include>io.netty:*</include>
                   <include>io.perfmark:*</include>
                   <include>com.google.api.grpc:*</include>
                   <include>com.google.code.gson:*</include>
@@ -102,13 +116,18 @@
                     <exclude>**/module-info.class</exclude>
                     <exclude>META-INF/LICENSE*</exclude>
                     <exclude>META-INF/MANIFEST.MF</exclude>
+                    <exclude>META-INF/INDEX.LIST</exclude>
                     <exclude>META-INF/io.netty.versions.properties</exclude>
                     <exclude>META-INF/native-image/**</exclude>
-                    <!-- OpenSSL for five platforms. -->
-                    <exclude>META-INF/native/*tcnative*</exclude>
                     <exclude>META-INF/proguard/**</exclude>
                     <exclude>io/tideline/proto/internal/**</exclude>
                   </excludes>
+                </filter>
+                <filter>
+                  <artifact>io.netty:*:*:linux-aarch_64</artifact>
+                  <includes>
+                    <include>META-INF/native/*</include>
+                  </includes>
                 </filter>
                 <filter>
                   <artifact>com.google.api.grpc:*</artifact>
@@ -127,6 +146,10 @@
                   <shadedPattern>${shaded}.io.grpc.</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>io.netty.</pattern>
+                  <shadedPattern>${shaded}.io.netty.</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>io.perfmark.</pattern>
                   <shadedPattern>${shaded}.io.perfmark.</shadedPattern>
                 </relocation>
@@ -136,8 +159,8 @@
                 </relocation>
                 <!-- Netty looks for its native libraries by the name of its package. -->
                 <relocation>
-                  <pattern>META-INF/native/libio_grpc_</pattern>
-                  <shadedPattern>META-INF/native/libio_tideline_client_shaded_io_grpc_</shadedPattern>
+                  <pattern>META-INF/native/libnetty_</pattern>
+                  <shadedPattern>META-INF/native/libio_tideline_client_shaded_netty_</shadedPattern>
                   <rawString>true</rawString>
                 </relocation>
               </relocations>

@@ -14,7 +14,7 @@
   <!-- Bolt, the transport of JRaft, warns of every port it opens and closes. -->
   <logger name="com.alipay" level="${tideline.commands.log.level:-ERROR}"/>
   <!-- Netty warns on a machine without a network card, though it needs none. -->
-  <logger name="io.grpc.netty.shaded.io.netty.util.internal.MacAddressUtil" level="OFF"/>
+  <logger name="io.netty.util.internal.MacAddressUtil" level="OFF"/>
   <!-- gRPC warns of an unknown host at each attempt; the command's error names it once. -->
   <logger name="io.grpc.internal.ManagedChannelImpl" level="${tideline.commands.log.level:-ERROR}"/>
   <root level="${tideline.commands.log.level:-WARN}">

@@ -1,11 +1,11 @@
 package io.tideline.client;
 
-import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import io.tideline.proto.pem.PemReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -133,7 +133,7 @@ final class ClientTls extends SslContext {
 
   @Override
   @SuppressWarnings("deprecation") // The type; gRPC asks for it all the same.
-  public synchronized io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolNegotiator
+  public synchronized io.netty.handler.ssl.ApplicationProtocolNegotiator
       applicationProtocolNegotiator() {
     return context.applicationProtocolNegotiator();
   }

@@ -122,7 +122,7 @@ record Failure(
         told,
         store,
         timeline,
-        field,
+        TlsFaults.isMismatch(message) ? "tls" : field,
         value,
         limit,
         retryAfterMillis,

@@ -70,6 +70,7 @@ public final class TidelineException extends RuntimeException {
 
   /**
    * Path of the offending request field, like {@code items[3].message.fields["text"]}; or empty.
+   * With UNAVAILABLE it is {@code tls} if the client's settings for TLS do not fit the node's.
    */
   public String field() {
     return failure.field();

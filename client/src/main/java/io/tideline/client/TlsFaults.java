@@ -12,6 +12,14 @@ final class TlsFaults {
 
   private TlsFaults() {}
 
+  /** Whether the two sides are set up differently, as opposed to a connection that broke. */
+  static boolean isMismatch(String description) {
+    return Pattern.compile(
+            "NotSslRecordException|CertificateException|PKIX path|trust anchors|No subject alternative|No name matching|Received fatal alert")
+        .matcher(description)
+        .find();
+  }
+
   /** For people; empty if the description has no fault of TLS. */
   static Optional<String> in(String description) {
     if (description.contains("NotSslRecordException")) {

@@ -164,9 +164,7 @@ public final class Main implements Runnable {
   public static void setUpProcess() {
     HostNames.shortenJvmCache();
     // Netty's events for the flight recorder cost each start a tenth of a second, recorded or not.
-    for (String netty : List.of("io.netty", "io.grpc.netty.shaded.io.netty")) {
-      System.getProperties().putIfAbsent(netty + ".jfr.enabled", "false");
-    }
+    System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
     // gRPC logs with java.util.logging; with everybody else's it has one place and one level.
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One worker of the named consumer. Its handler gives a page to {@link #poll}, and returns when
- * {@link #commitRecord} has confirmed every record. So positions and shares stay in the cluster,
- * and a position never passes what Kafka has.
+ * Kafka has every record. So positions and shares stay in the cluster, and a position never passes
+ * what Kafka has.
  *
  * <p>Threading: {@code this} guards the fields that are set after construction.
  */
@@ -74,7 +74,9 @@ public final class TidelineSourceTask extends SourceTask {
         done.get();
       }
     } catch (TidelineException e) {
-      throw e.isRetryable() ? new RetriableException(e.getMessage(), e) : failure(e, source);
+      // No wait mends a wrong certificate, and Connect would show the task as running.
+      boolean mayPass = e.isRetryable() && !e.field().equals("tls");
+      throw mayPass ? new RetriableException(e.getMessage(), e) : failure(e, source);
     } catch (ExecutionException e) {
       throw failure(Objects.requireNonNullElse(e.getCause(), e), source);
     }
@@ -101,6 +103,11 @@ public final class TidelineSourceTask extends SourceTask {
   @Override
   public void commitRecord(SourceRecord record, @Nullable RecordMetadata metadata) {
     handover.confirm(record);
+  }
+
+  @Override
+  public void commit() {
+    handover.committed();
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.tideline.client.ChangeJson;
 import io.tideline.client.ChangePage;
 import io.tideline.client.ChangePosition;
 import io.tideline.client.Entry;
+import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErasureSpec;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -126,6 +128,66 @@ final class KafkaConnectIT {
     }
   }
 
+  @Test
+  void exactlyOnceWorkerGoesOnAfterEqualRecordsAndAFilteredPage(
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
+    client
+        .stores()
+        .create(
+            StoreSpec.builder("counters")
+                .identifierField("room", IdentifierType.STRING)
+                .changes(Duration.ofHours(2))
+                .build());
+    TimelineKey counted = TimelineKey.of("counters", "counted");
+    Map<String, String> settings = new HashMap<>(settings("none"));
+    settings.putAll(
+        Map.of(
+            "tasks.max", "1",
+            "tideline.store", "counters",
+            "transforms", "drop",
+            "transforms.drop.type", "org.apache.kafka.connect.transforms.Filter",
+            "transforms.drop.predicate", "erasure",
+            "predicates", "erasure",
+            "predicates.erasure.type",
+                "org.apache.kafka.connect.transforms.predicates.TopicNameMatches",
+            "predicates.erasure.pattern", ".*erasures"));
+    try (LocalKafka kafka = new LocalKafka(directory);
+        KafkaConsumer<String, String> reader = reader(kafka)) {
+      kafka.startBroker();
+      Worker worker = kafka.startWorker("exactly.once.source.support=enabled");
+      kafka.awaitReady(worker);
+      eventually(
+          () -> assertThat(kafka.configure(worker, settings).statusCode()).isBetween(200, 201));
+      reader.assign(IntStream.range(0, 3).mapToObj(i -> new TopicPartition("changes", i)).toList());
+      awaitArrival(reader, counted);
+
+      EntryUpdate like = EntryUpdate.builder().increment("likes", 1).build();
+      Stream.generate(() -> client.updateAsync(counted, 1, like))
+          .limit(40)
+          .toList()
+          .forEach(CompletableFuture::join);
+      awaitArrival(reader, counted);
+
+      client.stores().erase(ErasureSpec.of("counters").withTimeline("counted"));
+      awaitArrival(reader, TimelineKey.of("counters", "later"));
+      assertThat(erasures).isEmpty();
+    }
+  }
+
+  /** Twice, because the first message may share a page with what came before. */
+  private void awaitArrival(KafkaConsumer<String, String> reader, TimelineKey timeline) {
+    for (int i = 0; i < 2; i++) {
+      String text = "mark " + random.nextLong();
+      client.append(timeline, Message.of("text", text));
+      eventually(
+          () -> {
+            read(reader);
+            assertThat(replayed.values())
+                .anyMatch(entry -> entry.at("/fields/text").asText().equals(text));
+          });
+    }
+  }
+
   private static Map<String, String> settings(String tolerance) {
     return Map.of(
         "connector.class", "TidelineSourceConnector",
@@ -139,7 +201,13 @@ final class KafkaConnectIT {
 
   private static KafkaConsumer<String, String> reader(LocalKafka kafka) {
     return new KafkaConsumer<>(
-        Map.of("bootstrap.servers", kafka.address(), "auto.offset.reset", "earliest"),
+        Map.of(
+            "bootstrap.servers",
+            kafka.address(),
+            "auto.offset.reset",
+            "earliest",
+            "isolation.level",
+            "read_committed"),
         new StringDeserializer(),
         new StringDeserializer());
   }

@@ -61,6 +61,9 @@ final class LocalKafka implements AutoCloseable {
           num.partitions=3
           offsets.topic.replication.factor=1
           offsets.topic.num.partitions=1
+          transaction.state.log.replication.factor=1
+          transaction.state.log.min.isr=1
+          transaction.state.log.num.partitions=1
           group.initial.rebalance.delay.ms=0
           log.cleaner.dedupe.buffer.size=2097152
           """
@@ -73,7 +76,7 @@ final class LocalKafka implements AutoCloseable {
     return java("kafka.Kafka", settings.toString());
   }
 
-  Worker startWorker() throws IOException {
+  Worker startWorker(String... more) throws IOException {
     String rest = freeAddress();
     Path settings = Files.createTempFile(directory, "worker", ".properties");
     Files.writeString(
@@ -97,7 +100,8 @@ final class LocalKafka implements AutoCloseable {
         status.storage.partitions=1
         scheduled.rebalance.max.delay.ms=0
         """
-            .formatted(address, rest, Path.of("target", "plugin").toAbsolutePath()));
+                .formatted(address, rest, Path.of("target", "plugin").toAbsolutePath())
+            + String.join("\n", more));
     return new Worker(
         java("org.apache.kafka.connect.cli.ConnectDistributed", settings.toString()), rest);
   }

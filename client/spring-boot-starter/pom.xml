@@ -86,6 +86,18 @@
       </exclusions>
     </dependency>
     <dependency>
+      <groupId>org.springframework.ai</groupId>
+      <artifactId>spring-ai-session</artifactId>
+      <version>${spring-ai.session.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
       <version>${spring-ai.jackson.version}</version>
@@ -183,6 +195,72 @@
           </exclusions>
         </dependency>
         <dependency>
+          <groupId>org.springframework.ai</groupId>
+          <artifactId>spring-ai-session-advisor</artifactId>
+          <version>${spring-ai.session.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.ai</groupId>
+          <artifactId>spring-ai-anthropic</artifactId>
+          <version>${spring-ai.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.ai</groupId>
+          <artifactId>spring-ai-google-genai</artifactId>
+          <version>${spring-ai.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>com.anthropic</groupId>
+          <artifactId>anthropic-java-core</artifactId>
+          <version>${spring-ai.anthropic.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>com.google.genai</groupId>
+          <artifactId>google-genai</artifactId>
+          <version>${spring-ai.genai.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <!-- Gemini's types are annotated with it. -->
+        <dependency>
+          <groupId>com.fasterxml.jackson.core</groupId>
+          <artifactId>jackson-databind</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>io.projectreactor</groupId>
           <artifactId>reactor-core</artifactId>
           <version>${spring-ai.reactor.version}</version>
@@ -195,21 +273,70 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
-              <!-- Spring AI needs Spring Boot 4. -->
-              <classpathDependencyExcludes>org.springframework:*,org.springframework.boot:*,io.micrometer:*</classpathDependencyExcludes>
+              <!-- Each line of Spring AI runs with its own libraries. -->
+              <classpathDependencyExcludes>org.springframework*:*,io.micrometer:*,io.projectreactor:*,tools.jackson.core:*,com.fasterxml.jackson.core:*,com.anthropic:*,com.google.genai:*</classpathDependencyExcludes>
               <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-autoconfigure</artifactId>
+                  <version>${spring-ai.boot.version}</version>
+                </additionalClasspathDependency>
                 <additionalClasspathDependency>
                   <groupId>org.springframework.ai</groupId>
                   <artifactId>spring-ai-client-chat</artifactId>
                   <version>${spring-ai.version}</version>
                 </additionalClasspathDependency>
                 <additionalClasspathDependency>
-                  <groupId>org.springframework.boot</groupId>
-                  <artifactId>spring-boot-autoconfigure</artifactId>
-                  <version>${spring-boot-4.version}</version>
+                  <groupId>org.springframework.ai</groupId>
+                  <artifactId>spring-ai-anthropic</artifactId>
+                  <version>${spring-ai.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.ai</groupId>
+                  <artifactId>spring-ai-google-genai</artifactId>
+                  <version>${spring-ai.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.ai</groupId>
+                  <artifactId>spring-ai-session-advisor</artifactId>
+                  <version>${spring-ai.session.version}</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>
+            <executions>
+              <execution>
+                <id>spring-ai-2.0</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <excludedGroups>spring-ai-21</excludedGroups>
+                  <reportNameSuffix>spring-ai-2.0</reportNameSuffix>
+                  <additionalClasspathDependencies combine.self="override">
+                    <additionalClasspathDependency>
+                      <groupId>org.springframework.boot</groupId>
+                      <artifactId>spring-boot-autoconfigure</artifactId>
+                      <version>${spring-boot-4.version}</version>
+                    </additionalClasspathDependency>
+                    <additionalClasspathDependency>
+                      <groupId>org.springframework.ai</groupId>
+                      <artifactId>spring-ai-client-chat</artifactId>
+                      <version>${spring-ai-2.0.version}</version>
+                    </additionalClasspathDependency>
+                    <additionalClasspathDependency>
+                      <groupId>org.springframework.ai</groupId>
+                      <artifactId>spring-ai-anthropic</artifactId>
+                      <version>${spring-ai-2.0.version}</version>
+                    </additionalClasspathDependency>
+                    <additionalClasspathDependency>
+                      <groupId>org.springframework.ai</groupId>
+                      <artifactId>spring-ai-google-genai</artifactId>
+                      <version>${spring-ai-2.0.version}</version>
+                    </additionalClasspathDependency>
+                  </additionalClasspathDependencies>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

@@ -1,5 +1,6 @@
 package io.tideline.spring;
 
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -18,13 +19,22 @@ import org.springframework.ai.chat.messages.ToolResponseMessage.ToolResponse;
 import org.springframework.ai.chat.messages.UserMessage;
 import org.springframework.ai.content.Media;
 import org.springframework.ai.content.MediaContent;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.MimeType;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Spring AI's messages as a JSON array, and back. The names in the records are stored. */
 final class ChatJson {
 
-  private static final JsonMapper MAPPER = new JsonMapper();
+  static final JsonMapper MAPPER = new JsonMapper();
+
+  private static final boolean HAS_PARTS =
+      ClassUtils.isPresent(
+          "org.springframework.ai.chat.messages.part.MessagePart", Message.class.getClassLoader());
+
+  /** Gemini's list of bytes in the metadata. Entries of 0.6 have no types. */
+  private static final String SIGNATURES = "thoughtSignatures";
 
   private ChatJson() {}
 
@@ -38,15 +48,32 @@ final class ChatJson {
         .toList();
   }
 
+  /**
+   * @param types of the metadata, as {@link JsonTypes} has them
+   * @param parts only if they say more than the other components, which Spring AI 2.0 reads
+   */
   record StoredMessage(
       String role,
       @Nullable String text,
       Map<String, Object> metadata,
       List<StoredMedia> media,
       List<StoredCall> calls,
-      List<StoredResult> results) {
+      List<StoredResult> results,
+      @Nullable Object types,
+      @Nullable JsonNode parts) {
 
     static StoredMessage of(Message message) {
+      StoredMessage plain = of(message, null);
+      if (!HAS_PARTS) {
+        return plain;
+      }
+      JsonNode parts = MessageParts.of(message);
+      return parts.equals(MessageParts.of(plain.withoutParts(Map.of())))
+          ? plain
+          : of(message, parts);
+    }
+
+    private static StoredMessage of(Message message, @Nullable JsonNode parts) {
       Map<String, Object> metadata = new HashMap<>(message.getMetadata());
       metadata.remove(AbstractMessage.MESSAGE_TYPE);
       return new StoredMessage(
@@ -61,31 +88,44 @@ final class ChatJson {
               : List.of(),
           message instanceof ToolResponseMessage tool
               ? tool.getResponses().stream().map(StoredResult::of).toList()
-              : List.of());
+              : List.of(),
+          JsonTypes.of(metadata),
+          parts);
     }
 
     Message message() {
+      Object known = types;
+      if (known == null && metadata.get(SIGNATURES) instanceof List<?> signatures) {
+        known = Map.of(SIGNATURES, Collections.nCopies(signatures.size(), byte[].class.getName()));
+      }
+      Message plain = withoutParts(JsonTypes.restore(metadata, known));
+      return HAS_PARTS && parts != null && parts.isArray()
+          ? MessageParts.with(plain, parts)
+          : plain;
+    }
+
+    private Message withoutParts(Map<String, Object> typed) {
       List<Media> attached = media.stream().map(StoredMedia::media).toList();
       return switch (MessageType.valueOf(role.toUpperCase(Locale.ROOT))) {
         case SYSTEM ->
-            SystemMessage.builder().text(Objects.requireNonNull(text)).metadata(metadata).build();
+            SystemMessage.builder().text(Objects.requireNonNull(text)).metadata(typed).build();
         case USER ->
             UserMessage.builder()
                 .text(Objects.requireNonNull(text))
-                .metadata(metadata)
+                .metadata(typed)
                 .media(attached)
                 .build();
         case ASSISTANT ->
             AssistantMessage.builder()
                 .content(text)
-                .properties(metadata)
+                .properties(typed)
                 .media(attached)
                 .toolCalls(calls.stream().map(StoredCall::call).toList())
                 .build();
         case TOOL ->
             ToolResponseMessage.builder()
                 .responses(results.stream().map(StoredResult::result).toList())
-                .metadata(metadata)
+                .metadata(typed)
                 .build();
       };
     }

@@ -3,15 +3,8 @@ package io.tideline.spring;
 import io.tideline.client.AppendItem;
 import io.tideline.client.AppendOutcome;
 import io.tideline.client.Entry;
-import io.tideline.client.ErrorCode;
-import io.tideline.client.IdentifierField;
-import io.tideline.client.IdentifierType;
 import io.tideline.client.ScanSpec;
-import io.tideline.client.StoreInfo;
-import io.tideline.client.StoreOptions;
-import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
-import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,8 +20,12 @@ import org.springframework.util.Assert;
  *
  * <p>A conversation has three timelines: {@code (id, "messages")} with an entry for each message,
  * {@code (id, "system")} whose last entry has the system messages, and {@code (id, "pieces")} for
- * what is too large for an entry. Metadata is stored as JSON, and comes back in JSON's types.
+ * what is too large for an entry. Metadata is stored as JSON. Bytes and Spring AI's own records
+ * keep their types.
+ *
+ * <p>Spring AI 2.1 deprecates its interface. {@link TidelineSessionRepository} has the successor.
  */
+@SuppressWarnings("removal")
 public final class TidelineChatMemory implements ChatMemory {
 
   private static final String MESSAGES = "messages";
@@ -42,11 +39,8 @@ public final class TidelineChatMemory implements ChatMemory {
   private static final int BATCH_BYTES_MAX = 2 << 20;
 
   private final TidelineClient client;
-  private final String store;
+  private final LastingStore store;
   private final int maxMessages;
-
-  /** Threads that race check the store twice, which does no harm. */
-  private volatile boolean isStoreChecked;
 
   /**
    * Makes no call.
@@ -58,7 +52,7 @@ public final class TidelineChatMemory implements ChatMemory {
     Assert.isTrue(
         maxMessages > 0, () -> "maxMessages is " + maxMessages + ", but must be at least 1");
     this.client = client;
-    this.store = store;
+    this.store = new LastingStore(client, store, spec -> spec);
     this.maxMessages = maxMessages;
   }
 
@@ -72,7 +66,7 @@ public final class TidelineChatMemory implements ChatMemory {
     Assert.isTrue(
         messages.size() <= BATCH_MESSAGES_MAX,
         () -> "messages has " + messages.size() + " elements, the limit is " + BATCH_MESSAGES_MAX);
-    prepare(conversationId);
+    requireId(conversationId);
     if (messages.isEmpty()) {
       return;
     }
@@ -103,7 +97,7 @@ public final class TidelineChatMemory implements ChatMemory {
    */
   @Override
   public List<Message> get(String conversationId) {
-    prepare(conversationId);
+    requireId(conversationId);
     List<Message> window = read(conversationId, newest(conversationId, SYSTEM, 1));
     int room = Math.max(0, maxMessages - window.size());
     List<Entry> entries = newest(conversationId, MESSAGES, room + 1L);
@@ -140,80 +134,19 @@ public final class TidelineChatMemory implements ChatMemory {
 
   @Override
   public void clear(String conversationId) {
-    prepare(conversationId);
-    // Pieces are deleted last, so that a failure leaves no message without its own.
-    for (String part : List.of(MESSAGES, SYSTEM, PIECES)) {
-      try {
-        client.deleteTimeline(timeline(conversationId, part));
-      } catch (TidelineException e) {
-        if (e.code() != ErrorCode.TIMELINE_NOT_FOUND) {
-          throw e;
-        }
-      }
-    }
+    requireId(conversationId);
+    store.delete(conversationId, MESSAGES, SYSTEM, PIECES);
   }
 
   private TimelineKey timeline(String id, String part) {
-    return TimelineKey.of(store, id, part);
+    return store.timeline(id, part);
   }
 
   private Pieces pieces(String id) {
     return new Pieces(client, timeline(id, PIECES));
   }
 
-  private void prepare(String conversationId) {
+  private static void requireId(String conversationId) {
     Assert.hasText(conversationId, "conversationId must not be null or blank");
-    if (isStoreChecked) {
-      return;
-    }
-    StoreInfo info = describeOrCreate();
-    Assert.state(
-        info.identifierSchema().stream()
-            .map(IdentifierField::type)
-            .toList()
-            .equals(List.of(IdentifierType.STRING, IdentifierType.STRING)),
-        () ->
-            "store "
-                + store
-                + " has the identifier "
-                + info.identifierSchema()
-                + ", but a chat memory needs two strings");
-    StoreOptions options = info.options();
-    Assert.state(
-        options.ttl().isEmpty()
-            && options.retentionMaxEntries().isEmpty()
-            && options.retentionMaxBytes().isEmpty(),
-        () ->
-            "store "
-                + store
-                + " has a TTL or a cap, which would remove system messages and pieces that are"
-                + " still needed");
-    isStoreChecked = true;
-  }
-
-  /** Describes first, for the account may have no right to create stores. */
-  private StoreInfo describeOrCreate() {
-    try {
-      return client.stores().describe(store).store();
-    } catch (TidelineException e) {
-      if (e.code() != ErrorCode.STORE_NOT_FOUND) {
-        throw e;
-      }
-    }
-    try {
-      return client
-          .stores()
-          .create(
-              StoreSpec.builder(store)
-                  .identifierField("conversation", IdentifierType.STRING)
-                  .identifierField("part", IdentifierType.STRING)
-                  .build())
-          .store();
-    } catch (TidelineException e) {
-      if (e.code() != ErrorCode.STORE_ALREADY_EXISTS) {
-        throw e;
-      }
-      return client.stores().describe(store).store();
-    }
   }
 }

@@ -18,6 +18,7 @@ import org.springframework.core.env.Environment;
         "org.springframework.ai.model.chat.memory.autoconfigure.ChatMemoryAutoConfiguration")
 @ConditionalOnClass(name = "org.springframework.ai.chat.memory.ChatMemory")
 @ConditionalOnProperty(TidelineChatMemoryAutoConfiguration.STORE)
+@SuppressWarnings("removal") // Spring AI 2.0 has nothing else.
 public class TidelineChatMemoryAutoConfiguration {
 
   static final String STORE = "tideline.chat-memory.store";

@@ -8,6 +8,7 @@ import io.tideline.client.ScanSpec;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TimelineKey;
 import io.tideline.testing.TidelineExtension;
+import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +47,7 @@ import org.springframework.util.MimeTypeUtils;
 
 /** The chat memory on a real node, beside Spring AI's own. */
 @Tag("long")
+@SuppressWarnings("removal")
 final class ChatMemoryIT {
 
   private static final long SEED = Long.getLong("seed", 1);
@@ -106,6 +108,20 @@ final class ChatMemoryIT {
   }
 
   @Test
+  void thinkingModelsGetTheSameRequestsAsWithSpringAisMemory() throws IOException {
+    for (ThinkingModels model : ThinkingModels.values()) {
+      assertThat(model.converse(insideTheToolLoop(memory("thinking", 20))))
+          .isEqualTo(model.converse(insideTheToolLoop(MessageWindowChatMemory.builder().build())));
+    }
+  }
+
+  private static MessageChatMemoryAdvisor insideTheToolLoop(ChatMemory memory) {
+    return MessageChatMemoryAdvisor.builder(memory)
+        .order(ThinkingModels.INSIDE_THE_TOOL_LOOP)
+        .build();
+  }
+
+  @Test
   void largeMessagesComeBackWholeAndAMissingPieceIsAnError() {
     ChatMemory memory = memory("large", 100);
     List<Message> messages = new ArrayList<>(List.of(new UserMessage("é".repeat(6_000_000))));
@@ -119,6 +135,52 @@ final class ChatMemoryIT {
     memory.clear("one");
     assertThat(memory.get("one")).isEmpty();
     assertThat(TIDELINE.client().scan(ScanSpec.of(pieces))).isEmpty();
+  }
+
+  @Test
+  void eachMethodOfTheInterfaceIsImplementedOrNamed() {
+    assertThat(Interfaces.inherited(ChatMemory.class, TidelineChatMemory.class))
+        .containsExactly("add(String, Message)");
+  }
+
+  @Test
+  void emojiAtEachSizeLimitComeBackAsFromSpringAisMemory() {
+    List<ChatMemory> pair = List.of(memory("emoji", 20), MessageWindowChatMemory.builder().build());
+    for (int limit : List.of(Pieces.PIECE_BYTES_MAX, 1 << 20)) {
+      for (int shift = 0; shift < 4; shift++) {
+        Message message = new UserMessage("a".repeat(shift) + "😀".repeat(limit / 4 - 15 * shift));
+        pair.forEach(memory -> memory.add("one", message));
+      }
+    }
+    assertThat(pair.get(0).get("one").equals(pair.get(1).get("one"))).isTrue();
+  }
+
+  @Test
+  void metadataKeepsItsTypesButStoredDataChoosesNoOtherClass() {
+    Map<String, Object> metadata =
+        Map.of("a", List.of(Map.of("b", new byte[] {1}), 7L), "role", MessageType.TOOL, "n", 7);
+    memory("types", 5).add("one", UserMessage.builder().text("").metadata(metadata).build());
+    TIDELINE
+        .client()
+        .append(
+            TimelineKey.of("types", "one", "messages"),
+            io.tideline.client.Message.of(
+                "json",
+                """
+                [{"role":"assistant","metadata":{"thoughtSignatures":["AQ=="]},"media":[],"calls":[],"results":[]},
+                 {"role":"assistant","metadata":{"a":"b"},"types":{"a":"java.io.File"},"media":[],"calls":[],"results":[]}]
+                """));
+
+    List<Message> read = memory("types", 5).get("one");
+    metadata.forEach(
+        (key, value) ->
+            assertThat(read.get(0).getMetadata().get(key))
+                .usingRecursiveComparison()
+                .isEqualTo(value));
+    assertThat((List<?>) read.get(1).getMetadata().get("thoughtSignatures"))
+        .singleElement()
+        .isEqualTo(new byte[] {1});
+    assertThat(read.get(2).getMetadata()).containsEntry("a", "b");
   }
 
   @Test

@@ -75,7 +75,7 @@ class GuidesIT {
 
   @ParameterizedTest
   @Tag("long")
-  @CsvSource({"3.5.16, 3.25.5", "4.0.10, 4.31.1"})
+  @CsvSource({"3.5.16, 3.25.5", "4.0.10, 4.31.1", "4.1.3, 4.36.2"})
   void olderSpringBoot(String boot, String protobuf) throws IOException {
     follow("spring-boot.md", page -> onSpringBoot(page, boot, protobuf));
   }
@@ -121,7 +121,7 @@ class GuidesIT {
   }
 
   private static String onSpringBoot(String page, String boot, String protobuf) {
-    return besideProtobuf(changed(page, ">4.1.3<", ">" + boot + "<"), protobuf);
+    return besideProtobuf(changed(page, ">4.2.1<", ">" + boot + "<"), protobuf);
   }
 
   private static String besideProtobuf(String page, String version) {

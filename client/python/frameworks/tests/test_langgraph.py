@@ -7,7 +7,7 @@ from typing import Annotated, TypedDict
 import pytest
 from langchain_core.language_models import FakeListChatModel
 from langchain_core.messages import HumanMessage, RemoveMessage
-from langgraph.checkpoint.base import empty_checkpoint
+from langgraph.checkpoint.base import BaseCheckpointSaver, empty_checkpoint
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.types import Command, Send, interrupt
@@ -199,6 +199,65 @@ def test_pruning_keeps_the_ancestors_back_to_a_snapshot_of_a_delta_channel(saver
     saver.prune(["t"])
     writes = [each.pending_writes for each in saver.list(thread("t"))]
     assert writes == [[("task", "log", n)] for n in (4, 3, 2)]
+
+
+def delta_history(saver, config, channel):
+    """By LangGraph's definition, one checkpoint at a time."""
+    writes, found = [], saver.get_tuple(config)
+    while found.parent_config and (found := saver.get_tuple(found.parent_config)):
+        writes[:0] = [write for write in found.pending_writes if write[1] == channel]
+        if channel in found.checkpoint["channel_values"]:
+            return {"writes": writes, "seed": found.checkpoint["channel_values"][channel]}
+    return {"writes": writes}
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_delta_histories_follow_branches_whose_steps_arrive_in_any_order(saver, seed):
+    draw = random.Random(seed)
+    names = [f"{n + draw.choice([0, 0, 0, -5]) + 5:03}-{n}" for n in range(30)]
+    for n, checkpoint in enumerate(names):
+        for task in range(2):
+            target = thread("t", checkpoint_id=draw.choice(names[max(n - 3, 0) : n + 6]))
+            saver.put_writes(target, [(draw.choice("abc"), n)], f"{n}-{task}", draw.choice("xy"))
+        values = {channel: n for channel in "ab" if draw.random() < 0.2}
+        put(saver, "t", checkpoint, values, draw.choice(names[max(n - 3, 0) : n] or [None]))
+
+    for config in [thread("t"), *(thread("t", checkpoint_id=each) for each in names)]:
+        expected = {channel: delta_history(saver, config, channel) for channel in "ab"}
+        assert saver.get_delta_channel_history(config=config, channels=["a", "b"]) == expected
+    nothing = saver.aget_delta_channel_history(config=thread("none"), channels=["a"])
+    assert asyncio.run(nothing) == {"a": {"writes": []}}
+
+
+def test_a_delta_history_takes_two_scans_however_long_it_is(saver, monkeypatch):
+    for n in range(100, 250):
+        saver.put_writes(put(saver, "t", str(n), {}, str(n - 1)), [("log", n)], "task")
+    scans, scan = [], tideline.Store.scan
+    monkeypatch.setattr(tideline.Store, "scan", lambda *a, **k: scans.append(k) or scan(*a, **k))
+    found = saver.get_delta_channel_history(config=thread("t"), channels=["log"])
+    assert [value for _, _, value in found["log"]["writes"]] == list(range(100, 249))
+    assert len(scans) == 2
+
+
+def test_each_method_of_the_interface_is_implemented_or_named():
+    inherited = {"get", "aget", "get_next_version", "with_allowlist", "config_specs", "serde"}
+    inherited |= {"get_transcript", "aget_transcript"}
+    public = {name for name in vars(BaseCheckpointSaver) if not name.startswith("_")}
+    assert public - set(vars(TidelineSaver)) <= inherited
+
+
+@pytest.mark.parametrize("limit", [512, 64 << 10, 512 << 10, 1 << 20])
+def test_emoji_at_each_size_limit_read_as_from_memory(saver, limit):
+    def written(to, text):
+        name = f"t{len(text.encode())}"
+        config = put(to, name, "1", {"text": text, "list": [text, "😀"]}, note=text)
+        to.put_writes(config, [("text", text)], "task")
+        return to.get_tuple(config)
+
+    for emoji in (limit // 4 - 2, limit // 4):
+        for shift in range(4):
+            text = "a" * shift + "😀" * emoji
+            assert written(saver, text) == written(InMemorySaver(), text)
 
 
 def test_a_checkpoint_may_have_more_small_values_than_fit_into_an_entry(saver):

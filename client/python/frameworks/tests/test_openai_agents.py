@@ -111,6 +111,24 @@ def test_the_runner_shows_its_model_the_same_history_across_a_kill(node, client,
     assert found[1][2]["output"] == SCREENSHOT
 
 
+def test_each_method_of_the_interface_is_implemented(sessions):
+    methods = {name for name in vars(Session) if not name.startswith("_")}
+    assert "get_items" in methods
+    assert methods <= set(dir(sessions.session("ana")))
+
+
+@pytest.mark.parametrize("limit", [512 << 10, 1 << 20])
+def test_emoji_at_each_size_limit_read_as_from_the_sqlite_session(sessions, limit):
+    async def written(session):
+        # An emoji takes 4 bytes, or 12 if JSON escapes it.
+        for emoji in (limit // 4, limit // 12):
+            for shift in range(4):
+                await session.add_items([user("a" * shift + "😀" * (emoji - 2 * shift))])
+        return await session.get_items()
+
+    assert asyncio.run(written(sessions.session("a"))) == asyncio.run(written(SQLiteSession("a")))
+
+
 def test_a_window_has_no_result_without_its_call(sessions):
     items = [user("go"), call("1"), call("2"), result("1"), result("2"), user("thanks")]
     session = sessions.session("ana", session_settings=SessionSettings(limit=2))

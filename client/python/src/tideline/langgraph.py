@@ -1,4 +1,4 @@
-"""A checkpointer for LangGraph. It needs the extra `tideline[langgraph]`."""
+"""A checkpointer for LangGraph. It needs the extra `tideline-client[langgraph]`."""
 
 import asyncio
 from collections.abc import AsyncIterator, Iterator, Sequence
@@ -100,6 +100,13 @@ class TidelineSaver(BaseCheckpointSaver[int]):
         ]
         self._of(thread).put_writes(namespace, checkpoint, task_id, task_path, indexed)
 
+    def get_delta_channel_history(
+        self, *, config: RunnableConfig, channels: Sequence[str]
+    ) -> dict[str, Any]:
+        """Reads the thread once, where the inherited method would search it for each ancestor."""
+        thread, namespace = _address(config)
+        return self._of(thread).deltas(namespace, get_checkpoint_id(config), channels)
+
     def delete_thread(self, thread_id: str) -> None:
         """Stop the thread's graph first. A step that it saves meanwhile may lose its values."""
         self._threads.delete(required_name(thread_id, "thread_id"))
@@ -163,6 +170,13 @@ class TidelineSaver(BaseCheckpointSaver[int]):
         task_path: str = "",
     ) -> None:
         await asyncio.to_thread(self.put_writes, config, writes, task_id, task_path)
+
+    async def aget_delta_channel_history(
+        self, *, config: RunnableConfig, channels: Sequence[str]
+    ) -> dict[str, Any]:
+        return await asyncio.to_thread(
+            self.get_delta_channel_history, config=config, channels=channels
+        )
 
     async def adelete_thread(self, thread_id: str) -> None:
         await asyncio.to_thread(self.delete_thread, thread_id)

@@ -1,4 +1,4 @@
-"""Sessions for the OpenAI Agents SDK. They need the extra `tideline[openai-agents]`.
+"""Sessions for the OpenAI Agents SDK. They need the extra `tideline-client[openai-agents]`.
 
 Each item is one entry of the timeline (session, "steps"). A large one names its pieces there.
 """

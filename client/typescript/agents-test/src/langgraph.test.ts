@@ -3,7 +3,7 @@ import { after, test } from "node:test";
 import { FakeListChatModel } from "@langchain/core/utils/testing";
 import {
   Annotation,
-  type BaseCheckpointSaver,
+  BaseCheckpointSaver,
   DeltaChannel,
   MemorySaver,
   MessagesAnnotation,
@@ -11,7 +11,7 @@ import {
 } from "@langchain/langgraph";
 import { emptyCheckpoint } from "@langchain/langgraph-checkpoint";
 import { TidelineSaver } from "@tideline/client/langgraph";
-import { connect, newName, seeded, textOf } from "./node.js";
+import { connect, emojiAround, methodsLacking, newName, seeded, textOf } from "./node.js";
 
 const tideline = connect();
 const store = tideline.store(newName());
@@ -58,6 +58,28 @@ test("twice the turns write at most 2.2 times the bytes", async (t) => {
   const [half = 0, whole = Infinity] = bytes;
   t.diagnostic(`50 turns: ${half} bytes, 100 turns: ${whole} bytes`);
   assert.ok(whole <= 2.2 * half);
+});
+
+test("each method of the interface is implemented or named", () => {
+  assert.deepEqual(
+    methodsLacking(saver, new MemorySaver()).filter((name) => !name.startsWith("_")),
+    [],
+  );
+  const base = Object.create(BaseCheckpointSaver.prototype) as object;
+  assert.deepEqual(methodsLacking(saver, base).sort(), ["get", "getNextVersion", "toJSON"]);
+});
+
+test("emoji at each size limit read as from MemorySaver", async () => {
+  for (const [index, text] of [512, 32 << 10, 128 << 10, 512 << 10, 1 << 20].flatMap(emojiAround).entries()) {
+    const reads = [new MemorySaver(), saver].map(async (to) => {
+      const config = await put(to, `emoji${index}`, "1", undefined, [text, "😀"]);
+      await to.putWrites(config, [["list", text]], "task");
+      const found = await to.getTuple(config);
+      return [found?.checkpoint.channel_values, found?.pendingWrites];
+    });
+    const [expected, found] = await Promise.all(reads);
+    assert.deepEqual(found, expected);
+  }
 });
 
 test("branches and writes that arrive in any order read as from MemorySaver", async () => {

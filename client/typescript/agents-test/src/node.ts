@@ -29,3 +29,19 @@ export function seeded(): (bound: number) => number {
 export function textOf(characters: number): string {
   return Array.from({ length: characters / 8 }, (_, index) => String(index).padStart(8, ".")).join("");
 }
+
+/** The methods of `theirs` that `ours` does not have of its own class. */
+export function methodsLacking(ours: object, theirs: object): string[] {
+  const methodsOf = (of: object) => {
+    const prototype = Object.getPrototypeOf(of) as object;
+    const names = Object.getOwnPropertyNames(prototype === Object.prototype ? of : prototype);
+    return names.filter((name) => typeof Reflect.get(of, name) === "function");
+  };
+  const own = new Set(methodsOf(ours));
+  return methodsOf(theirs).filter((name) => !own.has(name));
+}
+
+/** Texts of emoji whose UTF-8 ends around a limit, and whose characters begin at each offset. */
+export function emojiAround(bytes: number): string[] {
+  return [0, 1, 2, 3].map((shift) => "a".repeat(shift) + "😀".repeat(bytes / 4 - 4 * shift));
+}

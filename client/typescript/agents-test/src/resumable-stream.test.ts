@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { after, test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import { TidelineStreams } from "@tideline/client/resumable-stream";
-import { simulateReadableStream, streamText } from "ai";
+import { createUIMessageStreamResponse, simulateReadableStream, streamText, toUIMessageStream } from "ai";
 import { MockLanguageModelV3 } from "ai/test";
 import {
   createResumableStreamContext,
@@ -13,7 +13,7 @@ import {
   type ResumableStreamContext,
   type Subscriber,
 } from "resumable-stream/generic";
-import { connect, newName, seeded, textOf } from "./node.js";
+import { connect, methodsLacking, newName, seeded, textOf } from "./node.js";
 
 const tideline = connect();
 const store = tideline.store(newName());
@@ -101,6 +101,24 @@ test("seeded calls give what the package resumable-stream gives", async () => {
   assert.deepEqual(transcripts[1], transcripts[0]);
 });
 
+test("each method of the interface is implemented", () => {
+  assert.ok("resumableStream" in reference());
+  assert.deepEqual(methodsLacking(streams, reference()), []);
+});
+
+test("emoji that the size limit cuts in two resume as from the package resumable-stream", async () => {
+  const texts = [reference(), streams].map(async (context) => {
+    const { make, writer } = source();
+    const first = read(await context.resumableStream("emoji", make));
+    await writer.write(`a${"😀".repeat(300_000)}`);
+    const resumed = read(await context.resumeExistingStream("emoji", 2));
+    await writer.close();
+    return Promise.all([first, resumed]);
+  });
+  const [expected, found] = await Promise.all(texts);
+  assert.deepEqual(found, expected);
+});
+
 test("an answer of the AI SDK resumes as it was sent", async () => {
   const deltas = Array.from(
     { length: 200 },
@@ -113,7 +131,8 @@ test("an answer of the AI SDK resumes as it was sent", async () => {
   });
   const answer = streamText({ model: new MockLanguageModelV3({ doStream: { stream } }), prompt: "count" });
   const created: Promise<Text>[] = [];
-  const response = answer.toUIMessageStreamResponse({
+  const response = createUIMessageStreamResponse({
+    stream: toUIMessageStream({ stream: answer.stream }),
     consumeSseStream({ stream: events }) {
       created.push(streams.createNewResumableStream("answer", () => events, 100));
     },

@@ -1,13 +1,33 @@
 // The entry `@tideline/client/openai-agents`. A session has an entry for each item in the timeline (session, "items").
-import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
+import { filter } from "../data/filters.js";
 import type { Stored } from "../data/values.js";
-import { invalid, promised } from "../errors.js";
+import { invalid, promised, TidelineError, unless } from "../errors.js";
 import type { Store } from "../store.js";
 import type { Tideline } from "../tideline.js";
+import { decode, digestOf, encode } from "./items.js";
 import { Pieces, type Ranges } from "./pieces.js";
-import { deleteIdle, deleteWhole, openLasting, requireName, valuesOf } from "./stores.js";
+import { deleteIdle, deleteWhole, openLasting, requireName, transactionsOf, valuesOf } from "./stores.js";
 
-interface ItemEntry {
+/**
+ * A transaction takes effect when its items appear, the first of them with this mark. Then a copy of the mark goes to a
+ * timeline that outlives the items, and the replaced entries are deleted. Until then, readers pass over those.
+ */
+interface Mark {
+  /** The digest of the operation's id. */
+  operation: string;
+  digest: string;
+  replaces: number[];
+}
+
+type Transaction<Item> =
+  { type: "append_items"; items: Item[] } | { type: "replace_suffix"; expectedSuffix: Item[]; replacement: Item[] };
+
+interface StoredItem {
+  id: bigint;
+  message: Stored<ItemEntry>;
+}
+
+interface ItemEntry extends Partial<Mark> {
   /** JSON in UTF-8. A large one is in `pieces` instead. */
   body?: Uint8Array;
   pieces?: Ranges;
@@ -48,12 +68,14 @@ class TidelineSession<Item extends object> {
   readonly #store: Store<ItemEntry>;
   readonly #id: string;
   readonly #timeline: string[];
+  readonly #marks: string[];
   readonly #pieces: Pieces;
 
   constructor(store: Store<object>, id: string) {
     this.#store = store;
     this.#id = id;
     this.#timeline = [id, "items"];
+    this.#marks = [id, transactionsOf("items")];
     this.#pieces = new Pieces(store, id, valuesOf("items"));
   }
 
@@ -66,8 +88,7 @@ class TidelineSession<Item extends object> {
     if (limit !== Infinity && !Number.isInteger(limit))
       throw invalid("OUT_OF_RANGE", "limit", String(limit), "an integer");
     if (limit <= 0) return [];
-    const scan = this.#store.scan(this.#timeline, { backward: true, pageSize: Math.min(limit, 1000) });
-    const entries = (await scan.toArray(limit)).reverse();
+    const entries = await this.#newest(limit);
     const loaded = await Promise.all(entries.map((entry) => this.#loadIfThere(entry)));
     const items = loaded.filter((item) => item !== undefined);
     return entries.length < limit ? items : withoutOrphans(items);
@@ -75,23 +96,41 @@ class TidelineSession<Item extends object> {
 
   /** Up to 1,000 items appear together. A longer list is cut where no tool call waits for its result. */
   async addItems(items: Item[]): Promise<void> {
-    for (const batch of batchesOf(items).map((part) => part.map(encode))) {
-      const messages: ItemEntry[] = [];
-      let inlineBytes = 0;
-      for (const body of batch) {
-        const isInline = body.length <= Math.min(ITEM_INLINE_BYTES_MAX, BATCH.inlineBytesMax - inlineBytes);
-        if (isInline) inlineBytes += body.length;
-        messages.push(isInline ? { body } : { pieces: await this.#pieces.write([["json", body]]) });
+    for (const batch of batchesOf(items)) await this.#append(batch);
+  }
+
+  /**
+   * Adds up to 1,000 items, or puts them in the place of the newest ones, in one step. Repeating it changes nothing.
+   * Fails with CONDITION_FAILED if the newest items are others, or if the id was used for another transaction.
+   */
+  async applyHistoryTransaction(given: { operationId: string; transaction: Transaction<Item> }): Promise<void> {
+    const { transaction } = given;
+    const [expected, items] = partsOf(transaction);
+    const operation = await digestOf([requireName(given.operationId, "operationId")]);
+    const digest = await digestOf(transaction);
+    // In this order, a repeat that overlaps the first call sees either the old suffix or the mark.
+    const replaces = await this.#idsOfSuffix(expected);
+    let mark = (await this.#markIn(this.#timeline, operation)) ?? (await this.#markIn(this.#marks, operation));
+    if (!mark) {
+      if (!replaces) {
+        throw new TidelineError("CONDITION_FAILED", `session ${this.#id} does not end with the expectedSuffix`);
       }
-      await this.#store.appendAll(messages.map((message) => ({ timeline: this.#timeline, message })));
+      mark = { operation, digest, replaces };
+      const [head] = await this.#store.heads([this.#timeline]);
+      // Concurrent repeats share the key. A cleared session begins at another id, and so takes the operation anew.
+      await this.#append(items, mark, `${operation}/${head?.exists ? head.firstRetainedId : 1}`);
+    } else if (mark.digest !== digest) {
+      throw new TidelineError("CONDITION_FAILED", `operationId ${given.operationId} was used for another transaction`);
     }
+    await this.#complete(mark);
   }
 
   /** Concurrent calls get different items. */
   async popItem(): Promise<Item | undefined> {
     for (;;) {
-      const [last] = await this.#store.scan(this.#timeline, { backward: true, pageSize: 1 }).toArray(1);
+      const [last] = await this.#newest(1);
       if (!last) return undefined;
+      await this.#complete(last.message);
       const item = await this.#loadIfThere(last);
       if (item === undefined || !(await this.#store.tryDelete(this.#timeline, last.id))) continue;
       await this.#pieces.delete(last.message.pieces ?? []);
@@ -104,8 +143,60 @@ class TidelineSession<Item extends object> {
     return deleteWhole(this.#store, this.#id, "items");
   }
 
+  async #append(items: Item[], mark?: Partial<Mark>, key?: string): Promise<void> {
+    const messages: ItemEntry[] = [];
+    let inlineBytes = 0;
+    for (const body of items.map(encode)) {
+      const isInline = body.length <= Math.min(ITEM_INLINE_BYTES_MAX, BATCH.inlineBytesMax - inlineBytes);
+      if (isInline) inlineBytes += body.length;
+      const content = isInline ? { body } : { pieces: await this.#pieces.write([["json", body]]) };
+      messages.push(messages.length === 0 ? { ...content, ...mark } : content);
+    }
+    const appends = messages.map((message) => ({ timeline: this.#timeline, message }));
+    await this.#store.appendAll(appends, { key });
+  }
+
+  /** The oldest comes first. */
+  async #newest(count: number): Promise<StoredItem[]> {
+    const entries: StoredItem[] = [];
+    const replaced = new Set<number>();
+    for await (const entry of this.#store.scan(this.#timeline, { backward: true, pageSize: Math.min(count, 1000) })) {
+      for (const id of entry.message.replaces ?? []) replaced.add(id);
+      if (!replaced.has(Number(entry.id)) && entries.push(entry) === count) break;
+    }
+    return entries.reverse();
+  }
+
+  /** Undefined if the newest items are others. */
+  async #idsOfSuffix(expected: Item[]): Promise<number[] | undefined> {
+    const entries = expected.length > 0 ? await this.#newest(expected.length) : [];
+    const found = await Promise.all(entries.map((entry) => this.#loadIfThere(entry)));
+    return (await digestOf(found)) === (await digestOf(expected)) ? entries.map(({ id }) => Number(id)) : undefined;
+  }
+
+  async #markIn(timeline: string[], operation: string): Promise<Partial<Mark> | undefined> {
+    const [found] = await this.#store
+      .scan(timeline, { backward: true, where: filter.eq("operation", operation), pageSize: 1 })
+      .toArray(1);
+    return found?.message;
+  }
+
+  /** Does what is left of a transaction, so that its mark may be deleted. */
+  async #complete({ operation, digest, replaces = [] }: Partial<Mark>): Promise<void> {
+    if (operation === undefined) return;
+    if (!(await this.#markIn(this.#marks, operation))) {
+      await this.#store.append(this.#marks, { operation, digest, replaces });
+    }
+    for (const id of replaces) {
+      const entry = await unless("NOT_RETAINED", this.#store.get(this.#timeline, id));
+      if (!entry) continue;
+      await this.#complete(entry.message);
+      if (await this.#store.tryDelete(this.#timeline, id)) await this.#pieces.delete(entry.message.pieces ?? []);
+    }
+  }
+
   /** Undefined if another call has popped the item, and so has taken its pieces. */
-  async #loadIfThere({ id, message }: { id: bigint; message: Stored<ItemEntry> }): Promise<Item | undefined> {
+  async #loadIfThere({ id, message }: StoredItem): Promise<Item | undefined> {
     try {
       return await this.#load(message);
     } catch (error) {
@@ -121,6 +212,20 @@ class TidelineSession<Item extends object> {
 }
 
 export type { TidelineSession };
+
+function partsOf<Item>(transaction: Transaction<Item>): [expected: Item[], items: Item[]] {
+  const type: string = transaction.type;
+  if (type !== "append_items" && type !== "replace_suffix") {
+    throw invalid("UNKNOWN_ENUM_VALUE", "transaction.type", type, "append_items or replace_suffix");
+  }
+  const [expected, items] =
+    transaction.type === "append_items"
+      ? [[], transaction.items]
+      : [transaction.expectedSuffix, transaction.replacement];
+  const count = Math.max(expected.length, items.length);
+  if (count > BATCH.itemsMax) throw invalid("TOO_MANY", "transaction", `${count} items`, `at most ${BATCH.itemsMax}`);
+  return [expected, items];
+}
 
 /** Every kind of tool call has a `callId`, and its result has the same and a type that ends in "result" or "output". */
 function toolUseOf({ type, callId }: { type?: unknown; callId?: unknown }) {
@@ -154,21 +259,4 @@ function batchesOf<Item extends object>(items: Item[]): Item[][] {
     rest = rest.slice(end);
   }
   return [...batches, rest];
-}
-
-/** Images may be bytes, which JSON lacks. They become "\0b" and base64, and a string that begins with NUL gets "\0s". */
-function encode(item: object): Uint8Array {
-  const text = JSON.stringify(item, function (this: Record<string, unknown>, name, value: unknown) {
-    const original = this[name];
-    if (original instanceof Uint8Array) return `\0b${base64Encode(original)}`;
-    return typeof value === "string" && value.startsWith("\0") ? `\0s${value}` : value;
-  });
-  return new TextEncoder().encode(text);
-}
-
-function decode(body: Uint8Array): unknown {
-  return JSON.parse(new TextDecoder().decode(body), (_, value: unknown) => {
-    if (typeof value !== "string" || !value.startsWith("\0")) return value;
-    return value.startsWith("\0b") ? base64Decode(value.slice(2)) : value.slice(2);
-  });
 }

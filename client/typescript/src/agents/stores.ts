@@ -21,10 +21,14 @@ export async function openLasting(tideline: Tideline, name: string, owner: strin
 /** The part with the pieces of another part. No two adapters, in any language, have the same parts. */
 export const valuesOf = (part: string) => (part === "steps" ? "values" : `${part}-values`);
 
+/** The part with the transactions that another part has taken. */
+export const transactionsOf = (part: string) => `${part}-transactions`;
+
 /** Deletes the entries that name pieces before the pieces, so that a crash in between leaves nothing broken. */
 export async function deleteWhole(store: Store<object>, owner: string, part: string): Promise<void> {
-  await unless("TIMELINE_NOT_FOUND", store.deleteTimeline([owner, part]));
-  await unless("TIMELINE_NOT_FOUND", store.deleteTimeline([owner, valuesOf(part)]));
+  for (const one of [part, transactionsOf(part), valuesOf(part)]) {
+    await unless("TIMELINE_NOT_FOUND", store.deleteTimeline([owner, one]));
+  }
 }
 
 /** Deletes the owners whose last write was before a time, and counts them. It also finishes interrupted deletions. */
@@ -39,7 +43,7 @@ export async function deleteIdle(store: Store<object>, part: string, before: Dat
     if (owner === previous) continue;
     previous = owner;
     if (lastTime && lastTime >= before) continue;
-    const heads = await store.heads([part, valuesOf(part)].map((one) => [owner, one]));
+    const heads = await store.heads([part, transactionsOf(part), valuesOf(part)].map((one) => [owner, one]));
     const isEmpty = heads.every((head) => !head.exists || head.firstRetainedId > head.lastId);
     if (isEmpty || heads.some((head) => head.lastTime && head.lastTime >= before)) continue;
     await deleteWhole(store, owner, part);

@@ -82,9 +82,28 @@ class Checkpoints:
         self._steps.add_writes(namespace, checkpoint, self._values.pack(document))
 
     def get(self, namespace: str, checkpoint: str | None) -> Loaded | None:
-        steps = self._steps
-        entry = steps.find(namespace, checkpoint) if checkpoint else steps.latest(namespace)
-        return None if entry is None else self._loaded(entry, steps.writes(entry))
+        entry = self._find(namespace, checkpoint)
+        return None if entry is None else self._loaded(entry, self._steps.writes(entry))
+
+    def deltas(
+        self, namespace: str, checkpoint: str | None, channels: Collection[str]
+    ) -> dict[str, Any]:
+        """By channel, the `seed` of the nearest ancestor with a value, and the `writes` since."""
+        found: dict[str, Any] = {name: {"writes": []} for name in channels}
+        lacking = set(channels)
+        child = self._find(namespace, checkpoint) if lacking else None
+        for ancestor, writes in self._steps.ancestors(child) if child else ():
+            for write in reversed(self._load_writes(writes, lacking)):
+                found[write[1]]["writes"].append(write)
+            stored = self._values.unpack(ancestor.message)["channels"]
+            for name in lacking.intersection(stored):
+                found[name]["seed"] = self._load(stored[name])
+            lacking.difference_update(stored)
+            if not lacking:
+                break
+        for history in found.values():
+            history["writes"].reverse()
+        return found
 
     def history(
         self, namespace: str | None, wanted: Callable[[str], bool], metadata: Mapping[str, Any]
@@ -139,6 +158,10 @@ class Checkpoints:
         }
         if of_runs:
             self._delete(entries, lambda *key: key in of_runs)
+
+    def _find(self, namespace: str, checkpoint: str | None) -> Entry | None:
+        steps = self._steps
+        return steps.find(namespace, checkpoint) if checkpoint else steps.latest(namespace)
 
     def _needed(self, checkpoints: Mapping[str, Entry]) -> list[str]:
         """The latest, then its ancestors back to a snapshot of each DeltaChannel."""
@@ -238,7 +261,9 @@ class Checkpoints:
             self._load_writes(writes),
         )
 
-    def _load_writes(self, entries: Sequence[Entry]) -> list[tuple[str, str, Any]]:
+    def _load_writes(
+        self, entries: Sequence[Entry], channels: Collection[str] | None = None
+    ) -> list[tuple[str, str, Any]]:
         """By task path, the order in which a graph applies them, whichever task ended first."""
         found: dict[tuple[str, int], tuple[str, str, int, str, Stored]] = {}
         for entry in entries:
@@ -248,7 +273,11 @@ class Checkpoints:
                 if index < 0 or (task, index) not in found:
                     found[task, index] = (document["path"], task, index, channel, stored)
         ordered = sorted(found.values(), key=lambda write: write[:3])
-        return [(task, channel, self._load(stored)) for _, task, _, channel, stored in ordered]
+        return [
+            (task, channel, self._load(stored))
+            for _, task, _, channel, stored in ordered
+            if channels is None or channel in channels
+        ]
 
 
 def _key(entry: Entry) -> tuple[str, str]:

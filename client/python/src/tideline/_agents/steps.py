@@ -12,13 +12,17 @@ floor bounds the search for them. A child has a greater id than its parent, so i
 by looking back only as far as the parent's.
 """
 
-from collections.abc import Mapping
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from tideline import Entry, Field, Scan, Store
 from tideline._agents.threads import STEPS, delete_entry
 
 CHECKPOINT, WRITES = "checkpoint", "writes"
+
+# A walk to the ancestors often ends at a near snapshot.
+_ANCESTOR_PAGE_ENTRIES = 250
 
 
 class Steps:
@@ -43,6 +47,31 @@ class Steps:
     def writes(self, checkpoint: Entry) -> list[Entry]:
         where = {name: checkpoint.message[name] for name in ("namespace", "checkpoint")}
         return list(self._scan({"kind": WRITES, **where}, start=checkpoint.message["floor"]))
+
+    def ancestors(self, child: Entry) -> Iterator[tuple[Entry, list[Entry]]]:
+        """Each with its writes, the parent first. One scan goes back as far as they are taken."""
+        scan = self._store.scan(
+            self._timeline,
+            backward=True,
+            where={"namespace": child.message["namespace"]},
+            page_size=_ANCESTOR_PAGE_ENTRIES,
+        )
+        checkpoints: dict[str, Entry] = {}
+        writes: dict[str, list[Entry]] = defaultdict(list)
+        wanted = child.message["parent"]
+        while wanted:
+            entry = next(scan, None)
+            if entry is not None and entry.message["kind"] == CHECKPOINT:
+                checkpoints.setdefault(entry.message["checkpoint"], entry)
+            elif entry is not None:
+                writes[entry.message["checkpoint"]].append(entry)
+            reached = entry.id if entry else 0
+            while wanted in checkpoints and checkpoints[wanted].message["floor"] >= reached:
+                ancestor = checkpoints.pop(wanted)
+                yield ancestor, writes.pop(wanted, [])[::-1]
+                wanted = ancestor.message["parent"]
+            if entry is None:
+                return
 
     def places(self, namespace: str | None) -> dict[tuple[str, str], range]:
         """By checkpoint id and namespace, the entry ids between which all of it lies."""

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("long")
 class TypeScriptAgentsIT {
 
-  private static final int TESTS_MIN = 22;
+  private static final int TESTS_MIN = 32;
 
   /** The 718 tests of LangGraph's default suite, and its 8 for delta channels. */
   private static final int CONFORMANCE_TESTS = 726;

@@ -285,7 +285,7 @@ backup:
   s3_instance_role: false # live
   # A PEM file with the certificates of a private CA, which replace the JVM's for S3 and STS. Empty: the JVM's.
   s3_ca_file: "" # live
-  # URL of an HTTP proxy for S3 and STS, such as http://proxy.example:3128. Empty: none, whatever the environment says.
+  # URL of a proxy for S3 and STS, such as http://proxy.example:3128; https:// uses TLS. Empty: none, whatever the environment says.
   s3_proxy: "" # live
   # Id, alias or ARN of the KMS key with which the server encrypts new objects (SSE-KMS). Empty: the bucket's default.
   s3_kms_key_id: "" # live

@@ -26,7 +26,7 @@ public final class ServerLogging {
 
   /** Below INFO these libraries log the headers and bytes of calls: tokens and content. */
   private static final List<String> TRAFFIC_LOGGERS =
-      List.of("io.grpc", "io.netty", "org.eclipse.jetty");
+      List.of("io.grpc", "io.netty", "org.apache.hc", "org.eclipse.jetty");
 
   private ServerLogging() {}
 

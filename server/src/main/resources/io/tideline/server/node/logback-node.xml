@@ -27,6 +27,7 @@
   <logger name="io.grpc" level="WARN"/>
   <!-- This warns of each stream that a caller breaks, with a stack trace: any stranger could fill the log. -->
   <logger name="io.grpc.netty.NettyServerHandler" level="ERROR"/>
+  <logger name="org.apache.hc" level="WARN"/>
   <logger name="org.eclipse.jetty" level="WARN"/>
   <!-- These warn of each bad Host header: any stranger could fill the log. -->
   <logger name="org.eclipse.jetty.http.HttpParser" level="ERROR"/>

@@ -19,8 +19,8 @@ import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
-import software.amazon.awssdk.http.urlconnection.ProxyConfiguration;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -85,17 +85,21 @@ final class S3Clients {
                     .retryStrategy(AwsRetryStrategy.doNotRetry()));
   }
 
-  private static UrlConnectionHttpClient.Builder http(TargetSettings.Transport transport)
+  /** The JDK's own client can neither end an upload that hangs in TLS, nor speak TLS to a proxy. */
+  private static Apache5HttpClient.Builder http(TargetSettings.Transport transport)
       throws TargetException {
     ProxyConfiguration.Builder proxy =
         ProxyConfiguration.builder()
             .useSystemPropertyValues(false)
-            .useEnvironmentVariablesValues(false);
+            .useEnvironmentVariableValues(false);
     if (!transport.proxy().isEmpty()) {
-      proxy.endpoint(URI.create(transport.proxy()));
+      proxy.endpoint(proxyEndpoint(transport.proxy()));
     }
-    UrlConnectionHttpClient.Builder http =
-        UrlConnectionHttpClient.builder()
+    Apache5HttpClient.Builder http =
+        Apache5HttpClient.builder()
+            .maxConnections(Integer.MAX_VALUE) // The callers limit how many requests run.
+            .expectContinueEnabled(false)
+            .useIdleConnectionReaper(false)
             .proxyConfiguration(proxy.build())
             .connectionTimeout(CONNECT_TIMEOUT)
             .socketTimeout(Duration.ofMillis(transport.timeoutMillis()));
@@ -104,6 +108,25 @@ final class S3Clients {
       http.tlsTrustManagersProvider(() -> trusted);
     }
     return http;
+  }
+
+  /** Without a port, the SDK would go round the proxy. */
+  static URI proxyEndpoint(String url) throws TargetException {
+    URI given = URI.create(url);
+    if (given.getHost() == null) {
+      throw new TargetException(
+          TargetException.Kind.INVALID,
+          "backup.s3_proxy is "
+              + url
+              + ", but a host may have only letters, digits, dots and hyphens");
+    }
+    int usual = given.getScheme().equals("https") ? 443 : 80;
+    return URI.create(
+        given.getScheme()
+            + "://"
+            + given.getHost()
+            + ":"
+            + (given.getPort() > 0 ? given.getPort() : usual));
   }
 
   private static TrustManager[] trusting(Path caFile) throws TargetException {

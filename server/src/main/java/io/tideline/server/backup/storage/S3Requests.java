@@ -4,11 +4,15 @@ import com.google.common.base.Throwables;
 import io.tideline.server.backup.storage.TargetException.Kind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLHandshakeException;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.core.exception.AbortedException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.exception.SdkServiceException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -80,6 +84,29 @@ final class S3Requests {
           attempts.awaitNext(failure(verb, name, e));
         }
       }
+    }
+  }
+
+  /**
+   * As {@link #call}, on a virtual thread. The timeout's interrupt then closes the socket, which
+   * the library's abort fails to do for TLS within a proxy's TLS.
+   */
+  <T> T upload(String name, Supplier<T> request) throws IOException {
+    return call("write", name, () -> onVirtualThread(request));
+  }
+
+  private static <T> T onVirtualThread(Supplier<T> request) {
+    FutureTask<T> task = new FutureTask<>(request::get);
+    Thread.ofVirtual().name("s3-upload").start(task);
+    try {
+      return task.get();
+    } catch (InterruptedException e) {
+      task.cancel(true);
+      Thread.currentThread().interrupt();
+      throw AbortedException.create("the upload was interrupted", e);
+    } catch (ExecutionException e) {
+      Throwables.throwIfUnchecked(Objects.requireNonNull(e.getCause()));
+      throw new IllegalStateException(e);
     }
   }
 

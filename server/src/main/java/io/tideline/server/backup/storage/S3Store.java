@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.Abortable;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
@@ -342,8 +343,7 @@ final class S3Store implements ObjectStore {
       String key = prefix + name;
       if (uploadId == null) {
         String md5 = md5();
-        requests.call(
-            "write",
+        requests.upload(
             name,
             () ->
                 client.putObject(
@@ -410,7 +410,7 @@ final class S3Store implements ObjectStore {
               .contentMD5(md5())
               .overrideConfiguration(S3Clients.ofUpload(transport, filled))
               .build();
-      String tag = requests.call("write", name, () -> client.uploadPart(part, body())).eTag();
+      String tag = requests.upload(name, () -> client.uploadPart(part, body())).eTag();
       parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
       filled = 0;
     }
@@ -513,6 +513,11 @@ final class S3Store implements ObjectStore {
 
     @Override
     public void close() throws TargetException {
+      // The library would first read the rest, in order to use the connection again.
+      if (remaining > 0 && body instanceof Abortable download) {
+        download.abort();
+        return;
+      }
       try {
         body.close();
       } catch (IOException | SdkException e) {

@@ -10,9 +10,6 @@ import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.NodeConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.Proxy;
-import java.net.ProxySelector;
-import java.net.SocketAddress;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -22,10 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * An HTTP server on loopback that gives prepared answers in turn, and then repeats the last. While
- * it is open, it is also the JVM's proxy for all other hosts, so their names are never looked up.
- */
+/** An HTTP server on loopback that gives prepared answers in turn, and then repeats the last. */
 public final class MockServer implements AutoCloseable {
   public static final Answer OK = Answer.of("");
   public static final Answer SLOW_DOWN = Answer.error(503, "SlowDown", "Reduce your rate.");
@@ -78,24 +72,12 @@ public final class MockServer implements AutoCloseable {
   final List<Request> requests = new CopyOnWriteArrayList<>();
 
   private final Queue<Answer> answers = new ConcurrentLinkedQueue<>(List.of(OK));
-  private final ProxySelector usualSelector = ProxySelector.getDefault();
   private final List<ObjectStore> stores = new CopyOnWriteArrayList<>();
   private final HttpServer server;
 
   public MockServer() throws IOException {
     server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", this::serve);
     server.start();
-    Proxy self = new Proxy(Proxy.Type.HTTP, server.getAddress());
-    ProxySelector.setDefault(
-        new ProxySelector() {
-          @Override
-          public List<Proxy> select(URI uri) {
-            return List.of("127.0.0.1".equals(uri.getHost()) ? Proxy.NO_PROXY : self);
-          }
-
-          @Override
-          public void connectFailed(URI uri, SocketAddress address, IOException failure) {}
-        });
   }
 
   /** Also forgets the requests so far. */
@@ -151,7 +133,6 @@ public final class MockServer implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    ProxySelector.setDefault(usualSelector);
     stop();
     for (ObjectStore store : stores) {
       store.close();

@@ -188,11 +188,12 @@ final class S3AnswersTest {
   @Test
   void theBucketIsInThePathOrInTheHost() throws Exception {
     String named = "backup.s3_endpoint=" + server.endpoint().replace("127.0.0.1", "localhost");
+    String proxy = "backup.s3_proxy=" + server.endpoint(); // So no name is looked up.
     server.answer(Answer.error(403, "SecondLevelDomainForbidden", ""), OK);
 
-    assertFails(Kind.INVALID, () -> server.store(server.settings(KEYS, named)).delete("a"))
+    assertFails(Kind.INVALID, () -> server.store(server.settings(KEYS, named, proxy)).delete("a"))
         .hasMessageContaining("backup.s3_addressing to virtual");
-    server.store(server.settings(KEYS, named, "backup.s3_addressing=virtual")).delete("a");
+    server.store(server.settings(KEYS, named, proxy, "backup.s3_addressing=virtual")).delete("a");
 
     assertThat(server.requests)
         .map(request -> request.uri().getHost() + request.uri().getPath())

@@ -1,11 +1,14 @@
 package io.tideline.lsm.memory;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.VMOption;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
+import java.lang.management.ManagementFactory;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -70,6 +73,19 @@ public final class NativeMemory {
             : null;
   }
 
+  /** A class of its own, so that only a JVM with large allocations loads the management beans. */
+  private static final class HugePages {
+    /** Whether the operator has switched them off, which the JVM applies only to its own memory. */
+    static final boolean ARE_REFUSED = areRefused();
+
+    private static boolean areRefused() {
+      VMOption option =
+          ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+              .getVMOption("UseTransparentHugePages");
+      return option.getValue().equals("false") && option.getOrigin() != VMOption.Origin.DEFAULT;
+    }
+  }
+
   private final AtomicLong usedBytes = new AtomicLong();
 
   /** Allocates uninitialised memory. */
@@ -93,7 +109,7 @@ public final class NativeMemory {
     MemorySegment segment;
     try {
       segment = (MemorySegment) ALIGNED_ALLOC.invokeExact(HUGE_PAGE_BYTES, whole);
-      if (MADVISE != null && segment.address() != 0) {
+      if (MADVISE != null && segment.address() != 0 && !HugePages.ARE_REFUSED) {
         int refused = (int) MADVISE.invokeExact(segment, whole, MADV_HUGEPAGE);
         if (refused != 0) {
           log.info("no huge pages for {} MiB; the engine works without them", whole >> 20);

@@ -46,12 +46,11 @@ public record JavaLaunch(Path java, List<String> jvmOptions, String classPath, S
     return option.startsWith("--enable-native-access")
         || option.startsWith("--sun-misc-unsafe-memory-access")
         || option.startsWith("--add-")
-        || option.startsWith("-XX:+UseCompactObjectHeaders")
+        || option.matches("-XX:[+-](UseCompactObjectHeaders|ExitOnOutOfMemoryError)")
         || option.matches("-XX:(FreqInlineSize|InlineSmallCode|MaxInlineLevel|LoopOptsCount)=.*")
         || option.matches("-XX:[+-]UseTransparentHugePages")
         || option.startsWith("-XX:AOTCache=")
         || option.startsWith("-Xlog:aot=off")
-        || option.startsWith("-XX:+ExitOnOutOfMemoryError")
         || option.startsWith("-Dtideline.home=")
         || option.startsWith("-Dsofa.middleware.log.")
         || option.equals("-ea");

@@ -72,7 +72,7 @@ record Chat(List<ChatLog.Message> lines) {
       List.of(
           Value.of("soon"),
           Value.of(7),
-          Value.of(0.5),
+          Value.of(1e19),
           Value.of(true),
           Value.of(new byte[] {1}),
           Value.of("long ".repeat(205)));

@@ -74,7 +74,7 @@ record Document(Identifier timeline, long id, Object row, Map<String, List<?>> v
       case Value.Int64(long number) ->
           only(type == FieldType.LONG || type == FieldType.DATE, number);
       case Value.Float64(double number) when type == FieldType.LONG || type == FieldType.DATE ->
-          only(number % 1 == 0 && Math.abs(number) < 0x1p63, (long) number);
+          only(Math.abs(number) < 0x1p63, (long) Math.floor(number));
       case Value.Float64(double number) -> only(type == FieldType.DOUBLE, number);
       case Value.Bool(boolean bool) -> only(type == FieldType.BOOL, bool);
       case Value.Geo(GeoPoint point) -> only(type == FieldType.GEO_POINT, point);

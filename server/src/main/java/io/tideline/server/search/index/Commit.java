@@ -30,7 +30,7 @@ record Commit(
   private static final String TEXTS_VERSION = "2";
 
   /** Likewise, when LONG and DATE fields take other values. */
-  private static final String INTEGERS_VERSION = "2";
+  private static final String INTEGERS_VERSION = "3";
 
   /** No store asks for it, so an index with this generation is built again. */
   private static final long OUTDATED_GENERATION = -1;

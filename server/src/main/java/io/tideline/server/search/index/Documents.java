@@ -35,6 +35,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.apache.lucene.analysis.Analyzer;
 import org.apache.lucene.analysis.miscellaneous.PerFieldAnalyzerWrapper;
+import org.apache.lucene.document.DoubleField;
 import org.apache.lucene.document.Field;
 import org.apache.lucene.document.KeywordField;
 import org.apache.lucene.document.LatLonDocValuesField;
@@ -335,6 +336,15 @@ public final class Documents {
         return false;
       }
       document.add(new LongField(field.getName(), number.getAsLong(), Field.Store.NO));
+    }
+    if (field.getType() == IndexFieldType.INDEX_FIELD_TYPE_LONG
+        && values.stream().anyMatch(Fields::hasFraction)) {
+      for (Value value : values) {
+        // The sum makes -0.0 equal to 0.0.
+        double exact = value.getDoubleValue() + value.getInt64Value();
+        document.add(new DoubleField(Fields.exact(field.getName()), exact, Field.Store.NO));
+      }
+      return false; // Queries find it, but it stays dirty, because sums lack its fraction.
     }
     return true;
   }

@@ -150,6 +150,19 @@ public final class Fields {
     return strings;
   }
 
+  /**
+   * Of a LONG field, and only in documents where it has a fraction: all its values as doubles. The
+   * field itself has them rounded down.
+   */
+  public static String exact(String field) {
+    return "_exact." + field;
+  }
+
+  /** Whether a LONG or DATE field rounds the value down. */
+  public static boolean hasFraction(Value value) {
+    return value.getDoubleValue() != Math.floor(value.getDoubleValue());
+  }
+
   /** A value as a field of this type keeps it; empty if it does not fit, or that is no number. */
   public static OptionalLong number(IndexFieldType type, Value value) {
     boolean isInteger = value.hasInt64Value();
@@ -179,14 +192,14 @@ public final class Fields {
         .build();
   }
 
-  /** A counter becomes a double when 1.0 is added, and JSON may write 100 as 1e2. */
+  /** Rounded down. A counter becomes a double when one is added, and JSON may write 100 as 1e2. */
   private static OptionalLong whole(Value value) {
     if (!value.hasDoubleValue()) {
       return when(value.hasInt64Value(), value.getInt64Value());
     }
     double number = value.getDoubleValue();
     // -2^63 is left out, because JSON integers below the range of int64 are rounded to it.
-    return when(number == Math.rint(number) && Math.abs(number) < 0x1p63, (long) number);
+    return when(Math.abs(number) < 0x1p63, (long) Math.floor(number));
   }
 
   private static OptionalLong when(boolean fits, long number) {

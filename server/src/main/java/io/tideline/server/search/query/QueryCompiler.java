@@ -28,8 +28,12 @@ import io.tideline.server.search.index.Fields;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.apache.lucene.document.DoubleField;
 import org.apache.lucene.document.KeywordField;
 import org.apache.lucene.document.LatLonPoint;
 import org.apache.lucene.document.LongField;
@@ -192,12 +196,27 @@ final class QueryCompiler {
         IntStream.range(0, count)
             .mapToLong(i -> number(path + ".values[" + i + "]", field, terms.getValues(i)))
             .toArray();
-    if (count == 1) {
-      return between(field, numbers[0], numbers[0]);
-    }
-    return SearchFields.isBuiltIn(field)
-        ? NumericDocValuesField.newSlowSetQuery(name, numbers)
-        : clauses.collecting(LongField.newSetQuery(name, numbers));
+    Query whole =
+        count == 1
+            ? between(field, numbers[0], numbers[0])
+            : SearchFields.isBuiltIn(field)
+                ? NumericDocValuesField.newSlowSetQuery(name, numbers)
+                : clauses.collecting(LongField.newSetQuery(name, numbers));
+    return withFractions(
+        field,
+        whole,
+        exact -> DoubleField.newSetQuery(exact, LongStream.of(numbers).asDoubleStream().toArray()));
+  }
+
+  /**
+   * @param ofExact makes the same condition for a field of doubles
+   */
+  private static Query withFractions(
+      IndexField field, Query whole, Function<String, Query> ofExact) {
+    String exact = Fields.exact(field.getName());
+    return field.getType() == LONG && !SearchFields.isBuiltIn(field)
+        ? new FractionsQuery(exact, whole, ofExact.apply(exact))
+        : whole;
   }
 
   private Query words(String path, TermsQuery terms, boolean isWanted) {
@@ -223,9 +242,15 @@ final class QueryCompiler {
     requireOrder(path, from <= to);
     int above = range.hasFrom() && range.getExcludeFrom() ? 1 : 0;
     int below = range.hasTo() && range.getExcludeTo() ? 1 : 0;
-    return from == to && above + below > 0
-        ? MatchNoDocsQuery.INSTANCE
-        : between(field, from + above, to - below);
+    if (from == to && above + below > 0) {
+      return MatchNoDocsQuery.INSTANCE;
+    }
+    double least = above > 0 ? Math.nextUp((double) from) : (double) from;
+    double most = below > 0 ? Math.nextDown((double) to) : (double) to;
+    return withFractions(
+        field,
+        between(field, from + above, to - below),
+        exact -> DoubleField.newRangeQuery(exact, least, most));
   }
 
   private Query keywordRange(String path, IndexField field, RangeQuery range) {
@@ -282,7 +307,9 @@ final class QueryCompiler {
           "a finite number",
           "is " + value.getDoubleValue() + "; leave a bound unset to have none");
     }
-    return Fields.number(field.getType(), value)
+    return (field.getType() != DOUBLE && Fields.hasFraction(value)
+            ? OptionalLong.empty()
+            : Fields.number(field.getType(), value))
         .orElseThrow(
             () ->
                 wrongType(

@@ -50,7 +50,7 @@ final class IndexFormatTest {
             Map.of(
                 "format", "3",
                 "texts", "2",
-                "integers", "2",
+                "integers", "3",
                 "partition", "1",
                 "position", "2",
                 "schema", "",

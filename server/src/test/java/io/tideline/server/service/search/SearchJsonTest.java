@@ -18,6 +18,7 @@ import io.tideline.proto.v1.Group;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.MetricFunction;
 import io.tideline.proto.v1.Query;
+import io.tideline.proto.v1.RangeQuery;
 import io.tideline.proto.v1.SearchMessagesRequest;
 import io.tideline.proto.v1.SearchPage;
 import io.tideline.proto.v1.UpdateRequest;
@@ -122,7 +123,7 @@ final class SearchJsonTest {
   }
 
   @Test
-  void aLongFieldTakesDoublesWithoutAFraction() throws Exception {
+  void aLongFieldTakesDoublesAndComparesThemExactly() throws Exception {
     Searches counters = Searches.create(node, "counters", PATHS, "m");
     counters.append("a", "calls.tokens", 1);
     counters.append("a", "calls", json("{'tokens': 1, 'day': 1e3}"));
@@ -146,6 +147,29 @@ final class SearchJsonTest {
     assertThat(counters.names(term("calls.day", 1000))).containsExactly("a2");
     assertThat(counters.names(term("_dirty", "calls.tokens")))
         .containsExactlyInAnyOrder("a3", "a4");
+
+    counters.append("a", "calls", json("{'tokens': [-0.5, 2]}"));
+    assertThat(counters.names(term("calls.tokens", 2, -1)))
+        .containsExactlyInAnyOrder("a1", "a2", "a5");
+    assertThat(counters.names(tokens(1, false, 9, false)))
+        .containsExactlyInAnyOrder("a1", "a2", "a3", "a5");
+    assertThat(counters.names(tokens(2, true, 3, true))).containsExactly("a3");
+    assertThat(counters.names(tokens(0, false, 2, false)))
+        .containsExactlyInAnyOrder("a1", "a2", "a5");
+    assertThat(counters.names(tokens(-1, true, 0, true))).containsExactly("a5");
+    assertThat(counters.names(tokens(-9, false, -1, false))).isEmpty();
+  }
+
+  private static Query tokens(long from, boolean excludesFrom, long to, boolean excludesTo) {
+    return Query.newBuilder()
+        .setRange(
+            RangeQuery.newBuilder()
+                .setField("calls.tokens")
+                .setFrom(Value.newBuilder().setInt64Value(from))
+                .setExcludeFrom(excludesFrom)
+                .setTo(Value.newBuilder().setInt64Value(to))
+                .setExcludeTo(excludesTo))
+        .build();
   }
 
   @Test

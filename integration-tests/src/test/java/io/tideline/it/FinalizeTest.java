@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AppendItem;
+import io.tideline.client.AppendOutcome;
+import io.tideline.client.ChangePosition;
 import io.tideline.client.EntryUpdate;
+import io.tideline.client.ErasureSpec;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Filter;
 import io.tideline.client.IdentifierType;
@@ -18,6 +21,7 @@ import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.TimelineListSpec;
 import io.tideline.client.search.IndexField;
 import io.tideline.client.search.IndexSchema;
 import io.tideline.client.search.Query;
@@ -124,6 +128,53 @@ class FinalizeTest {
       assertThat(client.admin().versions().active()).isEqualTo("0.7");
       assertThat(identity(config)).content().startsWith("tideline-data 6\n");
       assertThat(countAfterAnInsert(client, "after")).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void theLongestIdentifiersWaitForTheVersionAndThenWorkEverywhere() throws Exception {
+    NodeConfig config = TestNode.config(directory);
+    String part = "x".repeat(1_086);
+    TimelineKey longest = TimelineKey.of("long", part, part, part, part);
+    AppendItem item =
+        AppendItem.of(longest, Message.of("text", "hi")).withMessageKey("k".repeat(128));
+    try (TestNode node = TestNode.start(config.with(BY_HAND), InstantSource.system());
+        TidelineClient client = connect(endpoint(node))) {
+      StoreSpec.Builder store =
+          StoreSpec.builder("long").messageIndex(IndexSchema.builder().text("text").build());
+      List.of("a", "b", "c", "d")
+          .forEach(name -> store.identifierField(name, IdentifierType.STRING));
+      client.stores().create(store.build());
+      assertThatThrownBy(() -> client.append(item))
+          .hasMessageContaining("needs cluster version 0.7");
+      assertThatThrownBy(
+              () -> client.appendAll(List.of(item, item)).forEach(AppendOutcome::orThrow))
+          .hasMessageContaining("needs cluster version 0.7");
+
+      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.7");
+      client.stores().alter("long", StoreAlteration.builder().changes(Duration.ofHours(1)).build());
+      client
+          .appendAll(List.of(item, AppendItem.of(longest, item.message())))
+          .forEach(AppendOutcome::orThrow);
+      client.meta().put(longest, item.message());
+      client.cursors().commit(longest, "r".repeat(128), 1);
+      assertThatThrownBy(
+              () ->
+                  client.append(
+                      TimelineKey.of("long", part + "x", part, part, part), item.message()))
+          .hasMessageContaining("4353 bytes, more than 4352");
+      assertThat(client.timelines(TimelineListSpec.of("long"))).hasSize(1);
+      assertThat(
+              client.search().allMessages(SearchSpec.builder("long", Query.all()).limit(1).build()))
+          .hasSize(2);
+      assertThat(client.changes("long").read(ChangePosition.SNAPSHOT).events()).isNotEmpty();
+      String dump = directory.resolve("long.dump").toString();
+      run(endpoint(node), "store dump long " + dump, ExitCode.OK);
+      run(endpoint(node), "store load " + dump + " --as copy", ExitCode.OK);
+      assertThat(client.head(new TimelineKey("copy", longest.identifier())).lastSequenceId())
+          .isEqualTo(2);
+      client.stores().erase(ErasureSpec.of("long").withTimeline(part, part, part, part));
+      assertThat(client.meta().get(longest)).isEmpty();
     }
   }
 

@@ -14,13 +14,21 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.alicloud.openservices.tablestore.SyncClient;
 import com.alicloud.openservices.tablestore.model.BatchWriteRowRequest;
 import com.alicloud.openservices.tablestore.model.BatchWriteRowResponse;
 import com.alicloud.openservices.tablestore.model.Column;
+import com.alicloud.openservices.tablestore.model.CreateTableRequest;
 import com.alicloud.openservices.tablestore.model.DeleteTableRequest;
+import com.alicloud.openservices.tablestore.model.GetRangeRequest;
+import com.alicloud.openservices.tablestore.model.GetRangeResponse;
 import com.alicloud.openservices.tablestore.model.GetRowRequest;
 import com.alicloud.openservices.tablestore.model.PrimaryKey;
+import com.alicloud.openservices.tablestore.model.PrimaryKeyColumn;
+import com.alicloud.openservices.tablestore.model.PrimaryKeyType;
 import com.alicloud.openservices.tablestore.model.PrimaryKeyValue;
+import com.alicloud.openservices.tablestore.model.PutRowRequest;
+import com.alicloud.openservices.tablestore.model.RangeRowQueryCriteria;
 import com.alicloud.openservices.tablestore.model.ReturnType;
 import com.alicloud.openservices.tablestore.model.Row;
 import com.alicloud.openservices.tablestore.model.RowChange;
@@ -29,6 +37,7 @@ import com.alicloud.openservices.tablestore.model.RowExistenceExpectation;
 import com.alicloud.openservices.tablestore.model.RowPutChange;
 import com.alicloud.openservices.tablestore.model.RowUpdateChange;
 import com.alicloud.openservices.tablestore.model.SingleRowQueryCriteria;
+import com.alicloud.openservices.tablestore.model.TableMeta;
 import com.alicloud.openservices.tablestore.model.TableOptions;
 import com.alicloud.openservices.tablestore.model.TimeRange;
 import com.alicloud.openservices.tablestore.model.UpdateRowRequest;
@@ -51,6 +60,8 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -460,6 +471,46 @@ class RowWritesTest {
     SingleRowQueryCriteria read = new SingleRowQueryCriteria(table.name(), table.key("times"));
     read.setTimeRange(new TimeRange(startMillis, endMillis));
     return table.client().getRow(new GetRowRequest(read)).getRow();
+  }
+
+  @Test
+  void aRowMayHaveFourKeysOf1024Bytes() {
+    SyncClient client = table(Kind.ROWS).client();
+    TableMeta meta = new TableMeta("long_keys");
+    List<String> names = List.of("a", "b", "c", "d");
+    names.forEach(name -> meta.addPrimaryKeyColumn(name, PrimaryKeyType.BINARY));
+    client.createTable(new CreateTableRequest(meta, new TableOptions(-1, 1)));
+    Random random = new Random(1);
+    Function<Supplier<PrimaryKeyValue>, PrimaryKey> keyOf =
+        value ->
+            new PrimaryKey(
+                names.stream().map(name -> new PrimaryKeyColumn(name, value.get())).toList());
+    List<PrimaryKey> keys = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      keys.add(keyOf.apply(() -> PrimaryKeyValue.fromBinary(bytes(random, 1_024))));
+      client.putRow(
+          new PutRowRequest(
+              new RowPutChange("long_keys", keys.get(i)).addColumn("n", fromLong(i))));
+    }
+
+    RangeRowQueryCriteria range = new RangeRowQueryCriteria("long_keys");
+    range.setMaxVersions(1);
+    range.setLimit(1);
+    range.setExclusiveEndPrimaryKey(keyOf.apply(() -> PrimaryKeyValue.INF_MAX));
+    List<PrimaryKey> found = new ArrayList<>();
+    for (PrimaryKey next = keyOf.apply(() -> PrimaryKeyValue.INF_MIN); next != null; ) {
+      range.setInclusiveStartPrimaryKey(next);
+      GetRangeResponse page = client.getRange(new GetRangeRequest(range));
+      page.getRows().forEach(row -> found.add(row.getPrimaryKey()));
+      next = page.getNextStartPrimaryKey();
+    }
+    assertThat(found).containsExactlyInAnyOrderElementsOf(keys);
+  }
+
+  private static byte[] bytes(Random random, int size) {
+    byte[] bytes = new byte[size];
+    random.nextBytes(bytes);
+    return bytes;
   }
 
   @Test

@@ -113,7 +113,7 @@ final class RuleChecks {
         continue;
       }
       Optional<MemberState> member =
-          conversation.length + user.length > IdentifierCodec.ENCODED_BYTES_MAX
+          conversation.length + user.length > IdentifierCodec.USUAL_BYTES_MAX
               ? Optional.empty()
               : context.conversations().records(conversation).member(ByteString.copyFrom(user));
       if (member.isPresent()) {

@@ -63,7 +63,13 @@ public final class IdentifierCodec {
    * Largest encoding in bytes. Keys are repeated in memtables, block indexes and messages between
    * nodes; 4 KiB holds any sane name and keeps a key far below a block.
    */
-  public static final int ENCODED_BYTES_MAX = 4 << 10;
+  public static final int USUAL_BYTES_MAX = 4 << 10;
+
+  /**
+   * The same with {@link #FIELDS_MAX} fields, from cluster version 0.7: Tablestore's four keys of 1
+   * KiB, with their tags and 248 escapes.
+   */
+  public static final int ENCODED_BYTES_MAX = USUAL_BYTES_MAX + 256;
 
   /** Enough to recognise an identifier; the longest have some kilobytes. */
   private static final int DESCRIBED_CHARACTERS_MAX = 100;
@@ -116,6 +122,9 @@ public final class IdentifierCodec {
         }
         case KIND_NOT_SET -> throw new IllegalArgumentException("a field without a value");
       }
+    }
+    if (fields.size() < FIELDS_MAX && out.size() > USUAL_BYTES_MAX) {
+      throw new IdentifierTooLargeException(out.size(), USUAL_BYTES_MAX);
     }
     return out.take();
   }
@@ -194,7 +203,7 @@ public final class IdentifierCodec {
    */
   public static List<IdentifierValue> decode(byte[] key) {
     if (key.length > ENCODED_BYTES_MAX) {
-      throw new IdentifierTooLargeException(key.length);
+      throw new IdentifierTooLargeException(key.length, ENCODED_BYTES_MAX);
     }
     Reader reader = new Reader(key);
     List<IdentifierValue> fields = new ArrayList<>(FIELDS_MAX);

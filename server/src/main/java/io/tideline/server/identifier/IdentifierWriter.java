@@ -57,7 +57,7 @@ public final class IdentifierWriter {
     int taken = size;
     size = 0;
     if (taken > IdentifierCodec.ENCODED_BYTES_MAX) {
-      throw new IdentifierTooLargeException(taken);
+      throw new IdentifierTooLargeException(taken, IdentifierCodec.ENCODED_BYTES_MAX);
     }
     return Arrays.copyOf(bytes, taken);
   }

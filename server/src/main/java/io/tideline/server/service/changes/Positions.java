@@ -16,6 +16,7 @@ import io.tideline.proto.internal.v1.ChangeRangeOrBuilder;
 import io.tideline.proto.internal.v1.SnapshotPlace;
 import io.tideline.proto.v1.ChangeStreamOptions;
 import io.tideline.server.command.ChangeNotes;
+import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
@@ -91,7 +92,7 @@ final class Positions {
     return Stream.of(range.getStart(), pass.getTimeline(), place.getTimeline())
             .allMatch(key -> key.isEmpty() || Ranges.contains(range, key))
         && Stream.of(range.getStart(), range.getEnd(), pass.getTimeline(), place.getTimeline())
-            .allMatch(key -> key.size() <= Limits.IDENTIFIER_BYTES_MAX)
+            .allMatch(key -> key.size() <= IdentifierCodec.ENCODED_BYTES_MAX)
         && LongStream.of(
                 range.getIndex(),
                 range.getCompleteTimeMs(),

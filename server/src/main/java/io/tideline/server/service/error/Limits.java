@@ -19,7 +19,7 @@ public final class Limits {
   public static final String IDENTIFIER_FIELD_NAME_FORM = "[A-Za-z_][A-Za-z0-9_]{0,254}";
 
   public static final int IDENTIFIER_FIELDS_MAX = IdentifierCodec.FIELDS_MAX;
-  public static final int IDENTIFIER_BYTES_MAX = IdentifierCodec.ENCODED_BYTES_MAX;
+  public static final int IDENTIFIER_BYTES_MAX = IdentifierCodec.USUAL_BYTES_MAX;
 
   /** With the first partition 1,024: what one node is measured to carry without strain. */
   public static final int SPLIT_POINTS_MAX = 1_023;

@@ -4,6 +4,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
@@ -18,7 +19,7 @@ public record PageTokens(long storeId, ByteString scope, String subject) {
 
   /** An identifier, a name and two numbers. */
   private static final int START_BYTES_MAX =
-      Limits.IDENTIFIER_BYTES_MAX + Limits.FIELD_NAME_BYTES_MAX + 2 * Long.BYTES;
+      IdentifierCodec.ENCODED_BYTES_MAX + Limits.FIELD_NAME_BYTES_MAX + 2 * Long.BYTES;
 
   /** Of a conversation's members, by their encoded names. */
   public static PageTokens ofMembers(long storeId, ByteString conversation) {

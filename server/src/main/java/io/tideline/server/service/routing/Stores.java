@@ -21,6 +21,7 @@ import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.Router;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.command.delivery.MemberStatus;
+import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
@@ -300,9 +301,17 @@ public final class Stores {
 
   /** The partition of a timeline; refuses if it is this node's alone and cannot be used. */
   public Partition route(StoreDescriptor store, byte[] timeline) {
+    requireReadableByAll(timeline);
     return router
         .route(store, timeline)
         .orElseThrow(() -> unavailable(store, store.partitionOf(timeline)).toException());
+  }
+
+  /** Nodes of 0.6 could store the longest identifiers, but not decode them. */
+  void requireReadableByAll(byte[] timeline) {
+    if (timeline.length > IdentifierCodec.USUAL_BYTES_MAX) {
+      versions().require(ClusterVersion.V0_7, "an identifier of more than 4096 bytes");
+    }
   }
 
   /** A partition of a store. */

@@ -24,6 +24,7 @@ import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.delivery.UnexpiredView;
+import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.replica.Partition;
@@ -207,7 +208,7 @@ public final class PartitionSearches {
     IndexSchemas.validate(path.field("schema"), plan.getSchema());
     Check.countAtMost(
         path, request.getTimelinesCount(), Limits.CONVERSATIONS_SELECTED_MAX, whatToDo);
-    Check.bytes(path, plan.getPrefix().size(), Limits.IDENTIFIER_BYTES_MAX, whatToDo);
+    Check.bytes(path, plan.getPrefix().size(), IdentifierCodec.ENCODED_BYTES_MAX, whatToDo);
     Check.countAtMost(path, request.getFurtherCount(), LocalSearches.PARTITIONS_MAX, whatToDo);
     HitsPlan hits = plan.getHits();
     Check.range(path, hits.getPage().getLimit(), 0, Limits.PAGE_ENTRIES_MAX, whatToDo);

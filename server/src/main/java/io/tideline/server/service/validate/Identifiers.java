@@ -13,7 +13,6 @@ import io.tideline.server.identifier.IdentifierTooLargeException;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
@@ -147,11 +146,11 @@ public final class Identifiers {
         ERROR_REASON_TOO_LARGE,
         path,
         e.encodedBytes() + " bytes",
-        Limits.IDENTIFIER_BYTES_MAX + " bytes",
+        e.bytesMax() + " bytes",
         "encodes to "
             + e.encodedBytes()
             + " bytes, more than "
-            + Limits.IDENTIFIER_BYTES_MAX
+            + e.bytesMax()
             + "; use shorter identifiers");
   }
 

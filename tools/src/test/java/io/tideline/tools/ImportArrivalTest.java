@@ -10,6 +10,8 @@ import io.tideline.client.ErrorCode;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MetaUpdate;
+import io.tideline.client.Reaction;
+import io.tideline.client.ReactionSpec;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
@@ -386,6 +388,102 @@ class ImportArrivalTest {
     assertThat(stored.get(0).message().getStringList("reaction:+1")).contains(List.of("ivy"));
     assertThat(stored.get(0).message().getLong("replies")).hasValue(2);
     assertThat(stored.get(3).message().getLong("thread")).hasValue(1);
+  }
+
+  @Test
+  void reactionsBecomeRecordsOnceAndStayTakenBack() throws Exception {
+    Path day =
+        Files.writeString(
+            directory.resolve("records.json"),
+            """
+    {"type":"message","user":"ivy","ts":"1710928801.1","text":"root","reactions":[{"name":"+1","count":3,"users":["ivy","jon"]}]}
+    """);
+    assertThat(run(ExitCode.USAGE, day, "--conversation", "c", "--reactions", "records"))
+        .contains("--messenger");
+    String[] options = {"--conversation", "c", "--messenger", "records", "--reactions", "records"};
+    assertThat(run(ExitCode.OK, day, options)).contains("as records: 2.");
+    Messenger chat = client.messenger("records");
+    assertThat(chat.reactions("c", ReactionSpec.to(1)).reactions())
+        .extracting(Reaction::user)
+        .containsExactlyInAnyOrder("ivy", "jon");
+    assertThat(chat.members("c")).containsExactly("ivy");
+
+    chat.removeReaction("c", 1, "jon", "+1");
+    assertThat(run(ExitCode.OK, day, options)).doesNotContain("as records");
+    run(ExitCode.OK, day, "--conversation", "c", "--messenger", "records");
+    assertThat(chat.reactions("c", ReactionSpec.to(1)).reactions())
+        .extracting(Reaction::user)
+        .containsExactly("ivy");
+    assertThat(entries(chat).getFirst().message().fields()).doesNotContainKey("reaction:+1");
+  }
+
+  @Test
+  void reactionsBecomeRecordsInWhateverOrderTheFilesComeAndWithoutTheOptionAgain()
+      throws Exception {
+    List<Path> days = new ArrayList<>();
+    for (int day = 0; day < 3; day++) {
+      String record =
+          """
+          {"type":"message","user":"ivy","ts":"171092880%d.1","text":"hi","reactions":[{"name":"+1","count":1,"users":["jon"]}]}
+          """;
+      days.add(
+          Files.writeString(directory.resolve("order" + day + ".json"), record.formatted(day)));
+    }
+    Messenger chat = client.messenger("order");
+    for (Path day : days.subList(0, 2)) {
+      run(ExitCode.OK, day, "--conversation", "c", "--conversations", chat.store(), "--no-inbox");
+    }
+    for (Path day : days.subList(0, 2).reversed()) {
+      run(
+          ExitCode.OK,
+          day,
+          "--conversation",
+          "c",
+          "--messenger",
+          "order",
+          "--reactions",
+          "records");
+    }
+    run(ExitCode.OK, days.getLast(), "--conversation", "c", "--messenger", "order");
+
+    assertThat(entries(chat))
+        .hasSize(3)
+        .allSatisfy(
+            entry -> {
+              assertThat(entry.message().fields()).doesNotContainKey("reaction:+1");
+              assertThat(chat.reactions("c", ReactionSpec.to(entry.sequenceId())).reactions())
+                  .hasSize(1);
+            });
+  }
+
+  @Test
+  void eachPairOfATableOfDirectMessagesGetsAConversation() throws Exception {
+    Path table =
+        Files.writeString(
+            directory.resolve("direct.csv"),
+            """
+            sender_id,receiver_id,created_at,body
+            ana,bo,2024-03-04T09:00Z,one
+            cy,bo,2024-03-04T09:01Z,secret
+            bo,ana,2024-03-04T09:02Z,two
+            a:b,c,2024-03-04T09:03Z,left
+            a,b:c,2024-03-04T09:04Z,right
+            """);
+    run(ExitCode.OK, table, "--messenger", "pairs");
+
+    Messenger chat = client.messenger("pairs");
+    assertThat(texts(chat.store(), "direct:ana:bo")).containsExactly("one", "two");
+    assertThat(texts(chat.store(), "direct:a%3Ab:c")).containsExactly("left");
+    assertThat(chat.members("direct:bo:cy")).containsExactly("bo", "cy");
+
+    Files.writeString(table, "room,chat,sender,to,time,body\na,b,dee,bo,2024-03-04T09:00Z,hi\n");
+    assertThat(run(ExitCode.USAGE, table, "--messenger", "pairs"))
+        .contains("--column conversation=NAME");
+    Files.writeString(table, "sender_id,peer,created_at,body\ndee,bo,2024-03-04T09:00Z,hi\n");
+    assertThat(run(ExitCode.USAGE, table, "--messenger", "pairs"))
+        .contains("--column receiver=NAME");
+    run(ExitCode.OK, table, "--messenger", "pairs", "--column", "receiver=peer");
+    assertThat(chat.members("direct:bo:dee")).containsExactly("bo", "dee");
   }
 
   @Test

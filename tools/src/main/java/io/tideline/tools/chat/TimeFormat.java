@@ -8,10 +8,14 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * How the times of a log are read: numbers since 1970, also in quotes, or a {@link WrittenTime}.
@@ -38,6 +42,22 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
   private static final BigDecimal MILLIS_MAX = BigDecimal.valueOf(Long.MAX_VALUE);
   private static final Pattern NUMBER =
       Pattern.compile("[-+]?\\d{1,30}(\\.\\d{1,30})?([eE][-+]?\\d{1,2})?");
+
+  /**
+   * Such as 20240229123000. As milliseconds it would be in 2611, or without its seconds in 1976.
+   */
+  private static final Pattern DIGITS_OF_A_DATE =
+      Pattern.compile(
+          "(19[7-9]|20\\d)\\d(0[1-9]|1[0-2])[0-3]\\d[0-2]\\d[0-5]\\d([0-5]\\d(\\.\\d{1,9}|\\d{3})?)?");
+
+  /** From 2001 to 2286, no number looks like such a date. */
+  private static final long PLAIN_MILLIS_MIN = 1_000_000_000_000L;
+
+  private static final long PLAIN_MILLIS_END = 10 * PLAIN_MILLIS_MIN;
+
+  /** Its number counts from 1970 in UTC, whatever offset follows. */
+  private static final Pattern DOT_NET_DATE =
+      Pattern.compile("/Date\\((\\d{1,15})([-+]\\d{4})?\\)/");
 
   /** The orders of day, month and year, named as on the command line. */
   public enum DateOrder {
@@ -105,21 +125,26 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
     if (time.isLong() && isPlainMillis(time.longValue())) {
       return time.longValue();
     }
-    if (time.isNumber()) {
+    String text = time.asText().strip();
+    boolean isDate = unit.isEmpty() && DIGITS_OF_A_DATE.matcher(text).matches();
+    if (time.isNumber() && !isDate) {
       return ofNumber(field, time, time.decimalValue());
     }
-    String text = time.asText().strip();
-    if (NUMBER.matcher(text).matches()) {
+    if (NUMBER.matcher(text).matches() && !isDate) {
       return ofNumber(field, time, new BigDecimal(text));
     }
-    return ofDate(field, time, WrittenTime.of(text).orElseThrow(() -> notATime(field, time)));
+    Matcher dotNet = DOT_NET_DATE.matcher(text);
+    if (dotNet.matches()) {
+      return Long.parseLong(dotNet.group(1));
+    }
+    return ofDate(field, time, TimeLayouts.read(text).orElseThrow(() -> notATime(field, time)));
   }
 
   /** The usual case, which needs no decimal arithmetic. */
   private boolean isPlainMillis(long number) {
     return unit.orElse(Unit.MS) == Unit.MS
-        && number >= LIKELY_MILLIS_MIN.longValue()
-        && number < LIKELY_MILLIS_END.longValue();
+        && number >= PLAIN_MILLIS_MIN
+        && number < PLAIN_MILLIS_END;
   }
 
   private long ofNumber(String field, JsonNode time, BigDecimal number)
@@ -156,7 +181,12 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
             "'%s' is %s, which has no offset: name its zone with --time-zone, for example UTC"
                 .formatted(field, ChatFormat.shorten(time)));
       }
-      long millis = local.atZone(where.get()).toInstant().toEpochMilli();
+      ZonedDateTime zoned = local.atZone(where.get());
+      if (written.zone().isEmpty()
+          && TimeLayouts.MAY_BE_ABBREVIATED.matcher(time.asText()).find()) {
+        zoned = asAbbreviated(field, time, zoned);
+      }
+      long millis = zoned.toInstant().toEpochMilli();
       if (millis < 0) {
         throw notATime(field, time);
       }
@@ -164,6 +194,22 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
     } catch (DateTimeException notADate) {
       throw notATime(field, time);
     }
+  }
+
+  /** An abbreviation must be the named zone's. It then tells apart an hour that occurs twice. */
+  private static ZonedDateTime asAbbreviated(String field, JsonNode time, ZonedDateTime zoned)
+      throws OpenQuestionException {
+    Optional<String> given = TimeLayouts.abbreviation(time.asText().strip());
+    DateTimeFormatter name = DateTimeFormatter.ofPattern("zzz", Locale.US);
+    return Stream.of(zoned, zoned.withLaterOffsetAtOverlap())
+        .filter(one -> given.isEmpty() || name.format(one).equals(given.get()))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new OpenQuestionException(
+                    "'%s' is %s, but %s then has %s: name the right zone with --time-zone"
+                        .formatted(
+                            field, ChatFormat.shorten(time), zoned.getZone(), name.format(zoned))));
   }
 
   private LocalDate day(String field, JsonNode time, WrittenTime written)

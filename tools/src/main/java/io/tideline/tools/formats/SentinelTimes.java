@@ -2,6 +2,7 @@ package io.tideline.tools.formats;
 
 import io.tideline.tools.chat.TimeFormat;
 import io.tideline.tools.chat.TimeFormat.DateOrder;
+import io.tideline.tools.chat.TimeLayouts;
 import io.tideline.tools.chat.WrittenTime;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -57,7 +58,7 @@ final class SentinelTimes {
       }
       return List.of(LocalDate.ofEpochDay(Duration.ofSeconds((long) seconds).toDays()));
     }
-    WrittenTime time = WrittenTime.of(value).orElse(null);
+    WrittenTime time = TimeLayouts.read(value).orElse(null);
     if (time == null) {
       return List.of();
     }

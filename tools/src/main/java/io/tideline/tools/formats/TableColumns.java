@@ -37,7 +37,9 @@ record TableColumns(Map<Field, List<Integer>> mapped, Map<Integer, String> other
     REPLY_TO("replyto replytoid"),
     THREAD("thread threadid"),
     EDITED("edited editedat editedms isedited"),
-    DELETED("deleted deletedat isdeleted");
+    DELETED("deleted deletedat isdeleted"),
+    /** Of a direct message. It names the conversation together with the sender. */
+    RECEIVER("receiver receiverid recipient recipientid to toid touser touserid");
 
     private final Set<String> usualNames;
 
@@ -72,6 +74,7 @@ record TableColumns(Map<Field, List<Integer>> mapped, Map<Integer, String> other
     Map<Field, String> chosen = byField(given);
     return (int)
         Arrays.stream(Field.values())
+            .filter(f -> f != Field.RECEIVER || chosen.containsKey(f))
             .map(f -> chosen.containsKey(f) ? named(names, chosen.get(f)) : usual(names, f))
             .filter(columns -> !columns.isEmpty())
             .count();
@@ -115,7 +118,21 @@ record TableColumns(Map<Field, List<Integer>> mapped, Map<Integer, String> other
         open.add(field);
       }
     }
-    if (options.conversation().isPresent()) {
+    boolean isDirect = mapped.containsKey(Field.RECEIVER);
+    if (options.conversation().isPresent() || mapped.containsKey(Field.CONVERSATION)) {
+      if (isDirect && chosen.containsKey(Field.RECEIVER)) {
+        throw new ToolException(
+            ExitCode.USAGE,
+            place
+                + ": --column receiver names the conversations, but so does another column or option",
+            "Leave one out; --column conversation= names none.");
+      }
+      mapped.remove(Field.RECEIVER);
+      open.remove(Field.CONVERSATION);
+    } else if (isDirect
+        && (chosen.containsKey(Field.RECEIVER)
+            || chosen.containsKey(Field.CONVERSATION)
+            || usual(names, Field.CONVERSATION).isEmpty())) {
       open.remove(Field.CONVERSATION);
     }
     if (!open.isEmpty()) {
@@ -220,7 +237,8 @@ record TableColumns(Map<Field, List<Integer>> mapped, Map<Integer, String> other
                 .map(field -> "--column " + field + "=NAME")
                 .collect(Collectors.joining(" ", "Add ", "."))
             + (open.contains(Field.CONVERSATION)
-                ? " If all rows belong to one conversation, name it with --conversation instead."
+                ? " For direct messages, give --column receiver=NAME instead: each pair then gets a conversation."
+                    + " If all rows belong to one conversation, name it with --conversation instead."
                 : "")
             + (countKnown(names, Map.of()) < 2
                 ? " If the table has no header, add --header."

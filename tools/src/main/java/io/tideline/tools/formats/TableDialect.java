@@ -15,7 +15,9 @@ public enum TableDialect {
   /** Letters for tab and line feed only. Null is the word NULL. */
   MYSQL_BATCH("mysql --batch"),
   /** Values hold neither separators nor line breaks. */
-  PLAIN("quotes and backslashes are text");
+  PLAIN("quotes and backslashes are text"),
+  /** Quotes around a value, and an apostrophe before the quotes and apostrophes within it. */
+  CSV_APOSTROPHE("COPY CSV with ESCAPE ''''");
 
   private final String writers;
 
@@ -29,11 +31,11 @@ public enum TableDialect {
   }
 
   boolean hasQuotes() {
-    return this == CSV || this == MYSQL_QUOTED;
+    return this == CSV || this == MYSQL_QUOTED || this == CSV_APOSTROPHE;
   }
 
   boolean hasEscapes() {
-    return this != CSV && this != PLAIN;
+    return this != CSV && this != PLAIN && this != CSV_APOSTROPHE;
   }
 
   /** Whether a line break of another kind than the one between rows is text as it stands. */
@@ -44,7 +46,7 @@ public enum TableDialect {
   /** What a backslash and {@code code} stand for; -1 if the dialect's writers never write them. */
   int unescape(int code, char separator) {
     return switch (this) {
-      case CSV, PLAIN -> -1;
+      case CSV, PLAIN, CSV_APOSTROPHE -> -1;
       case POSTGRES -> code == separator ? code : translate(code, "\\tnrbfv", "\\\t\n\r\b\f\013");
       case MYSQL -> code == separator ? code : translate(code, "\\\n\r0", "\\\n\r\0");
       case MYSQL_QUOTED -> translate(code, "\\\"\n\r0", "\\\"\n\r\0");

@@ -3,10 +3,12 @@ package io.tideline.tools.formats;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.tideline.tools.chat.ChatFormat;
+import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.DateSurvey;
 import io.tideline.tools.chat.MalformedLineException;
 import io.tideline.tools.chat.OpenQuestionException;
 import io.tideline.tools.chat.TimeFormat;
+import io.tideline.tools.chat.TimeLayouts;
 import io.tideline.tools.chat.WrittenTime;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
@@ -20,7 +22,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * A table with a header and one message a row, as databases and spreadsheets write it. Values stay
@@ -35,7 +40,8 @@ record TableReader(ExportFormat format) implements ExportReader {
   private static final String ROUNDED = "last digits of ids rounded by a spreadsheet";
 
   private static final List<Field> IDS =
-      List.of(Field.CONVERSATION, Field.SENDER, Field.ID, Field.REPLY_TO, Field.THREAD);
+      List.of(
+          Field.CONVERSATION, Field.SENDER, Field.RECEIVER, Field.ID, Field.REPLY_TO, Field.THREAD);
 
   private static final Pattern NO = Pattern.compile("(?i)|0|f|false|n|no|null");
   private static final Pattern YES = Pattern.compile("(?i)1|t|true|y|yes");
@@ -132,7 +138,7 @@ record TableReader(ExportFormat format) implements ExportReader {
       try (TableRows rows = new TableRows(file.open(), header, dialect)) {
         for (Row row = rows.next(); row != null && !dates.isSettled(); row = rows.next()) {
           String value = value(row, Field.TIME);
-          Optional<WrittenTime> time = WrittenTime.of(value);
+          Optional<WrittenTime> time = TimeLayouts.read(value);
           if (time.isPresent() && time.get().needsOrder()) {
             dates.add(time.get());
             first = first == null ? row : first;
@@ -162,7 +168,9 @@ record TableReader(ExportFormat format) implements ExportReader {
               sink.leftOut(ExportSink.DELETED);
             } else {
               checkIds(row, ids);
-              sink.message(ChatFormat.of(fields(row, times), TimeFormat.MILLIS), place);
+              ChatMessage message = ChatFormat.of(fields(row, times), TimeFormat.MILLIS);
+              sink.message(message, place);
+              pair(row).forEach(user -> sink.member(message.conversation(), user));
             }
           } catch (OpenQuestionException question) {
             throw Exports.ask(place, question);
@@ -222,7 +230,7 @@ record TableReader(ExportFormat format) implements ExportReader {
       }
       if (YES.matcher(value).matches()
           || value.matches("[\\d.]{9,}")
-          || WrittenTime.of(value).isPresent()) {
+          || TimeLayouts.read(value).isPresent()) {
         return true;
       }
       throw new MalformedLineException(
@@ -232,9 +240,7 @@ record TableReader(ExportFormat format) implements ExportReader {
 
     private ObjectNode fields(Row row, TimeFormat times) throws MalformedLineException {
       ObjectNode fields = Json.object();
-      fields.put(
-          ChatFormat.CONVERSATION,
-          conversation.isPresent() ? conversation.get() : required(row, Field.CONVERSATION));
+      fields.put(ChatFormat.CONVERSATION, conversationOf(row));
       fields.put(ChatFormat.SENDER, required(row, Field.SENDER));
       fields.put(ChatFormat.TIME_MILLIS, millis(Field.TIME, required(row, Field.TIME), times));
       fields.put(ChatFormat.TEXT, joined(row, Field.TEXT));
@@ -251,6 +257,24 @@ record TableReader(ExportFormat format) implements ExportReader {
       }
       columns.others().forEach((i, name) -> putUnlessEmpty(fields, name, columns.cell(row, i)));
       return fields;
+    }
+
+    private String conversationOf(Row row) throws MalformedLineException {
+      if (columns.mapped().containsKey(Field.RECEIVER)) {
+        // Without escapes, "a:b" and "c" would share a conversation with "a" and "b:c".
+        return pair(row).stream()
+            .map(user -> user.replace("%", "%25").replace(":", "%3A"))
+            .collect(Collectors.joining(":", "direct:", ""));
+      }
+      return conversation.isPresent() ? conversation.get() : required(row, Field.CONVERSATION);
+    }
+
+    /** The users of a direct message, sorted; none in other tables. */
+    private SortedSet<String> pair(Row row) throws MalformedLineException {
+      return new TreeSet<>(
+          columns.mapped().containsKey(Field.RECEIVER)
+              ? List.of(required(row, Field.SENDER), required(row, Field.RECEIVER))
+              : List.of());
     }
 
     private long millis(Field field, String value, TimeFormat times) throws MalformedLineException {

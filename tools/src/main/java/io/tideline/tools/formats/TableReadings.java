@@ -82,6 +82,10 @@ record TableReadings(ExportFile file, TableHeader header, TableColumns columns) 
    * takes an escape, or whole rows within quotes.
    */
   private boolean rivals(Reading other, @Nullable Reading csv) {
+    // RFC 4180 has doubled apostrophes as text too often to ask about them.
+    if (other.dialect() == TableDialect.CSV_APOSTROPHE) {
+      return other.hasUnescaped() && (csv == null || other.misfits() < csv.misfits());
+    }
     // ENCLOSED BY puts every text in quotes.
     if (other.dialect() == TableDialect.MYSQL_QUOTED
         && other.hasBareBackslash()

@@ -121,7 +121,7 @@ final class TableRows implements Closeable {
     return dependsOnDialect;
   }
 
-  /** Whether a backslash was read as an escape so far. */
+  /** Whether an escape was read so far. */
   boolean hasUnescaped() {
     return hasUnescaped;
   }
@@ -185,7 +185,7 @@ final class TableRows implements Closeable {
       if (next == END) {
         throw wronglyQuoted("a quote is never closed");
       }
-      append(next == '"' ? take() : unescaped(next));
+      append(next == '"' ? take() : withinQuotes(next));
       appendOrdinaryBytes();
     }
     do {
@@ -195,6 +195,17 @@ final class TableRows implements Closeable {
       throw wronglyQuoted("text follows the closing quote in line " + line);
     }
     return decoded();
+  }
+
+  private int withinQuotes(int taken) throws IOException, SyntaxException {
+    if (taken != '\'' || dialect != TableDialect.CSV_APOSTROPHE) {
+      return unescaped(taken);
+    }
+    if (peek(0) != '"' && peek(0) != '\'') {
+      throw wronglyQuoted("an apostrophe in line " + line + " escapes nothing");
+    }
+    hasUnescaped = true;
+    return take();
   }
 
   private SyntaxException wronglyQuoted(String reason) {
@@ -245,7 +256,12 @@ final class TableRows implements Closeable {
     int end = position;
     for (; end < limit; end++) {
       byte next = buffer[end];
-      if (next == separator || next == '"' || next == '\\' || next == '\n' || next == '\r') {
+      if (next == separator
+          || next == '"'
+          || next == '\''
+          || next == '\\'
+          || next == '\n'
+          || next == '\r') {
         break;
       }
     }

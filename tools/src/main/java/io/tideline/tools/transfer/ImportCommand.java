@@ -117,7 +117,7 @@ public final class ImportCommand implements Callable<Integer> {
       paramLabel = "FIELD=NAME",
       description =
           "The column of a table that holds a field: conversation, sender, time, text, id, reply_to,"
-              + " thread, edited or deleted. Repeatable.")
+              + " thread, edited, deleted or receiver. Repeatable.")
   private Map<String, String> columns = new LinkedHashMap<>();
 
   @Option(
@@ -170,6 +170,13 @@ public final class ImportCommand implements Callable<Integer> {
       description =
           "Create or take over this messenger's stores; listed members join, or else senders.")
   private @Nullable String messenger;
+
+  @Option(
+      names = "--reactions",
+      paramLabel = "FORM",
+      description =
+          "How a messenger gets reactions: records, as addReaction writes them, or sets in the message (default: sets).")
+  private ReactionForm reactions = ReactionForm.SETS;
 
   @Option(names = "--no-inbox", description = "Write conversations only.")
   private boolean noInbox;
@@ -312,6 +319,13 @@ public final class ImportCommand implements Callable<Integer> {
     TidelineClient patient = client.withDeadline(retryFor);
     CallerInfo caller = patient.access().caller();
     Optional<DeliverySettings> delivery = delivery(patient, output);
+    if (delivery.isEmpty() && reactions == ReactionForm.RECORDS) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--reactions records needs a messenger, but store "
+              + conversations
+              + " has no delivery; add --messenger PREFIX");
+    }
     ImportOptions asked =
         options(
             messenger != null
@@ -362,6 +376,7 @@ public final class ImportCommand implements Callable<Integer> {
             conversations,
             delivery.get().membershipStore(),
             input.outline(),
+            reactions,
             removal.orElseThrow().count());
     try (Progress progress = new Progress(context, "members", "conversations")) {
       members.run(imported, progress);
@@ -477,7 +492,8 @@ public final class ImportCommand implements Callable<Integer> {
             Optional.ofNullable(timeUnit),
             Optional.ofNullable(timeZone),
             Optional.ofNullable(dateOrder)),
-        restore);
+        restore,
+        reactions);
   }
 
   /** Always the same place, whoever runs the import: without its checkpoint it would begin anew. */

@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param skipBad malformed lines to skip before giving up
  * @param times how the log's times are read
  * @param restore whether messages that were removed from their conversation are written again
+ * @param reactions how a messenger gets them
  */
 record ImportOptions(
     Optional<Path> file,
@@ -28,10 +29,20 @@ record ImportOptions(
     Duration retryFor,
     long skipBad,
     TimeFormat times,
-    boolean restore) {
+    boolean restore,
+    ReactionForm reactions) {
 
   ImportOptions withCheckpoint(Path path) {
     return new ImportOptions(
-        file, target, inboxCap, inboxTtl, Optional.of(path), retryFor, skipBad, times, restore);
+        file,
+        target,
+        inboxCap,
+        inboxTtl,
+        Optional.of(path),
+        retryFor,
+        skipBad,
+        times,
+        restore,
+        reactions);
   }
 }

@@ -72,6 +72,8 @@ final class MemberImport {
   private final Messenger chat;
   private final String memberships;
   private final Outline outline;
+  private final ReactionForm form;
+  private final ReactionImport reactions;
   private final long removed;
   private final Semaphore commits = new Semaphore(CURSORS_AT_ONCE);
   private final AtomicLong joined = new AtomicLong();
@@ -91,12 +93,15 @@ final class MemberImport {
       String conversations,
       String memberships,
       Outline outline,
+      ReactionForm form,
       long removed) {
     this.outline = outline;
     this.removed = removed;
     this.client = client;
     this.chat = client.messengerOn(conversations);
     this.memberships = memberships;
+    this.form = form;
+    this.reactions = new ReactionImport(client, chat, outline);
   }
 
   void run(InputConversations input, Progress progress) {
@@ -130,9 +135,14 @@ final class MemberImport {
     TimelineKey timeline = chat.conversation(input.name());
     Message noted = client.meta().get(timeline).map(Meta::fields).orElse(Message.empty());
     if (input.needsFields()) {
-      StoredFields.Counts counts = new StoredFields(client, timeline, input, outline).complete();
+      boolean writesSets = form == ReactionForm.SETS && !ReactionImport.areIn(noted);
+      StoredFields.Counts counts =
+          new StoredFields(client, timeline, input, outline, writesSets).complete();
       edits.addAndGet(counts.written());
       withoutFields.addAndGet(counts.refused());
+      if (!writesSets) {
+        reactions.add(input, noted);
+      }
     }
     Optional<String> title =
         outline.titleOf(input.name()).filter(text -> !text.equals(input.name()));
@@ -294,6 +304,11 @@ final class MemberImport {
           "warning: messages whose threads or reactions were not converted, because they changed meanwhile or would become too large: %s. Repeat the command."
               .formatted(Humans.count(withoutFields.get())));
     }
+    if (reactions.refused() > 0) {
+      warnings.add(
+          "warning: reactions that got no record, because their conversation is closed, their message is gone or has 64 kinds, or a name does not fit: %s. The field reactions keeps them."
+              .formatted(Humans.count(reactions.refused())));
+    }
     if (denied.get() > 0) {
       warnings.add(
           "warning: members and read marks of %s were left out. Repeat the command with the permissions read, append and edit on store %s, and read on store %s."
@@ -313,7 +328,8 @@ final class MemberImport {
         + sentence("Members who were removed, as in the export", removed)
         + sentence("Members who have left, and stay out", former.get())
         + sentence("Members whose read marks stay before earlier unread messages", behind.get())
-        + sentence("Edits that completed stored threads and reactions", edits.get());
+        + sentence("Edits that completed stored threads and reactions", edits.get())
+        + sentence("Reactions written as records", reactions.written());
   }
 
   private static String sentence(String what, long count) {
@@ -328,6 +344,6 @@ final class MemberImport {
         .put("with_unread", behind.get())
         .put("unfit_names", unfit.get())
         .put("denied_conversations", denied.get());
-    return json.put("edits", edits.get());
+    return json.put("edits", edits.get()).put("reaction_records", reactions.written());
   }
 }

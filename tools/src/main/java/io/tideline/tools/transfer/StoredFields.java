@@ -36,6 +36,7 @@ final class StoredFields {
   private final TimelineKey timeline;
   private final InputConversations.Conversation input;
   private final Outline outline;
+  private final boolean writesSets;
 
   /** By source id, which two sources may both have used. */
   private final Map<String, TreeSet<Long>> rootIds = new HashMap<>();
@@ -48,15 +49,20 @@ final class StoredFields {
 
   private record Edit(long sequenceId, EntryUpdate update) {}
 
+  /**
+   * @param writesSets whether reactions become fields
+   */
   StoredFields(
       TidelineClient client,
       TimelineKey timeline,
       InputConversations.Conversation input,
-      Outline outline) {
+      Outline outline,
+      boolean writesSets) {
     this.client = client;
     this.timeline = timeline;
     this.input = input;
     this.outline = outline;
+    this.writesSets = writesSets;
   }
 
   Counts complete() {
@@ -106,7 +112,8 @@ final class StoredFields {
       return Optional.empty();
     }
     Optional<Long> root = isLinked ? Optional.empty() : source.flatMap(id -> rootOf(entry, id));
-    Map<String, List<String>> reactions = MessengerFields.missingReactions(message, outline);
+    Map<String, List<String>> reactions =
+        writesSets ? MessengerFields.missingReactions(message, outline) : Map.of();
     if (!holdsSourceId && root.isEmpty() && reactions.isEmpty()) {
       return Optional.empty();
     }

@@ -61,7 +61,8 @@ class TimeFormatTest {
           "2024-02-29 12:30:00"  | --time-zone
           "01/02/2024 12:30"     | 2024-02-01 with --date-order dmy and 2024-01-02 with --date-order mdy
           "13/13/2024 12:30Z"    | must be milliseconds
-          "2024-02-29 12:30 CET" | must be milliseconds
+          "2024-02-29 12:30 CET" | --time-zone
+          20240229123000         | --time-zone
           "2024-02-29 13:30 AM"  | must be milliseconds
           "2024-02-29 24:30Z"    | must be milliseconds
           "29 Foo 2024"          | must be milliseconds
@@ -114,6 +115,62 @@ class TimeFormatTest {
         new TimeFormat(Optional.empty(), Optional.of(ZoneOffset.UTC), Optional.ofNullable(order));
 
     assertThat(times.millis("sent", TextNode.valueOf(text))).isEqualTo(expected.toEpochMilli());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          Mon Mar  4 16:30:00 2024                        | Europe/Berlin
+          Mon Mar 04 15:30:00 UTC 2024                    |
+          Mon Mar  4 03:30:00 PM UTC 2024                 |
+          Mon Mar 04 15:30:00 +0000 2024                  |
+          Mon Mar 4 16:30:00 2024 +0100                   |
+          Mon Mar 04 16:30:00 CET 2024                    | Europe/Berlin
+          Mon Mar 04 09:30:00.00 2024 CST                 | America/Chicago
+          Mon Mar 04 23:30:00 CST 2024                    | Asia/Shanghai
+          Mon, 04 Mar 2024 10:30:00 EST                   | America/New_York
+          [04/Mar/2024:08:30:00 -0700]                    |
+          20240304T153000Z                                |
+          20240304T163000.000+0100                        |
+          20240304153000                                  | UTC
+          20240304153000.000                              | UTC
+          20240304153000000                               | UTC
+          202403041530                                    | UTC
+          20240304T1530Z                                  |
+          Mon  4 Mar 15:30:00 GMT 2024                    |
+          /Date(1709566200000+0100)/                      |
+          ISODate("2024-03-04T15:30:00Z")                 |
+          2024-03-04 15:30:00 +0000 UTC m=+0.000000001    |
+          2024-03-04 23:30:00 +0800 +08                   |
+          2024-03-04 15:30:00.0 +00:00:00                 |
+          Mon, 04 Mar 2024 16:30:00.000000000 CET +01:00  |
+          Mon, 04 Mar 2024 15:30:00.000000000 UTC +00:00  |
+          2024-03-04 16:30:00.000 Europe/Berlin           |
+          March 4, 2024 at 4:30:00 PM UTC+1               |
+          2024-03-04 21:00:00 GMT+5:30                    |
+          2024-03-04T10:30:00\u221205:00                  |
+          2024:03:04 15:30:00                             | UTC
+          2024-03-04-15.30.00.000000                      | UTC
+          Mar  4 2024  3:30:00:000PM                      | UTC
+          """)
+  void spellingsOfProgramsAreRead(String text, @Nullable ZoneId zone)
+      throws MalformedLineException {
+    TimeFormat times = new TimeFormat(Optional.empty(), Optional.ofNullable(zone));
+
+    assertThat(Instant.ofEpochMilli(times.millis("sent", TextNode.valueOf(text))))
+        .isEqualTo("2024-03-04T15:30:00Z");
+  }
+
+  @Test
+  void abbreviationMustFitTheZoneAndTellsARepeatedHourApart() throws MalformedLineException {
+    TimeFormat berlin = new TimeFormat(Optional.empty(), Optional.of(ZoneId.of("Europe/Berlin")));
+
+    assertThat(berlin.millis("sent", TextNode.valueOf("2024-10-27 02:30 CET")))
+        .isEqualTo(berlin.millis("sent", TextNode.valueOf("2024-10-27 02:30 CEST")) + 3_600_000);
+    assertThatThrownBy(() -> berlin.millis("sent", TextNode.valueOf("2024-03-04\t15:30\tPST")))
+        .hasMessageContainingAll("PST", "Europe/Berlin then has CET", "--time-zone");
   }
 
   @Test

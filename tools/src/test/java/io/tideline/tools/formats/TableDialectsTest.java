@@ -34,7 +34,7 @@ class TableDialectsTest {
 
   /** The tables are small, because those are the ones that several dialects can read. */
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "CSV_APOSTROPHE")
   void noWordVanishesUncounted(TableDialect dialect) throws IOException {
     Random random = new Random(AwkwardTexts.SEED);
     int taken = 0;
@@ -82,7 +82,23 @@ class TableDialectsTest {
       case MYSQL_QUOTED -> '"' + doubled.replaceAll("[\"\n]", "\\\\$0") + '"';
       case MYSQL_BATCH -> doubled.replace("\t", "\\t").replace("\n", "\\n");
       case PLAIN -> value;
+      case CSV_APOSTROPHE -> '"' + value.replaceAll("['\"]", "'$0") + '"';
     };
+  }
+
+  @Test
+  void anApostropheEscapesWhereCsvCannotBeMeantOrTheDialectSaysSo() throws IOException {
+    String start = "room,sender,time,text\nc,s,2021-06-30,";
+    assertThat(read(start + "\"The '\"old'\" one?\"\nc,s,2021-06-30,it's\n"))
+        .containsExactly(ROW + "The \"old\" one?", ROW + "it's");
+    assertThat(read(start + "\"it''s, so\"\n")).containsExactly(ROW + "it''s, so");
+
+    Random random = new Random(AwkwardTexts.SEED);
+    for (int round = 0; round < 60; round++) {
+      String text = "'" + AwkwardTexts.next(random, 4) + "'\"";
+      String table = start + written(text, TableDialect.CSV_APOSTROPHE, ",") + "\n";
+      assertThat(read(table, TableDialect.CSV_APOSTROPHE)).as(table).containsExactly(ROW + text);
+    }
   }
 
   @Test

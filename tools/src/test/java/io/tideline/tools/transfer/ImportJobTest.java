@@ -435,7 +435,8 @@ class ImportJobTest {
         Duration.ofSeconds(1),
         skipBad,
         TimeFormat.UNKNOWN,
-        false);
+        false,
+        ReactionForm.SETS);
   }
 
   private Path checkpoint() {

@@ -121,7 +121,9 @@ class GuidesIT {
   }
 
   private static String onSpringBoot(String page, String boot, String protobuf) {
-    return besideProtobuf(changed(page, ">4.2.1<", ">" + boot + "<"), protobuf);
+    // Before 4.2, Spring writes no blank before an event's data.
+    String older = page.replace("data: ana", "data:ana");
+    return besideProtobuf(changed(older, ">4.2.1<", ">" + boot + "<"), protobuf);
   }
 
   private static String besideProtobuf(String page, String version) {

@@ -12,6 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,19 +60,30 @@ final class ClusterBinding implements ClientInterceptor {
   @Override
   public <Q, R> ClientCall<Q, R> interceptCall(
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-    Context ofCaller = Context.ROOT.attach();
-    try {
-      return new BoundCall<>(next.newCall(method, options));
-    } finally {
-      Context.ROOT.detach(ofCaller);
-    }
+    return new BoundCall<>(
+        () -> {
+          Context ofCaller = Context.ROOT.attach();
+          try {
+            return next.newCall(method, options);
+          } finally {
+            Context.ROOT.detach(ofCaller);
+          }
+        });
   }
 
-  private final class BoundCall<Q, R>
-      extends ForwardingClientCall.SimpleForwardingClientCall<Q, R> {
+  private final class BoundCall<Q, R> extends ForwardingClientCall<Q, R> {
 
-    BoundCall(ClientCall<Q, R> call) {
-      super(call);
+    private final Supplier<ClientCall<Q, R>> calls;
+    private volatile ClientCall<Q, R> call;
+
+    BoundCall(Supplier<ClientCall<Q, R>> calls) {
+      this.calls = calls;
+      this.call = calls.get();
+    }
+
+    @Override
+    protected ClientCall<Q, R> delegate() {
+      return call;
     }
 
     @Override
@@ -83,10 +95,28 @@ final class ClusterBinding implements ClientInterceptor {
       Listener<R> learning = new GenerationListener<>(listener);
       String bound = clusterId.get();
       if (bound == null) {
-        super.start(new FirstAnswer<>(this, learning), headers);
+        startAnyway(new FirstAnswer<>(this, learning), headers);
       } else {
         headers.put(CLUSTER_ID, bound);
-        super.start(learning, headers);
+        startAnyway(learning, headers);
+      }
+    }
+
+    /**
+     * gRPC cannot start a call that it made just as its channel went idle, which the client asks
+     * for after a silence. Nothing has been sent then, so another call takes its place.
+     */
+    private void startAnyway(Listener<R> listener, Metadata headers) {
+      while (true) {
+        try {
+          call.start(listener, headers);
+          return;
+        } catch (IllegalStateException e) {
+          if (!"Resolution is pending".equals(e.getMessage())) {
+            throw e;
+          }
+          call = calls.get();
+        }
       }
     }
   }

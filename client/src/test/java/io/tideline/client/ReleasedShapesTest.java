@@ -73,6 +73,8 @@ class ReleasedShapesTest {
           .map(ZipEntry::getName)
           .filter(file -> file.endsWith(".class") && !file.endsWith("-info.class"))
           .map(file -> file.substring(0, file.lastIndexOf('.')).replace('/', '.'))
+          // It is not public, and extends a class of the Netty that releases up to 0.6 had.
+          .filter(name -> !name.equals("io.tideline.client.ClientTls"))
           .toList();
     }
   }

@@ -838,9 +838,15 @@ public final class ReplicaHost implements AutoCloseable {
     closeLog();
   }
 
-  /** All at once, for each waits for its own writes; the catalog last. */
+  /**
+   * Closes all replicas at once, for each waits for its own writes; the catalog last. The threads
+   * are platform threads. Closing loads new classes, and a virtual thread holds its carrier while
+   * it does. With all carriers held so, the thread that they wait for might never get one.
+   */
   private void closeReplicas() {
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+    try (ExecutorService threads =
+        Executors.newThreadPerTaskExecutor(
+            Thread.ofPlatform().daemon().name("replica-close-", 0).factory())) {
       for (PartitionReplica replica : partitions.replicas()) {
         threads.execute(() -> partitions.close(replica.partitionId()));
       }

@@ -353,9 +353,11 @@ public final class PartitionIndexes implements Follower {
       return;
     }
     closing.forEach(node::remove);
-    // On a thread that nobody interrupts.
+    // Indexes close on a thread that nobody interrupts, and that holds no carrier while Lucene
+    // loads the classes of an aborted merge.
     Uninterruptibles.joinUninterruptibly(
-        Thread.ofVirtual()
+        Thread.ofPlatform()
+            .daemon()
             .name("index-close-" + partitionId)
             .start(() -> closing.forEach(PartitionIndex::close)));
   }

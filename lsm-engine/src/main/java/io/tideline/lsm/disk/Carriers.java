@@ -1,9 +1,11 @@
 package io.tideline.lsm.disk;
 
 import java.lang.management.ManagementFactory;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.stream.Stream;
 import jdk.management.VirtualThreadSchedulerMXBean;
 
 /**
@@ -15,35 +17,45 @@ import jdk.management.VirtualThreadSchedulerMXBean;
  */
 final class Carriers {
   private static final String CARRIER_CLASS = "jdk.internal.misc.CarrierThread";
+  private static final VirtualThreadSchedulerMXBean SCHEDULER =
+      ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
 
   private Carriers() {}
 
   /** A negative count takes back an earlier one. */
   static synchronized void add(int count) {
-    VirtualThreadSchedulerMXBean scheduler =
-        ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
-    scheduler.setParallelism(scheduler.getParallelism() + count);
-    long needed = Math.min(count, scheduler.getQueuedVirtualThreadCount());
+    SCHEDULER.setParallelism(SCHEDULER.getParallelism() + count);
+    long needed = Math.min(count, SCHEDULER.getQueuedVirtualThreadCount());
     if (needed > 0) {
       pool().ifPresent(pool -> new Starter(pool, needed).start());
     }
   }
 
+  /**
+   * Whether virtual threads wait for a carrier while all carriers wait for monitors. A virtual
+   * thread that loads a class keeps its carrier at a monitor. If the monitor's owner waits for a
+   * virtual thread in the queue, only a further carrier ends the deadlock.
+   */
+  static boolean areAllBlocked() {
+    return SCHEDULER.getQueuedVirtualThreadCount() > 0
+        && carriers().filter(carrier -> carrier.getState() == Thread.State.BLOCKED).count()
+            >= SCHEDULER.getParallelism();
+  }
+
   /** Empty if there is no carrier, and so none is stuck. */
   private static Optional<ForkJoinPool> pool() {
+    return carriers().findAny().map(ForkJoinWorkerThread::getPool);
+  }
+
+  private static Stream<ForkJoinWorkerThread> carriers() {
     ThreadGroup root = Thread.currentThread().getThreadGroup();
     while (root.getParent() != null) {
       root = root.getParent();
     }
     Thread[] threads = new Thread[2 * root.activeCount()];
-    root.enumerate(threads);
-    for (Thread thread : threads) {
-      if (thread instanceof ForkJoinWorkerThread worker
-          && worker.getClass().getName().equals(CARRIER_CLASS)) {
-        return Optional.of(worker.getPool());
-      }
-    }
-    return Optional.empty();
+    return Arrays.stream(threads, 0, root.enumerate(threads))
+        .filter(thread -> thread.getClass().getName().equals(CARRIER_CLASS))
+        .map(ForkJoinWorkerThread.class::cast);
   }
 
   /** Never joins the pool, takes no task, and does not really block. */

@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Times the calls to a node's data disks. A call cannot be cancelled, so a thread that is stuck in
- * one is replaced until it returns: in its pool, or as a carrier of virtual threads.
+ * one is replaced until it returns: in its pool, or as a carrier of virtual threads. Carriers that
+ * all wait for monitors get spare ones too.
  *
  * <p>Time is counted in ticks, so a pause of the whole process is not taken for a hang.
  *
@@ -30,6 +31,8 @@ public final class DiskWatch implements AutoCloseable {
   /** Stuck carriers are replaced after two ticks, well within an election timeout. */
   public static final long TICK_MILLIS = 200;
 
+  private static final int MAX_SPARES_FOR_MONITORS = 256;
+
   private static final Logger log = LoggerFactory.getLogger(DiskWatch.class);
 
   private final List<WatchedDisk> disks;
@@ -39,6 +42,9 @@ public final class DiskWatch implements AutoCloseable {
 
   /** Guarded by this. */
   private int spareCarriers;
+
+  /** The ticks in a row that found all carriers blocked. Guarded by this. */
+  private int blockedTicks;
 
   private DiskWatch(List<WatchedDisk> disks) {
     this.disks = List.copyOf(disks);
@@ -59,11 +65,9 @@ public final class DiskWatch implements AutoCloseable {
   }
 
   public void start() {
-    if (!disks.isEmpty()) {
-      var _ =
-          ticker.scheduleWithFixedDelay(
-              this::tickOrLog, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
-    }
+    var _ =
+        ticker.scheduleWithFixedDelay(
+            this::tickOrLog, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   public List<WatchedDisk> disks() {
@@ -115,7 +119,9 @@ public final class DiskWatch implements AutoCloseable {
         changed.add(disk);
       }
     }
-    setSpareCarriers(carriers);
+    blockedTicks = Carriers.areAllBlocked() ? blockedTicks + 1 : 0;
+    // The first tick may be chance. Each later one adds a carrier, for a spare may block too.
+    setSpareCarriers(carriers + Math.clamp(blockedTicks - 1, 0, MAX_SPARES_FOR_MONITORS));
     // A task may wait for the disk unseen, behind a lock. So a new hang replaces all that run.
     boolean isNewHang = changed.stream().anyMatch(WatchedDisk::hangs);
     for (WatchedDisk disk : disks) {

@@ -813,7 +813,8 @@
           <configuration>
             <groups>${tideline.test.groups}</groups>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-            <argLine>${tideline.test.argLine}</argLine>
+            <!-- These tests start nodes as processes, so the buffers are their clients' alone. Some hold 400 MB at once. -->
+            <argLine>${tideline.test.argLine} -Dio.netty.maxDirectMemory=1073741824</argLine>
             <forkedProcessTimeoutInSeconds>${tideline.test.timeoutSeconds}</forkedProcessTimeoutInSeconds>
             <runOrder>${tideline.test.order}</runOrder>
             <redirectTestOutputToFile>${tideline.test.outputToFile}</redirectTestOutputToFile>

@@ -30,13 +30,14 @@ for _ in range(2):
 
 
 def test_the_package_names_its_dependencies():
-    required = [each for each in metadata.requires("tideline") if "extra ==" not in each]
+    required = [each for each in metadata.requires("tideline-client") if "extra ==" not in each]
     names = [each.partition(">=")[0] for each in required]
     assert names == ["grpcio", "hpack", "protobuf"]
 
 
 def test_the_package_has_its_licence():
-    assert "Apache License" in metadata.distribution("tideline").read_text("licenses/LICENSE")
+    package = metadata.distribution("tideline-client")
+    assert "Apache License" in package.read_text("licenses/LICENSE")
 
 
 @pytest.mark.parametrize("transport", ["auto", "sockets"])

@@ -1,8 +1,9 @@
 import io.tideline.client.*;
+import java.nio.file.*;
 import java.util.*;
 import java.util.concurrent.*;
 
-/** Checks what the README's messenger prints. The test {@code Snippets} puts it in here. */
+/** Checks that the README's example prints what the page shows. The test {@code Snippets} puts it in here. */
 public final class Readme implements Callable<List<String>> {
 
   interface Block {
@@ -26,9 +27,9 @@ public final class Readme implements Callable<List<String>> {
   @Override
   public List<String> call() throws Exception {
     // The blocks of the page.
-    List<String> expected = List.of("lunch?", "1", "0");
-    if (!System.out.lines.equals(expected)) {
-      throw new AssertionError(System.out.lines + " instead of " + expected);
+    String printed = "```text\n" + String.join("\n", System.out.lines) + "\n```\n";
+    if (!Files.readString(Path.of("../README.md")).contains(printed)) {
+      throw new AssertionError("the README lacks this output:\n" + printed);
     }
     return List.of();
   }

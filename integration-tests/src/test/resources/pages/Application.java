@@ -35,14 +35,14 @@ public final class Application implements Callable<List<String>> {
   /** Methods that have not been given anything yet. */
   private final Set<String> idle =
       new ConcurrentSkipListSet<>(
-          Set.of("show", "upToDate", "note", "showGap", "deliver", "offerMore"));
+          Set.of("show", "upToDate", "note", "showGap", "deliver", "offerMore", "awaitShutdown"));
+
+  private final CompletableFuture<ChangeEvent> mirrored = new CompletableFuture<>();
 
   final TidelineClient client;
-  final TimelineKey timeline = TimelineKey.of("conversations", "group-42");
-  final TimelineKey conversation = timeline;
-  final List<Identifier> conversations = List.of(timeline.identifier());
-  final List<Identifier> conversationsOfAna = conversations;
-  final List<Identifier> members = List.of(Identifier.of("bob"), Identifier.of("carol"));
+  final TimelineKey timeline = TimelineKey.of("rooms", "team");
+  final List<Identifier> roomsOfAna = List.of(timeline.identifier());
+  final List<Identifier> users = List.of(Identifier.of("bob"), Identifier.of("carol"));
   final Message message = Message.builder().put("sender", "alice").put("text", "今天天气不错").build();
   final List<Mail> mails = Collections.nCopies(ENTRIES, new Mail(timeline, message));
   final String key = "msg-4711";
@@ -60,27 +60,22 @@ public final class Application implements Callable<List<String>> {
   @Override
   public List<String> call() throws Exception {
     try (client) {
+      client.stores().create(StoreSpec.builder("posts").identifierField("topic", IdentifierType.STRING).build());
+      client.stores().alter("posts", StoreAlteration.builder().changes(Duration.ofDays(3)).build());
+      client.append(TimelineKey.of("posts", "news"), message);
       // The blocks of the page.
     }
     return List.copyOf(idle);
   }
 
-  /** Once a block has created the conversations, they and an inbox get entries. */
+  /** Once a block has created the rooms, a room and a user's notices get entries. */
   private void run(Block block) throws Exception {
     block.run();
-    if (client.stores().list().stream().map(StoreInfo::name).toList().equals(List.of("conversations"))) {
-      client.stores().create(StoreSpec.builder("inbox").identifierField("user", IdentifierType.STRING).build());
-      List<AppendItem> items = new ArrayList<>();
-      List<AppendItem> copies = new ArrayList<>();
-      for (long id = 1; id <= ENTRIES; id++) {
-        items.add(AppendItem.of(timeline, message));
-        copies.add(
-            AppendItem.of(
-                TimelineKey.of("inbox", "ana"),
-                message.toBuilder().put("conversation", "group-42").put("seq", id).build()));
-      }
-      client.appendAll(items);
-      client.appendAll(copies);
+    List<String> stores = client.stores().list().stream().map(StoreInfo::name).toList();
+    if (stores.contains("rooms") && !stores.contains("notices")) {
+      client.stores().create(StoreSpec.builder("notices").identifierField("user", IdentifierType.STRING).build());
+      client.appendAll(Collections.nCopies(ENTRIES, AppendItem.of(timeline, message)));
+      client.appendAll(Collections.nCopies(ENTRIES, AppendItem.of(TimelineKey.of("notices", "ana"), message)));
     }
   }
 
@@ -115,6 +110,16 @@ public final class Application implements Callable<List<String>> {
 
   void deliver(Entry entry) {
     got("deliver", true);
+  }
+
+  void mirror(ChangeEvent event) {
+    mirrored.complete(event);
+  }
+
+  /** The post is older than the worker, so only a snapshot brings it. */
+  void awaitShutdown(CompletableFuture<Void> done) throws Exception {
+    Entry post = mirrored.get(1, TimeUnit.MINUTES).entry().orElseThrow();
+    got("awaitShutdown", post.message().equals(message) && !done.isDone());
   }
 
   void offerMore(SearchSpec next) {

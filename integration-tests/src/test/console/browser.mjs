@@ -8,6 +8,11 @@ const { CHROMIUM, SCREENSHOTS } = process.env;
 const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 90_000);
 const TABS_MAX = 400;
 
+export const PHONE = { width: 390, height: 800 };
+
+/** A tenth of a phone's screen. */
+const MENU_HEIGHT_MAX = 80;
+
 /** The last one is how a page is left. */
 const ALL_LOOKS = [
   { colorScheme: "dark", width: 1440 },
@@ -60,7 +65,7 @@ export async function byKeyboard(locator, key = "Enter") {
   await keyboard.press(key);
 }
 
-/** In light and dark, narrow and wide: axe finds nothing, and the page does not scroll sideways. */
+/** In light and dark, narrow and wide: axe finds nothing, the page does not scroll sideways, and it fits a phone. */
 export async function inspect(page, name) {
   await loaded(page);
   if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
@@ -74,8 +79,28 @@ export async function inspect(page, name) {
       await page.screenshot({ path: `${SCREENSHOTS}/${look}.png`, fullPage: true, caret: "initial" });
     }
     assert.deepEqual(await page.evaluate(findings), [], look);
-    assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= width, `${look} is too wide`);
+    await (width <= PHONE.width ? fitsAPhone(page, look) : fitsTheWidth(page, look));
   }
+}
+
+/** The page is no wider than the screen, the menu is small, and no table needs sideways scrolling. */
+export async function fitsAPhone(page, name) {
+  await fitsTheWidth(page, name);
+  const { height } = await page.locator("header.side").boundingBox();
+  assert.ok(height <= MENU_HEIGHT_MAX, `the menu of ${name} is ${height} px high`);
+  assert.deepEqual(await page.evaluate(cutOffTables), [], `tables of ${name} that are cut off`);
+}
+
+async function fitsTheWidth(page, name) {
+  const { width } = page.viewportSize();
+  assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= width, `${name} is too wide`);
+}
+
+function cutOffTables() {
+  return [...document.querySelectorAll("table")]
+    .map((table) => table.parentElement)
+    .filter((frame) => frame.scrollWidth > frame.clientWidth)
+    .map((frame) => frame.ariaLabel);
 }
 
 async function findings() {

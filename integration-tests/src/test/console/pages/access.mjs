@@ -17,8 +17,8 @@ export default function (test, cluster) {
 
   test("a viewer sees their own rights, and why there is no more", async ({ open }) => {
     const page = await open("access", { as: "viewer" });
-    await row(page, "Your rights", "monitor the cluster").waitFor();
-    await page.getByText("Only an account with the right secure").waitFor();
+    await row(page, "Your permissions", "monitor the cluster").waitFor();
+    await page.getByText("Only an account with the permission secure").waitFor();
     await loaded(page);
     assert.equal(await page.getByRole("alert").count(), 0);
   });

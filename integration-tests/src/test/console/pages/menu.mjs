@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { byKeyboard, loaded } from "../browser.mjs";
+import { byKeyboard, fitsAPhone, loaded, PHONE } from "../browser.mjs";
 
 const ELECTION = {
   code: "unavailable",
@@ -22,6 +22,30 @@ export default function (test, cluster) {
       await page.getByRole("option", { name: "conversations" }).waitFor({ state: "attached" });
     });
   }
+
+  test("on a phone, the menu folds away, and every page fits the screen", async ({ open }) => {
+    const page = await open("");
+    const pages = page.getByRole("navigation", { name: "Pages" });
+    const menu = page.getByRole("button", { name: "Menu" });
+    const titles = await pages.getByRole("link").allInnerTexts();
+    assert.equal(titles.length, 10);
+    assert.equal(await menu.count(), 0);
+
+    await page.setViewportSize(PHONE);
+    for (const title of titles) {
+      await byKeyboard(menu);
+      await pages.getByRole("link", { name: title }).click();
+      await pages.waitFor({ state: "hidden" });
+      await page.waitForFunction((start) => document.title.startsWith(start), title);
+      await loaded(page);
+      await fitsAPhone(page, title);
+    }
+
+    await menu.click();
+    await page.getByRole("banner").getByText("node-1").waitFor();
+    await menu.click();
+    await pages.waitFor({ state: "hidden" });
+  });
 
   for (const as of cluster.isSecured ? ["root", "viewer", "reader"] : ["anybody"]) {
     test(`${as} reaches every page by keyboard, and none fails`, async ({ open }) => {

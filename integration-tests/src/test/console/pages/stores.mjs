@@ -128,7 +128,7 @@ function rights(test, cluster) {
     await button(await open(address), "Split…").waitFor();
 
     const viewer = await open(address, { as: "viewer" });
-    await viewer.getByText("you need the right read").waitFor();
+    await viewer.getByText("you need the permission read").waitFor();
     await inspect(viewer, "stores-partition");
     assert.deepEqual(await viewer.locator("main").getByRole("button").allInnerTexts(), ["Find"]);
     await byKeyboard(viewer.getByRole("link", { name: "All stores" }));
@@ -139,7 +139,7 @@ function rights(test, cluster) {
 
     const reader = await open(address, { as: "reader" });
     await reader.getByText("room:string").waitFor();
-    await reader.getByText("need the right monitor").waitFor();
+    await reader.getByText("need the permission monitor").waitFor();
   });
 }
 

@@ -94,7 +94,7 @@ export function facts(pairs) {
  */
 
 /**
- * A table that scrolls sideways on a narrow screen.
+ * A table. On a narrow screen each row becomes a block, in which every cell shows its column's title.
  *
  * @template R
  * @param {object} spec
@@ -120,7 +120,7 @@ export function table({ label, rows, key, columns, empty, isCurrent }) {
           key,
           (row) =>
             html`<tr aria-current=${isCurrent?.(row) ? "true" : "false"}>
-              ${columns.map((column) => html`<td class=${column.kind ?? ""}>${column.cell(row)}</td>`)}
+              ${columns.map((column) => html`<td class=${column.kind ?? ""} data-title=${column.title}>${column.cell(row)}</td>`)}
             </tr>`,
         )}
       </tbody>

@@ -24,6 +24,9 @@ class App extends Component {
   /** On a node that also serves those who have not signed in. */
   #wantsToSignIn = false;
 
+  /** Only a narrow screen folds the menu away. */
+  #isMenuOpen = false;
+
   /** @override */
   connectedCallback() {
     super.connectedCallback();
@@ -31,7 +34,7 @@ class App extends Component {
       const before = this.#entry;
       this.#route = currentRoute();
       this.#wantsToSignIn = false;
-      this.requestUpdate();
+      this.#showMenu(false);
       if (this.#entry === before) return;
       window.scrollTo(0, 0);
       this.#focusMain();
@@ -46,13 +49,32 @@ class App extends Component {
     this.querySelector("main")?.focus({ preventScroll: true });
   };
 
+  /** @param {boolean} isOpen */
+  #showMenu(isOpen) {
+    this.#isMenuOpen = isOpen;
+    this.requestUpdate();
+  }
+
+  #toggleMenu = () => {
+    this.#showMenu(!this.#isMenuOpen);
+  };
+
+  /** The link of the page that is shown changes no address, and must close the menu too. */
+  #leaveMenu = () => {
+    if (!this.#isMenuOpen) return;
+    this.#showMenu(false);
+    this.#focusMain();
+  };
+
   #askForToken = () => {
     this.#wantsToSignIn = true;
+    this.#leaveMenu();
     this.requestUpdate();
   };
 
   #changeUser = () => {
     this.#wantsToSignIn = false;
+    this.#showMenu(false);
     this.#presence.restart();
     this.#focusMain();
   };
@@ -86,7 +108,8 @@ class App extends Component {
     return html`<header class="side">
         <button type="button" class="skip" @click=${this.#focusMain}>Skip to content</button>
         <a class="brand" href=${link(HOME.path)}><img src="icon.svg" alt="" width="26" height="26" />Tideline</a>
-        <nav aria-label="Pages">
+        <button type="button" class="menu" aria-expanded=${this.#isMenuOpen} @click=${this.#toggleMenu}>Menu</button>
+        <nav aria-label="Pages" @click=${this.#leaveMenu}>
           ${PAGES.map(
             (entry) =>
               html`<a href=${link(entry.path)} aria-current=${entry === this.#entry ? "page" : "false"}
@@ -144,7 +167,7 @@ function identity(caller) {
 function modeWarning({ mode }) {
   if (mode === "ACCESS_MODE_ENFORCE") return undefined;
   return html`<p class="mode">
-    <strong>${mode === "ACCESS_MODE_OPEN" ? "This node is open." : "This node only observes rights."}</strong>
+    <strong>${mode === "ACCESS_MODE_OPEN" ? "This node is open." : "This node only observes permissions."}</strong>
     Whoever can reach it may read and change everything.
   </p>`;
 }

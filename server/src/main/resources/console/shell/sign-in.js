@@ -59,7 +59,7 @@ class SignInForm extends Component {
     >
       <h1>Sign in</h1>
       ${this.hasEnded ? notice("warn", "Your session has ended. Sign in again to go on where you were.") : undefined}
-      <p class="muted">You get the rights of your account, on this node and for 12 hours at most.</p>
+      <p class="muted">You get the permissions of your account, on this node and for 12 hours at most.</p>
       <label class="field">
         Token
         <input

@@ -31,7 +31,7 @@ export function accountsView(all, only, changed) {
           cell: ({ name }) => html`<a href=${link("access", { account: name })}>${userText(name)}</a>`,
         },
         { title: "Kind", cell: ({ kind }) => (kind === "ACCOUNT_KIND_SERVICE" ? "service" : "person") },
-        { title: "Rights", kind: "wide", cell: ({ grants = [] }) => grantLines(grants) },
+        { title: "Permissions", kind: "wide", cell: ({ grants = [] }) => grantLines(grants) },
         { title: "Limits on each node", cell: ({ limits }) => limitsText(limits) },
         { title: "Tokens", kind: "number", cell: ({ tokens = [] }) => tokens.length },
         {

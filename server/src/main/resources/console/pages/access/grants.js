@@ -12,7 +12,7 @@ const MEANINGS = {
   RIGHT_MANAGE: "Create, alter and drop stores.",
   RIGHT_MONITOR: "See nodes, stores, partitions and metrics.",
   RIGHT_OPERATE: "Split, merge and move partitions, drain nodes and make backups.",
-  RIGHT_SECURE: "Manage accounts, tokens and issuers, and grant any right.",
+  RIGHT_SECURE: "Manage accounts, tokens and issuers, and grant any permission.",
 };
 
 /** @param {RightJson} right */
@@ -35,14 +35,14 @@ export function grantLines(grants) {
 /** @param {GrantJson[]} grants */
 export function ownRights(grants) {
   return table({
-    label: "Your rights",
+    label: "Your permissions",
     rows: grants.flatMap((grant) => (grant.rights ?? []).map((right) => ({ grant, right }))),
     key: ({ grant, right }) => `${right} ${grant.stores ?? ""}`,
     columns: [
-      { title: "Right", cell: ({ right }) => nameOf(right) },
+      { title: "Permission", cell: ({ right }) => nameOf(right) },
       { title: "On", cell: ({ grant }) => scope(grant) },
       { title: "You may", kind: "wide", cell: ({ right }) => MEANINGS[right] },
     ],
-    empty: "You have no rights. A node that enforces rights refuses your calls.",
+    empty: "You have no permissions. A node that enforces them refuses your calls.",
   });
 }

@@ -9,8 +9,8 @@ import { badge, notice, table } from "../../core/widgets.js";
 /** @type {Partial<Record<AccessModeJson, [Tone, string, string]>>} */
 const MODES = {
   ACCESS_MODE_OPEN: ["warn", "open", "It serves everyone, without TLS."],
-  ACCESS_MODE_OBSERVE: ["warn", "observe", "It serves callers without rights too, and counts their calls."],
-  ACCESS_MODE_ENFORCE: ["good", "enforce", "It refuses calls without credentials or rights."],
+  ACCESS_MODE_OBSERVE: ["warn", "observe", "It serves callers without permissions too, and counts their calls."],
+  ACCESS_MODE_ENFORCE: ["good", "enforce", "It refuses calls without credentials or permissions."],
 };
 
 const OFFENCES_MAX = 200;

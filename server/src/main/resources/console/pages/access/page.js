@@ -74,9 +74,10 @@ export class AccessPage extends Page {
 
 function whyNoMore() {
   return html`<p>
-      Only an account with the right <code>secure</code> sees these. That right can grant all others, so few have it.
+      Only an account with the permission <code>secure</code> sees these. That permission can grant all others, so few
+      have it.
     </p>
     <p class="muted">
-      If you need another right, an administrator can give it with <code>tideline account grant</code>.
+      If you need another permission, an administrator can give it with <code>tideline account grant</code>.
     </p>`;
 }

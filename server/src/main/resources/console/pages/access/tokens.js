@@ -16,7 +16,7 @@ const DAY_MS = 86_400_000;
 export async function createToken(account, changed) {
   const created = await confirm({
     title: `Create a token for ${plain(account)}`,
-    body: html`<p>Whoever has the token has all rights of this account.</p>
+    body: html`<p>Whoever has the token has all permissions of this account.</p>
       <label class="field">What uses it (optional) <input name="note" maxlength="100" autocomplete="off" /></label>
       <label class="field">
         It ends

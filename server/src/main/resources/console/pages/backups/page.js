@@ -29,7 +29,7 @@ export class BackupsPage extends Page {
     const backups = this.#backups.value;
     if (!backups?.target) return undefined;
     if (!may(this.caller, "RIGHT_OPERATE")) {
-      return html`<p class="muted">Starting a backup needs the right <code>operate</code>.</p>`;
+      return html`<p class="muted">Starting a backup needs the permission <code>operate</code>.</p>`;
     }
     const start = () => (backups.running ? undefined : this.#start(backups));
     return html`<button type="button" class="primary" aria-disabled=${Boolean(backups.running)} @click=${start}>

@@ -133,7 +133,7 @@ export class StoresPage extends Page {
         ${this.#outcome ? notice(this.#outcome.tone, html`<p>${this.#outcome.text}</p>`) : ""}
       </div>
       ${store ? this.#oneStore() : this.#allStores()}
-      ${this.#monitors ? undefined : notice("plain", "Partitions, sizes and nodes need the right monitor.")}`;
+      ${this.#monitors ? undefined : notice("plain", "Partitions, sizes and nodes need the permission monitor.")}`;
   }
 
   /**
@@ -204,7 +204,9 @@ export class StoresPage extends Page {
     const store = this.#store;
     const hot = may(this.caller, "RIGHT_READ", store)
       ? this.#hot.render(hotTimelines)
-      : html`<p class="empty">Identifiers are personal data. To see them, you need the right read on this store.</p>`;
+      : html`<p class="empty">
+          Identifiers are personal data. To see them, you need the permission read on this store.
+        </p>`;
     return partitionCard({
       range,
       hot,

@@ -52,7 +52,7 @@ export function storeFacts({ store = {}, partitionCount }, usage) {
     ["Identifier", userText(schemaText(store.identifierSchema ?? []))],
     ["Sequence ids", sequenceMode(options)],
     ["Keeps entries", retention(options)],
-    ["Keeps message keys", duration(options.dedupWindowMs)],
+    ["Keeps idempotency keys", duration(options.dedupWindowMs)],
     ["Replicas", count(options.replicas)],
     ["Disks", disks(options)],
     ["Message index", indexed(options.messageIndex)],

@@ -103,9 +103,9 @@ export class TimelinesPage extends Page {
   #whyNoStore(stores) {
     const name = this.param("store");
     if (name)
-      return html`There is no store “${userText(name)}”, or you have no right on
+      return html`There is no store “${userText(name)}”, or you have no permission on
       it.${stores.length ? " Choose another." : ""}`;
-    return html`There is no store that you have a right on. <code>tideline store create</code> makes one, and
+    return html`There is no store that you have a permission on. <code>tideline store create</code> makes one, and
       <code>tideline import</code> loads a chat log.`;
   }
 }

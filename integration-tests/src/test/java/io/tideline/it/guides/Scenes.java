@@ -72,11 +72,9 @@ final class Scenes {
       case "tools/lab/README.md" -> lab();
       case "docs/reference/benchmarks.md" -> benchmarks();
       case "docs/reference/cli.md" -> commandsOfOneNode();
-      case "docs/coding/end-users.md" -> {
-        terminal.startClosedNodes(1);
-        keysAreInTheirFolder("tideline issuer create", "tideline issuer key add");
-      }
-      case "docs/coding/im.md" -> messenger();
+      case "docs/coding/im.md" -> terminal.instead("tideline im serve", this::serveThePage);
+      case "docs/operating/backups.md" -> terminal.given("store create notes --id user:string");
+      case "docs/operating/erasure.md" -> erasures();
       case "docs/operating/nodes.md" -> nodes();
       case "docs/operating/partitions.md" -> partitions();
       case "docs/operating/recovery.md" -> lostLogs();
@@ -105,7 +103,7 @@ final class Scenes {
     }
   }
 
-  /** The demo is run small, and the commands after it look at its node. */
+  /** The demo is run small. */
   private void readme() {
     terminal.instead(
         "tideline demo",
@@ -128,42 +126,6 @@ final class Scenes {
           assertThat(demo.output()).contains("tideline store list", "rm -r " + home);
           terminal.use(find("goes on serving on (\\S+);", demo.output()));
           terminal.note(Outcome.sized(command));
-        });
-    // Both succeed also if there is nothing to see.
-    terminal.instead(
-        "tideline timeline scan",
-        scan -> {
-          assertThat(Path.of(terminal.environment().get("PATH").split(":", 2)[0], "tideline"))
-              .as("what the page has put on the PATH")
-              .isExecutable();
-          assertThat(terminal.run(scan)).contains("\"sender\"");
-        });
-    terminal.instead("tideline search", search -> assertThat(terminal.run(search)).contains("«"));
-    closedCluster();
-  }
-
-  /** Three real processes; the login is the one that they print. */
-  private void closedCluster() {
-    Path home = terminal.file("secured");
-    terminal.instead(
-        "tideline dev --nodes 3 --secure",
-        command -> {
-          terminal.use(terminal.serve(command));
-          assertThat(
-                  terminal
-                      .attempt(Command.of("tideline store list --timeout 1s", "").getFirst())
-                      .exitCode())
-              .as("a stranger's")
-              .isNotZero();
-        });
-    terminal.instead(
-        "tideline login",
-        command -> {
-          String first = terminal.endpoint(); // The usual ports may be taken.
-          Command here =
-              command.map(
-                  word -> word.contains(",") ? first : word.replace("secured/", home + "/"));
-          assertThat(terminal.run(here)).contains("as admin");
         });
   }
 
@@ -258,13 +220,12 @@ final class Scenes {
     String target = terminal.file("backups").toString();
     TestCluster lost = terminal.startNodes(1, "backup.target=" + target, "backup.interval_ms=0");
     terminal.given(
-        "store create chat --id conversation:string",
-        "timeline append chat family --field text=hello");
+        "store create notes --id user:string", "timeline append notes ana --field text=hello");
     String time;
     try (TidelineClient client = terminal.connect()) {
       time = Long.toString(client.backups().create().time().toEpochMilli());
     }
-    terminal.given("timeline append chat family --field text=rubbish");
+    terminal.given("timeline append notes ana --field text=rubbish");
     terminal.instead(
         "tideline timeline scan",
         scan -> assertThat(terminal.run(scan)).contains("hello").doesNotContain("rubbish"));
@@ -310,7 +271,7 @@ final class Scenes {
                   .replaceFirst(":[0-9]+, instance", ":7423, instance");
           terminal.compare(command, new Printed(0, "", output));
         });
-    terminal.before("tideline store index add", _ -> chat("chat"));
+    terminal.before("tideline store index add", _ -> chat("rooms"));
     terminal.before(
         "tideline inspect",
         _ -> {
@@ -322,9 +283,9 @@ final class Scenes {
   /** The node has the certificate that the page has made and renewed. */
   private void security() {
     certificatesAreInTheirFolder();
-    terminal.instead(
-        "tideline login",
-        command -> {
+    terminal.before(
+        "tideline account create",
+        _ -> {
           if (terminal.isWide()) {
             startFiveWithThePagesCertificates();
           } else {
@@ -333,10 +294,8 @@ final class Scenes {
                     .with("node.id=n1", "tls.directory=" + terminal.file("certs/nodes/n1"));
             TestNode node = terminal.closedAtEnd(TestNode.start(config, InstantSource.system()));
             terminal.use(node.server().info().address().grpcAddress());
+            terminal.given("login " + terminal.endpoint() + " --certs certs/accounts/admin");
           }
-          String endpoint = terminal.endpoint();
-          assertThat(terminal.run(command.map(word -> word.equals("10.0.0.1") ? endpoint : word)))
-              .contains("as admin");
         });
   }
 
@@ -348,32 +307,28 @@ final class Scenes {
     terminal.startFive(i -> terminal.file("certs/nodes/n" + (i + 1)), _ -> List.of());
   }
 
-  private void keysAreInTheirFolder(String... commands) {
-    for (String beginning : commands) {
-      terminal.instead(
-          beginning, command -> terminal.run(command.with("--dir", terminal.file("").toString())));
-    }
-  }
-
-  private void messenger() {
-    AtomicReference<String> certificates = new AtomicReference<>("certs");
+  /** The user whom the page erases is a member, and has sent a message. */
+  private void erasures() throws Exception {
+    terminal.startClosedNodes(1);
+    terminal.given(
+        "messenger create chat",
+        "issuer create app --preset chat --dir " + terminal.file(""),
+        "messenger join chat team ana bob",
+        "messenger send chat team bob --field text=secret --wait",
+        "store create mail --id user:string,folder:string",
+        "timeline append mail ana,inbox --field text=hello");
+    terminal.before(
+        "tideline messenger erase-user",
+        _ ->
+            assertThat(
+                    terminal
+                        .attempt(
+                            Command.of("tideline messenger export-user chat bob", "").getFirst())
+                        .out())
+                .contains("team", "secret"));
     terminal.instead(
-        "tideline dev --secure",
-        command -> {
-          if (terminal.isChosen(command)) {
-            terminal.use(terminal.serve(command));
-            certificates.set(terminal.file("secured/certs").toString());
-          } else {
-            terminal.startClosedNodes(1);
-            terminal.leave(command);
-          }
-        });
-    terminal.instead(
-        "tideline login",
-        login ->
-            terminal.run(login.map(word -> word.replace("secured/certs", certificates.get()))));
-    keysAreInTheirFolder("tideline issuer create");
-    terminal.instead("tideline im serve", this::serveThePage);
+        "tideline messenger export-user",
+        export -> assertThat(terminal.run(export)).doesNotContain("team", "secret"));
   }
 
   /** Until it has handed out the page; BrowserChatIT does the rest. */

@@ -71,7 +71,7 @@ export type { PartitionBacklog, SendOptions, Sent } from "./messenger/sends.js";
 export type { MessengerOptions } from "./messenger/setup.js";
 export type { ConversationSignals, Signal, SignalOptions } from "./messenger/signals.js";
 export type { ConversationView, StateEvent } from "./messenger/state-events.js";
-export type { ConversationChange, ConversationChanged, MessageTarget } from "./messenger/steps.js";
+export type { ConversationChange, ConversationChanged, MessageTarget, ReactionTarget } from "./messenger/steps.js";
 export type {
   EraseUserOptions,
   ErasureReport,

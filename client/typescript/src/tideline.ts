@@ -51,7 +51,12 @@ export class Tideline {
     return new ChangeStream({ caller: this.#caller, store });
   }
 
-  /** Brings one device of a user up to date, from an inbox that the application writes. */
+  /**
+   * Brings one device of a user up to date, from an inbox that the application writes.
+   *
+   * @deprecated Use a messenger's `sync` or `tail`, and let the cluster write the inboxes. Its `createStores` takes over
+   *   existing stores.
+   */
   inboxSync(options: InboxOptions): InboxSync {
     return new InboxSync(this.#caller, options);
   }

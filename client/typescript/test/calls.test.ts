@@ -91,14 +91,14 @@ test("a filter compares numbers as JavaScript does, however they are stored", as
 
   for (const operand of [-1e30, -1.5, 1, 1.2, 2 ** 60, 2 ** 63]) {
     const holds = {
-      eq: (n: number) => n === operand,
-      ne: (n: number) => n !== operand,
-      lt: (n: number) => n < operand,
-      lte: (n: number) => n <= operand,
-      gt: (n: number) => n > operand,
-      gte: (n: number) => n >= operand,
+      equal: (n: number) => n === operand,
+      notEqual: (n: number) => n !== operand,
+      less: (n: number) => n < operand,
+      lessOrEqual: (n: number) => n <= operand,
+      greater: (n: number) => n > operand,
+      greaterOrEqual: (n: number) => n >= operand,
     };
-    for (const name of ["eq", "ne", "lt", "lte", "gt", "gte"] as const) {
+    for (const name of ["equal", "notEqual", "less", "lessOrEqual", "greater", "greaterOrEqual"] as const) {
       for (const field of ["price", "inner.price"]) {
         const found = await rooms.scan("prices", { where: filter[name](field, operand) }).toArray();
         const expected = numbers.filter(holds[name]).flatMap((n) => [n, n]);
@@ -132,7 +132,10 @@ test("a scan pages in both directions, from a time too, and tells of a gap once"
   assert.deepEqual(gaps, [{ timeline: "scan", firstRetainedId: 3n }]);
   assert.deepEqual(ids((await backward.page((await backward.page()).next)).items), [6, 5]);
   assert.deepEqual(ids(await rooms.scan("scan", { from: new Date(1), pageSize: 2 }).toArray(5)), [3, 4, 5, 6, 7]);
-  const where = filter.or(filter.lt("n", 4), filter.and(filter.gte("n", 8), filter.not(filter.exists("none"))));
+  const where = filter.or(
+    filter.less("n", 4),
+    filter.and(filter.greaterOrEqual("n", 8), filter.not(filter.exists("none"))),
+  );
   const filtered = await rooms.scan("scan", { where, fields: ["n"] }).toArray();
   assert.deepEqual(
     filtered.map(({ message }) => message),

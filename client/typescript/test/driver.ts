@@ -55,7 +55,7 @@ let inboxState: string | undefined;
 const listed = (timeline: Timeline): unknown => (Array.isArray(timeline) ? timeline : [timeline]);
 const shown = (entry: Entry) => ({ ...entry, timeline: listed(entry.timeline), target: entry.change?.target ?? 0 });
 const allEqual = (fields?: Fields) =>
-  fields && filter.and(...Object.entries(fields).map(([name, value]) => filter.eq(name, value)));
+  fields && filter.and(...Object.entries(fields).map(([name, value]) => filter.equal(name, value)));
 
 function changes({ set, remove, add, addToSet, removeFromSet, setIfAbsent }: Request): Changes {
   return { set, remove, increment: add, addToSet, removeFromSet, setIfAbsent };
@@ -162,8 +162,8 @@ async function conversations(request: Request) {
   const list = tideline.store(store).conversations({
     ...{ timelines, prefix, reader, unreadLimit, meta, pageSize },
     memberships: memberships && { store: memberships.store, user: memberships.prefix },
-    where: allEqual(where),
-    unreadWhere: notFrom && filter.not(filter.eq(notFrom.field, notFrom.value)),
+    whereMessage: allEqual(where),
+    unreadWhere: notFrom && filter.not(filter.equal(notFrom.field, notFrom.value)),
   });
   return (await list.toArray()).map(({ timeline, lastMessage, unread, unreadCapped, meta, error }) => {
     if (error) throw error;
@@ -178,6 +178,7 @@ async function conversations(request: Request) {
 }
 
 async function inbox({ store, timeline, conversationStore, conversations, pageSize }: Request) {
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older programs call it
   const sync = tideline.inboxSync({
     inbox: { store, timeline },
     conversationStore,

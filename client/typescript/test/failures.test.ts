@@ -201,6 +201,7 @@ test("a quiet tail ends when its reader leaves", async (t) => {
   const inbox = { store: "inboxes", timeline: "ana" };
   const options = { inbox, conversationStore: "rooms", reference: () => undefined, memberships: () => [], state: null };
 
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older programs call it
   const following = tideline.inboxSync(options).follow();
   const waiting = following.next();
   await once(events, "open");

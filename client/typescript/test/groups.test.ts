@@ -8,12 +8,12 @@ import { tideline } from "./real-node.js";
 
 const chat = await tideline.messenger(`g${randomUUID()}`).createStores();
 const feed = await tideline.feed(`f${randomUUID()}`).createStores({ fanOutMembersMax: 2 });
-const isAdmin = filter.eq("role", "admin");
+const isAdmin = filter.equal("role", "admin");
 const ids = (entries: { id: bigint }[]) => entries.map(({ id }) => Number(id));
 
 function create(group: string, ...others: string[]) {
-  const members = { ana: { set: { role: "admin" } } };
-  return chat.change(group, { by: "ana", ifNew: true, join: ["ana", ...others], members, message: { text: "hello" } });
+  const share = { ana: { set: { role: "admin" } } };
+  return chat.change(group, { by: "ana", ifNew: true, join: ["ana", ...others], share, message: { text: "hello" } });
 }
 
 test("a step checks its guard, and changes all or nothing", async () => {
@@ -35,16 +35,22 @@ test("a step checks its guard, and changes all or nothing", async () => {
 test("rules hold for a plain send, and a ban lasts", async () => {
   const ruled = await tideline.messenger(`r${randomUUID()}`).createStores();
   await ruled.setRules({ ifMeta: filter.not(filter.exists("locked")) });
-  const members = { ana: { set: { role: "admin" } } };
-  await ruled.change("team", { by: "ana", ifNew: true, join: ["ana", "bob"], members, message: { text: "secret" } });
+  const share = { ana: { set: { role: "admin" } } };
+  await ruled.change("team", { by: "ana", ifNew: true, join: ["ana", "bob"], share, message: { text: "secret" } });
   await ruled.change("team", { by: "ana", edit: { id: 1, set: { text: "hi" }, keepEarlier: 1 } });
-  await assert.rejects(ruled.change("team", { by: "bob", purge: { id: 1, onlyOwnOr: isAdmin } }), {
+  await assert.rejects(ruled.change("team", { by: "bob", purgeEarlier: { id: 1, onlyOwnOr: isAdmin } }), {
     field: "update.only_own",
   });
   const ifTargets = filter.not(isAdmin);
   await assert.rejects(ruled.change("team", { by: "bob", ifTargets, ban: ["ana"] }), { field: "guard.target_filter" });
 
-  await ruled.change("team", { by: "ana", ifTargets, ban: ["bob"], purge: { id: 1 }, meta: { set: { locked: true } } });
+  await ruled.change("team", {
+    by: "ana",
+    ifTargets,
+    ban: ["bob"],
+    purgeEarlier: { id: 1 },
+    meta: { set: { locked: true } },
+  });
   await assert.rejects(ruled.send("team", "ana", { text: "hello?" }), { field: "rules.meta_filter" });
   await assert.rejects(ruled.join("team", ["bob"]), { field: "ban" });
   await ruled.awaitDelivery("team");
@@ -135,9 +141,12 @@ test("history goes both ways from a message, and list and badge count mentions a
   assert.deepEqual([ids(middle.items), middle.before, middle.from], [[6, 5, 4, 3], 3n, 7n]);
   assert.deepEqual(ids(await chat.history("dora", "long", { from: middle.from, pageSize: 2 }).toArray()), [7, 8, 9]);
   assert.deepEqual(ids((await chat.around("dora", "long", new Date(0), { pageSize: 2 })).items), [1]);
-  assert.deepEqual(ids(await chat.history("dora", "long", { whereMessage: filter.eq("thread", 1) }).toArray()), [8, 4]);
+  assert.deepEqual(
+    ids(await chat.history("dora", "long", { whereMessage: filter.equal("thread", 1) }).toArray()),
+    [8, 4],
+  );
 
-  const counts = { mentions: filter.includes("mentions", "dora"), polls: filter.exists("poll") };
+  const counts = { mentions: filter.contains("mentions", "dora"), polls: filter.exists("poll") };
   const options = { whereMessage: filter.not(filter.exists("thread")), counts };
   const [row] = await chat.conversations("dora", options).toArray();
   const badge = await chat.unread("dora", options);

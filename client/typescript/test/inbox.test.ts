@@ -6,6 +6,7 @@ import { newStore, setting, tideline } from "./real-node.js";
 const [inboxes, dense, monotonic] = await Promise.all([newStore(), newStore(), newStore({ mode: "monotonic" })]);
 
 function device(user: string, memberships: Membership[], more: Partial<InboxOptions> = {}): InboxSync {
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older programs call it
   return tideline.inboxSync({
     inbox: { store: inboxes.name, timeline: user },
     conversationStore: dense.name,

@@ -24,6 +24,18 @@ async function catchUp(messenger: Messenger, user: string, position?: string) {
   }
 }
 
+test("creating stores switches the change stream on, also if they exist", async () => {
+  const name = `s${randomUUID()}`;
+  const streamed = await tideline.messenger(name).createStores({ index: false });
+  const changes = tideline.changes(`${name}_conversations`);
+  await assert.rejects(changes.read(), { reason: "FEATURE_NOT_ACTIVE" });
+
+  await streamed.createStores({ changeRetentionMs: 3_600_000 });
+  await streamed.createStores();
+
+  assert.deepEqual((await changes.read()).events, []);
+});
+
 test("a message reaches a device once, and so does its recall", async () => {
   await chat.join("team", ["ana", "bob"]);
   const { id, waitError } = await chat.send("team", "ana", { text: "lunch?" }, { wait: true, key: "k" });
@@ -40,13 +52,15 @@ test("a message reaches a device once, and so does its recall", async () => {
   await assert.rejects(chat.sync("bob", { position: "?" }), { reason: "INVALID_TOKEN" });
 
   assert.deepEqual(await chat.unread("bob"), { messages: 1, conversations: 1, capped: false });
-  assert.equal((await chat.unread("bob", { where: filter.exists("pinned") })).messages, 0);
+  assert.equal((await chat.unread("bob", { whereMember: filter.exists("pinned") })).messages, 0);
   await chat.markRead("team", "bob", id);
   assert.deepEqual(
     (await chat.conversations("bob").toArray()).map(({ timeline, unread }) => [timeline, unread]),
     [["team", 0]],
   );
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older programs call it
   assert.deepEqual((await chat.react("team", id, "bob", "👍")).values, { "reaction:👍": ["bob"] });
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older programs call it
   assert.deepEqual((await chat.unreact("team", id, "bob", "👍")).values["reaction:👍"] ?? [], []);
 
   await chat.recall("team", id);
@@ -170,8 +184,8 @@ test("the roster tells whom to notify", async () => {
     { user: "quin", fields: { muted: true, mutes: 1 }, cursor: 0n, present: true },
     { user: "rob", fields: {}, cursor: 0n, present: true },
   ]);
-  const where = filter.not(filter.eq("muted", true));
-  assert.deepEqual(await chat.roster("push", { at: id, unread: true, where, pageSize: 1 }).toArray(), [
+  const whereMember = filter.not(filter.equal("muted", true));
+  assert.deepEqual(await chat.roster("push", { at: id, unread: true, whereMember, pageSize: 1 }).toArray(), [
     { user: "rob", fields: {}, cursor: 0n, present: true },
     { user: "sue", fields: {}, cursor: 0n, present: false },
   ]);

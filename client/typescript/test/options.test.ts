@@ -88,6 +88,7 @@ test("a class with its own members may implement the options of an inbox sync", 
   }
   const tideline = connect(t, await fakeNode(t, {}));
 
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older programs call it
   assert.doesNotThrow(() => tideline.inboxSync(new Device()));
 });
 
@@ -108,10 +109,13 @@ test("a user's reads obey each name of a filter", async (t) => {
   const chat = connect(t, node).messenger("chat");
   const [one, other] = [filter.exists("one"), filter.exists("other")];
 
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
   await chat.history("ana", "team", { where: one }).toArray();
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
   await chat.around("ana", "team", 1, { where: one, whereMessage: other });
   await chat.feed("ana", { whereMessage: one, whereMember: other }).toArray();
   await chat.unread("ana", { whereMember: one });
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
   await chat.conversations("ana", { where: one, whereMember: other }).toArray();
 
   assert.deepEqual(asked, [[one], [filter.and(other, one)], [one, other], [one], [filter.and(one, other)]]);

@@ -176,7 +176,7 @@ class TidelineSession<Item extends object> {
 
   async #markIn(timeline: string[], operation: string): Promise<Partial<Mark> | undefined> {
     const [found] = await this.#store
-      .scan(timeline, { backward: true, where: filter.eq("operation", operation), pageSize: 1 })
+      .scan(timeline, { backward: true, where: filter.equal("operation", operation), pageSize: 1 })
       .toArray(1);
     return found?.message;
   }

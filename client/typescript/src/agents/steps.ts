@@ -72,8 +72,8 @@ export class Steps<C, W> {
 
   /** The steps by falling id. An undefined namespace or id stands for all. */
   async *read(thread: string, namespace?: string, id?: string): AsyncGenerator<Step<C, W>, void> {
-    let where = namespace === undefined ? undefined : filter.eq("namespace", namespace);
-    if (id !== undefined) where = filter.or(filter.eq("id", id), filter.lt("newest", id));
+    let where = namespace === undefined ? undefined : filter.equal("namespace", namespace);
+    if (id !== undefined) where = filter.or(filter.equal("id", id), filter.less("newest", id));
     const open = new Map<string, Gathered>();
 
     for await (const { message } of this.#store.scan([thread, "steps"], {

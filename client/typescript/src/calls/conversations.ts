@@ -1,6 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type Coverage, decodeCoverage, decodeEntry, type Entry } from "../data/entries.js";
-import type { Filter } from "../data/filters.js";
+import { both, type Filter } from "../data/filters.js";
 import { encodeText } from "../data/scalars.js";
 import { decodeTimeline, encodeTimeline, encodeTimelines, type Timeline } from "../data/timelines.js";
 import { decodeMessage, encodeProjection, type Fields, type Projection } from "../data/values.js";
@@ -17,10 +17,20 @@ export interface ConversationOptions extends PageOptions, Projection {
   timelines?: readonly Timeline[];
   prefix?: Timeline;
   /** The meta records of another store whose identifier begins with `user`, and ends with that of a conversation. */
-  memberships?: { store: string; user: Timeline; where?: Filter; fields?: true | readonly string[] };
+  memberships?: {
+    store: string;
+    user: Timeline;
+    /** @deprecated Use `whereMember`, beside `memberships`. */
+    where?: Filter;
+    fields?: true | readonly string[];
+  };
+  /** Only conversations whose record in `memberships` matches. */
+  whereMember?: Filter;
   /** Whose cursors tell what is unread. Without it, nothing is counted. */
   reader?: string;
   /** Only entries that match count as messages. */
+  whereMessage?: Filter;
+  /** @deprecated Use `whereMessage`. */
   where?: Filter;
   /** Only messages that match count as unread. */
   unreadWhere?: Filter;
@@ -52,7 +62,8 @@ export function conversations<M>({ caller, store }: Target, options: Conversatio
     store,
     selection: encodeSelection(options),
     reader: encodeText(options.reader ?? "", "reader"),
-    messageFilter: options.where,
+    // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
+    messageFilter: both(options.whereMessage, options.where),
     unreadFilter: options.unreadWhere,
     unreadLimit: options.unreadLimit,
     projection: encodeProjection(options.fields),
@@ -114,14 +125,16 @@ export async function conversationPage<M>(
 
 type Selection = MessageInitShape<typeof wire.ListConversationsRequestSchema>["selection"];
 
-function encodeSelection({ timelines, prefix, memberships }: ConversationOptions): Selection {
+function encodeSelection({ timelines, prefix, memberships, whereMember }: ConversationOptions): Selection {
   if ([timelines, prefix, memberships].filter((given) => given !== undefined).length > 1) {
     throw invalid("TOO_MANY", "selection", "several", "one of timelines, prefix and memberships");
   }
+  if (whereMember && !memberships) throw invalid("MALFORMED_REQUEST", "whereMember", "set", "only beside memberships");
   if (timelines) return { case: "named", value: { timelines: encodeTimelines(timelines, "named.timelines") } };
   if (!memberships) return { case: "prefix", value: { fields: encodeTimeline(prefix ?? [], "prefix").fields } };
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
   const { store, user, where, fields } = memberships;
-  const value = { store, prefix: encodeTimeline(user, "memberships.prefix").fields, filter: where };
+  const value = { store, prefix: encodeTimeline(user, "memberships.prefix").fields, filter: both(whereMember, where) };
   return { case: "memberships", value: { ...value, projection: encodeWanted(fields) } };
 }
 

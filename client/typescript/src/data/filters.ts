@@ -43,18 +43,42 @@ function ofIntegers(field: string, operator: ComparisonOperator, operand: number
  * compares with both int64 and double, and counts as up to four conditions on two levels.
  */
 export const filter = {
-  eq: comparingNumbers(EQUAL),
-  ne: comparingNumbers(NOT_EQUAL),
-  lt: comparingNumbers(LESS),
-  lte: comparingNumbers(LESS_OR_EQUAL),
-  gt: comparingNumbers(GREATER),
-  gte: comparingNumbers(GREATER_OR_EQUAL),
+  equal: comparingNumbers(EQUAL),
+  notEqual: comparingNumbers(NOT_EQUAL),
+  less: comparingNumbers(LESS),
+  lessOrEqual: comparingNumbers(LESS_OR_EQUAL),
+  greater: comparingNumbers(GREATER),
+  greaterOrEqual: comparingNumbers(GREATER_OR_EQUAL),
   startsWith: comparing(ComparisonOperator.PREFIX),
   /** The list of strings has this element. */
-  includes: comparing(ComparisonOperator.CONTAINS),
+  contains: comparing(ComparisonOperator.CONTAINS),
   exists: (field: string) =>
     create(FilterSchema, { condition: { case: "exists", value: encodeText(field, "filter") } }),
   and: (...filters: Filter[]) => create(FilterSchema, { condition: { case: "and", value: { filters } } }),
   or: (...filters: Filter[]) => create(FilterSchema, { condition: { case: "or", value: { filters } } }),
   not: (value: Filter) => create(FilterSchema, { condition: { case: "not", value } }),
+
+  /** @deprecated Use `equal`. */
+  eq: comparingNumbers(EQUAL),
+  /** @deprecated Use `notEqual`. */
+  ne: comparingNumbers(NOT_EQUAL),
+  /** @deprecated Use `less`. */
+  lt: comparingNumbers(LESS),
+  /** @deprecated Use `lessOrEqual`. */
+  lte: comparingNumbers(LESS_OR_EQUAL),
+  /** @deprecated Use `greater`. */
+  gt: comparingNumbers(GREATER),
+  /** @deprecated Use `greaterOrEqual`. */
+  gte: comparingNumbers(GREATER_OR_EQUAL),
+  /** @deprecated Use `contains`. */
+  includes: comparing(ComparisonOperator.CONTAINS),
 };
+
+/**
+ * The filter that holds if both do.
+ *
+ * @internal
+ */
+export function both(one: Filter | undefined, other: Filter | undefined): Filter | undefined {
+  return one && other ? filter.and(one, other) : (one ?? other);
+}

@@ -1,7 +1,7 @@
 import { timing } from "../calls/tail.js";
 import type { Target } from "../calls/target.js";
 import { decodeEntry, type Entry } from "../data/entries.js";
-import type { Filter } from "../data/filters.js";
+import { both, type Filter } from "../data/filters.js";
 import { decodeTime } from "../data/scalars.js";
 import { decodeTimeline, encodeUser } from "../data/timelines.js";
 import type { Fields } from "../data/values.js";
@@ -10,7 +10,6 @@ import * as wire from "../gen/tideline/v1/inbox_pb.js";
 import { decodePosition, encodePosition } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { applyPatch } from "./patches.js";
-import { both } from "./selection.js";
 import { decodeStateEvent, type StateEvent } from "./state-events.js";
 
 export interface DeviceOptions extends Pick<CallOptions, "signal" | "traceparent"> {
@@ -32,7 +31,7 @@ export interface StateOptions extends DeviceOptions {
   recent?: number;
   /** Last messages and unread counts leave out what does not match, as in `conversations`. Needs cluster version 0.7. */
   whereMessage?: Filter;
-  /** The same as `whereMessage`. */
+  /** @deprecated Use `whereMessage`. */
   where?: Filter;
 }
 
@@ -99,6 +98,7 @@ export async function* tail<M>(
 }
 
 function encode(store: string, user: string, options: Partial<StateOptions>) {
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
   const { position, fromNow, pageSize, state, recent, whereMessage, where } = options;
   return {
     store,

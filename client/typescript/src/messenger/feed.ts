@@ -86,7 +86,7 @@ export class Feed<M extends object = Fields> {
     kind: string,
     options: CallOptions = {},
   ): Promise<ConversationChanged> {
-    return this.messenger.change(author, { reaction: { id, user, kind } }, options);
+    return this.messenger.change(author, { addReaction: { id, user, kind } }, options);
   }
 
   removeReaction(

@@ -1,13 +1,13 @@
 // A user's reads of old messages: of one conversation, of all at once, and of the reactions to one.
 import type { Target } from "../calls/target.js";
 import { decodeEntry, type Entry } from "../data/entries.js";
-import type { Filter } from "../data/filters.js";
+import { both, type Filter } from "../data/filters.js";
 import { decodeTime, encodeInt64, encodeOptionalInt64, encodeText, encodeTime, type Int64 } from "../data/scalars.js";
 import { decodeTimeline, encodeTimeline, encodeUser } from "../data/timelines.js";
 import { invalid, ofOlderNode, promised } from "../errors.js";
 import { UserService } from "../gen/tideline/v1/inbox_pb.js";
 import { decodePageToken, encodePageToken, invalidPageToken, type Page, type PageOptions, Pages } from "../pages.js";
-import { both, type MemberFilters, type MessageFilters } from "./selection.js";
+import type { MemberFilters, MessageFilters } from "./selection.js";
 
 export interface HistoryOptions extends PageOptions {
   /** Only smaller ids. */
@@ -16,7 +16,7 @@ export interface HistoryOptions extends PageOptions {
   from?: Int64;
   /** Only messages that match, such as a thread. A page may then be short, and not be the last. */
   whereMessage?: Filter;
-  /** The same as `whereMessage`. */
+  /** @deprecated Use `whereMessage`. */
   where?: Filter;
   /** All messages, whether the user is a member or not, as on a public page. For accounts; needs cluster version 0.7. */
   asVisitor?: boolean;
@@ -33,7 +33,7 @@ export interface HistoryWindow<M> {
 }
 
 export interface FeedOptions extends PageOptions, MessageFilters, MemberFilters {
-  /** The same as `whereMessage`. A page may then be short, and not be the last. */
+  /** @deprecated Use `whereMessage`. */
   where?: Filter;
 }
 
@@ -63,6 +63,7 @@ async function read<M>(
   place: { start?: Start; beforeSequenceId?: bigint },
   options: AroundOptions,
 ): Promise<HistoryWindow<M>> {
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
   const [filter, limit] = [both(options.whereMessage, options.where), options.pageSize];
   const request = { store, user: encodeUser(user), timeline: encodeTimeline(conversation), limit, filter, ...place };
   const { asVisitor } = options;
@@ -116,6 +117,7 @@ export function around<M>(
 
 export function feed<M>({ caller, store }: Target, user: string, options: FeedOptions): Pages<Entry<M>> {
   const { whereMember: membershipFilter, pageSize: limit } = options;
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
   const filter = both(options.where, options.whereMessage);
   const request = { store, user: encodeUser(user), filter, membershipFilter, limit };
   return new Pages(async (token) => {

@@ -1,6 +1,6 @@
 import type { Target } from "../calls/target.js";
 import { type Changes, encodeChanges } from "../data/changes.js";
-import type { Filter } from "../data/filters.js";
+import { both, type Filter } from "../data/filters.js";
 import { encodeInt64, encodeOptionalInt64, encodeTexts, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { decodeMessage, encodeMessage, type Fields } from "../data/values.js";
@@ -41,6 +41,8 @@ export interface RosterOptions extends PageOptions {
   /** Those who were members when the message with this id was sent, instead of the present ones. */
   at?: Int64;
   /** Only members whose fields match. */
+  whereMember?: Filter;
+  /** @deprecated Use `whereMember`. */
   where?: Filter;
   /** Only members who got the message `at`, or else the newest, and have not read it. */
   unread?: boolean;
@@ -159,7 +161,8 @@ export function roster({ caller, store }: Target, conversation: string, options:
     store,
     timeline: encodeTimeline(conversation),
     atSequenceId: encodeOptionalInt64(options.at, "at"),
-    filter: options.where,
+    // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
+    filter: both(options.whereMember, options.where),
     unreadOnly: options.unread,
     withoutSender: options.withoutSender,
     banned: options.banned,

@@ -107,7 +107,7 @@ export class Messenger<M extends object = Fields> {
 
   /**
    * Changes the application's fields of a present or former member, such as "muted". It grants no access: a stranger
-   * is NOT_A_MEMBER. Needs cluster version 0.6.
+   * is NOT_A_MEMBER. Guards do not see these fields, so give a role with the `share` of a step. Needs cluster version 0.6.
    */
   async updateMember(
     conversation: string,
@@ -188,7 +188,7 @@ export class Messenger<M extends object = Fields> {
     kind: string,
     options: CallOptions = {},
   ): Promise<steps.ConversationChanged> {
-    return this.change(conversation, { by: user, reaction: { id, kind } }, options);
+    return this.change(conversation, { by: user, addReaction: { id, kind } }, options);
   }
 
   /** Also after the user has left. */
@@ -199,7 +199,7 @@ export class Messenger<M extends object = Fields> {
     kind: string,
     options: CallOptions = {},
   ): Promise<steps.ConversationChanged> {
-    return this.change(conversation, { reaction: { id, user, kind, remove: true } }, options);
+    return this.change(conversation, { removeReaction: { id, user, kind } }, options);
   }
 
   /** What `addReaction` has added to a message, by kind and user. */
@@ -210,7 +210,9 @@ export class Messenger<M extends object = Fields> {
 
   /**
    * Adds the user to the set in the message's field "reaction:REACTION". That takes 10,000 users, and each read carries
-   * them, so prefer `addReaction`.
+   * them.
+   *
+   * @deprecated Use `addReaction`. It does not count the users of a set, so messages that have sets must keep them.
    */
   async react(
     conversation: string,
@@ -223,6 +225,7 @@ export class Messenger<M extends object = Fields> {
     return this.store.update(conversation, id, { addToSet }, { ...options, announce: true });
   }
 
+  /** @deprecated Use `removeReaction` for what `addReaction` has added. This takes back what `react` has added. */
   async unreact(
     conversation: string,
     id: Int64,

@@ -1,17 +1,12 @@
-// The filters of a user's reads. Each call has a `where`, whose subject differs, so all obey the two longer names too.
-import { type Filter, filter } from "../data/filters.js";
+// The filters of a user's reads. Each call also obeys its older `where`, whose subject differs from call to call.
+import type { Filter } from "../data/filters.js";
 
 export interface MessageFilters {
-  /** Only messages that match. */
+  /** Only messages that match. A page may then be short, and not be the last. */
   whereMessage?: Filter;
 }
 
 export interface MemberFilters {
   /** Only conversations in which the user's fields match, such as those without "muted". */
   whereMember?: Filter;
-}
-
-/** The filter that holds if both do. */
-export function both(one: Filter | undefined, other: Filter | undefined): Filter | undefined {
-  return one && other ? filter.and(one, other) : (one ?? other);
 }

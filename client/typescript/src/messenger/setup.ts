@@ -8,6 +8,7 @@ import {
   type IndexSchema,
   type StoreOptions,
 } from "../calls/stores.js";
+import { encodeOptionalInt64 } from "../data/scalars.js";
 import { ofOlderNode, promised, TidelineError, unless } from "../errors.js";
 import { MemberService } from "../gen/tideline/v1/members_pb.js";
 import { type Store, StoreSchema, StoreService } from "../gen/tideline/v1/store_pb.js";
@@ -19,6 +20,11 @@ export interface MessengerOptions extends CallOptions, DeliveryLimits {
   inboxTtlMs?: number;
   /** By default on "sender" and "text"; false for a messenger without search. */
   index?: IndexSchema | false;
+  /**
+   * Switches on the change stream of the conversations, also if the stores exist. Its readers may fall so far behind. A
+   * stream that is on keeps its retention.
+   */
+  changeRetentionMs?: number;
 }
 
 const INBOX_TTL_MS = 14 * 86_400_000;
@@ -37,6 +43,7 @@ export class Setup {
 
   async run(prefix: string): Promise<void> {
     const { inboxTtlMs = INBOX_TTL_MS, index = INDEX, fanOutMembersMax, backlogEntriesMax } = this.options;
+    const retentionMs = encodeOptionalInt64(this.options.changeRetentionMs, "changeRetentionMs");
     const name = conversationStoreOf(prefix);
     const found = await unless("STORE_NOT_FOUND", this.#describe(name));
     const delivery = found?.options?.delivery ?? {
@@ -58,6 +65,10 @@ export class Setup {
     }
     if (isAdopting(store)) await this.#adoptMembers(name);
     while (isAdopting(store)) store = await this.#alter(store, undefined);
+    if (retentionMs !== undefined && !store.options?.changes) {
+      const request = { name, updateFields: ["changes"], options: { changes: { retentionMs } } };
+      await this.caller.call("repeatable", StoreService.method.alterStore, request, this.options);
+    }
   }
 
   async #describe(name: string): Promise<Store> {

@@ -23,7 +23,14 @@ export interface MessageTarget {
   onlyOwnOr?: Filter;
 }
 
-/** The parts take effect in the order in which they stand here. Give at most one of the five about a message. */
+/** A reaction to an earlier message. */
+export interface ReactionTarget extends MessageTarget {
+  kind: string;
+  /** By default `by`. */
+  user?: string;
+}
+
+/** The parts take effect in the order in which they stand here. Give at most one of those about an earlier message. */
 export interface ConversationChange<M = Fields> {
   /** Who acts, and sends `message`. They must be a member; else NOT_A_MEMBER. Leave it out for a step of the system. */
   by?: string;
@@ -34,8 +41,8 @@ export interface ConversationChange<M = Fields> {
   /** The conversation must not exist yet. `by` must then join. */
   ifNew?: boolean;
   /**
-   * The shared fields of each user in `members`, `leave` and `ban` must match. Whoever is no member has no fields.
-   * Needs cluster version 0.7, as the next two, `purge` and `ban`.
+   * The shared fields of each user in `share`, `leave` and `ban` must match. Whoever is no member has no fields.
+   * Needs cluster version 0.7, as the next two, `purgeEarlier` and `ban`.
    */
   ifTargets?: Filter;
   /** Takes the step whatever `setRules` has set. */
@@ -47,16 +54,16 @@ export interface ConversationChange<M = Fields> {
   /** Those who join may also read and search the earlier messages. */
   withHistory?: boolean;
   /** By member, changes of the shared fields that guards can check, such as a role. They end when the member leaves. */
-  members?: Record<string, Changes>;
+  share?: Record<string, Changes>;
   meta?: Changes;
   /** `keepEarlier` keeps what it replaces in the entry's `earlier`, up to so many versions. `purgeEarlier` empties that. */
   edit?: MessageTarget & Changes & { keepEarlier?: number; purgeEarlier?: boolean };
   /** Empties the entry's `earlier`, and changes nothing else. */
-  purge?: MessageTarget;
+  purgeEarlier?: MessageTarget;
   recall?: MessageTarget & { keep?: readonly string[] };
   delete?: MessageTarget;
-  /** As `addReaction`, or with `remove` as `removeReaction`. Its `user` is by default `by`. */
-  reaction?: MessageTarget & { kind: string; user?: string; remove?: boolean };
+  addReaction?: ReactionTarget;
+  removeReaction?: ReactionTarget;
   message?: M;
   /** The message disappears at this age. */
   ttlMs?: number;
@@ -68,6 +75,13 @@ export interface ConversationChange<M = Fields> {
 
   /** The request id, by default a random one. A repetition gets the first answer, whatever the guard would say now. */
   key?: string;
+
+  /** @deprecated Use `share`. */
+  members?: Record<string, Changes>;
+  /** @deprecated Use `purgeEarlier`. */
+  purge?: MessageTarget;
+  /** @deprecated Use `addReaction` or `removeReaction`. */
+  reaction?: MessageTarget & { kind: string; user?: string; remove?: boolean };
 }
 
 export interface ConversationChanged {
@@ -80,16 +94,25 @@ export interface ConversationChanged {
   /** The results of the increments in `edit` and in `meta`. */
   editSums: Fields;
   metaSums: Fields;
-  /** Whether `reaction` has changed anything, and how many of its kind the message now has. */
+  /** Whether the reaction has changed anything, and how many of its kind the message now has. */
   reactionChanged: boolean;
   reactionCount: number;
   /** Whether the key was used before, so that this call has written nothing. */
   duplicate: boolean;
 }
 
-const OF_MESSAGE = ["edit", "purge", "recall", "delete", "reaction"] as const;
+const OF_MESSAGE = [
+  "edit",
+  "purgeEarlier",
+  "recall",
+  "delete",
+  "addReaction",
+  "removeReaction",
+  "purge",
+  "reaction",
+] as const;
 const GUARDS = ["by", "ifMember", "ifMeta", "ifNew", "ifTargets", "ignoreRules"];
-const OF_MEMBERS = ["unban", "join", "withHistory", "members", "leave", "ban"];
+const OF_MEMBERS = ["unban", "join", "withHistory", "share", "members", "leave", "ban"];
 const PARTS = [...OF_MEMBERS, "meta", ...OF_MESSAGE, "message", "ttlMs", "end", "key"];
 const ENDINGS = new Map([
   [undefined, Ending.UNSPECIFIED],
@@ -127,6 +150,8 @@ function encodeStep(given: ConversationChange<object>) {
   const users = (names: readonly string[] = [], field: string) =>
     [...new Set(encodeTexts(names, field))].map((user) => encodeUser(user));
   const [update, ban, unban] = [encodeUpdate(given), users(given.ban, "ban"), users(given.unban, "unban")];
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
+  const shared = [given.share, given.members];
   const newer = [given.ifTargets, given.ignoreRules, update?.orMember, update?.purgeEarlier, ban.length, unban.length];
   // An older node would end the conversation, and ignore the rest.
   if (given.end && (update?.purgeEarlier === true || ban.length + unban.length > 0)) {
@@ -147,10 +172,12 @@ function encodeStep(given: ConversationChange<object>) {
     ban,
     unban,
     withHistory: given.withHistory,
-    members: Object.entries(given.members ?? {}).map(([user, changes]) => ({
-      user: encodeUser(user),
-      operations: encodeChanges(changes, true).operations,
-    })),
+    members: shared
+      .flatMap((byUser) => Object.entries(byUser ?? {}))
+      .map(([user, changes]) => ({
+        user: encodeUser(user),
+        operations: encodeChanges(changes, true).operations,
+      })),
     meta: encodeChanges(given.meta ?? {}, true).operations,
     update,
     message: given.message && encodeMessage(given.message, "message"),
@@ -164,23 +191,29 @@ function encodeUpdate(given: ConversationChange<object>): MessageInitShape<typeo
   const named = OF_MESSAGE.filter((name) => given[name] !== undefined);
   if (named.length > 1) throw invalid("MALFORMED_REQUEST", "change", named.join(" and "), "only one of these");
 
-  const { edit, recall, reaction } = given;
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
+  const { edit, recall, purge, reaction } = given;
   if (edit) {
     const { id, onlyIf, onlyOwn, onlyOwnOr, keepEarlier, purgeEarlier, ...changes } = edit;
     const { operations } = encodeChanges(changes, true);
     return { ...encodeTarget({ id, onlyIf, onlyOwn, onlyOwnOr }, "edit"), operations, keepEarlier, purgeEarlier };
   }
-  if (given.purge) return { ...encodeTarget(given.purge, "purge"), purgeEarlier: true };
+  if (given.purgeEarlier) return { ...encodeTarget(given.purgeEarlier, "purgeEarlier"), purgeEarlier: true };
+  if (purge) return { ...encodeTarget(purge, "purge"), purgeEarlier: true };
   if (recall) {
     const keepFields = encodeTexts(recall.keep ?? [], "recall.keep");
     return { ...encodeTarget(recall, "recall", "keep"), recall: true, keepFields };
   }
-  if (reaction) {
-    const user = "user" in reaction ? encodeUser(encodeText(reaction.user, "reaction.user")) : undefined;
-    const wanted = { kind: encodeText(reaction.kind, "reaction.kind"), user, remove: reaction.remove };
-    return { ...encodeTarget(reaction, "reaction", "kind", "user", "remove"), reaction: wanted };
-  }
+  if (given.addReaction) return encodeReaction(given.addReaction, "addReaction", false);
+  if (given.removeReaction) return encodeReaction(given.removeReaction, "removeReaction", true);
+  if (reaction) return encodeReaction(reaction, "reaction", reaction.remove, "remove");
   return given.delete && { ...encodeTarget(given.delete, "delete"), delete: true };
+}
+
+function encodeReaction(target: ReactionTarget, field: string, remove: boolean | undefined, ...others: string[]) {
+  const user = "user" in target ? encodeUser(encodeText(target.user, `${field}.user`)) : undefined;
+  const reaction = { kind: encodeText(target.kind, `${field}.kind`), user, remove };
+  return { ...encodeTarget(target, field, "kind", "user", ...others), reaction };
 }
 
 function encodeTarget(target: MessageTarget, field: string, ...others: string[]) {

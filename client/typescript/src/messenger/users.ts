@@ -1,6 +1,6 @@
 import { type Conversation, conversationPage, decodeCounts } from "../calls/conversations.js";
 import type { Target } from "../calls/target.js";
-import type { Filter } from "../data/filters.js";
+import { both, type Filter } from "../data/filters.js";
 import { decodeTime, encodeInt64, encodeOptionalInt64, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { encodeMap } from "../data/values.js";
@@ -10,10 +10,10 @@ import { UserService } from "../gen/tideline/v1/inbox_pb.js";
 import { encodePageToken, type PageOptions, Pages } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { withKey } from "../rpc/keys.js";
-import { both, type MemberFilters } from "./selection.js";
+import type { MemberFilters } from "./selection.js";
 
 export interface MembershipFilter extends MemberFilters {
-  /** The same as `whereMember`. */
+  /** @deprecated Use `whereMember`. */
   where?: Filter;
 }
 
@@ -89,6 +89,7 @@ export async function unread(
 
 function encodeSelection(user: string, options: UserListOptions) {
   const { whereMessage, counts = {} } = options;
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
   const where = both(options.where, options.whereMember);
   const asDelivered = options.fromInbox === true || options.asDelivered;
   const named = encodeMap(counts, "counts", (filter) => filter as Filter);

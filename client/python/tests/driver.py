@@ -210,7 +210,9 @@ class Driver:
         }
 
     async def conversations(self, store, r, paged):
-        options = given(r, reader="reader", where="where", unread_limit="unreadLimit", meta="meta")
+        options = given(
+            r, reader="reader", where_message="where", unread_limit="unreadLimit", meta="meta"
+        )
         if "timelines" in r:
             options["timelines"] = timelines(r)
         if "prefix" in r:

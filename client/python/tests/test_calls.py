@@ -141,7 +141,7 @@ def test_queries_with_order_highlights_and_pages(store, test, room):
 def test_edits_and_deletions(store, test, room):
     store.append_all([(room, {"text": "a", "draft": True})] * 2)
     with pytest.raises(tideline.ConflictError):
-        store.update(room, 1, {"text": "b"}, where={"draft": False})
+        store.update(room, 1, {"text": "b"}, only_if={"draft": False})
     assert store.update(room, 1, {"draft": Remove()}, expected_revision=0).change_id is None
     assert store.delete(room, 2, announce=True) == 3
     kept, change = store.scan(room)

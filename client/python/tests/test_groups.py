@@ -18,7 +18,7 @@ def chat(client):
 def create(chat, group, *others):
     members, hello = {"ana": IS_ADMIN}, {"text": "hello"}
     return chat.change(
-        group, by="ana", if_new=True, join=["ana", *others], members=members, message=hello
+        group, by="ana", if_new=True, join=["ana", *others], share=members, message=hello
     )
 
 
@@ -32,7 +32,7 @@ def test_a_step_checks_its_guard_and_changes_all_or_nothing(chat):
     with pytest.raises(tideline.TidelineError, match=r"guard\.member_filter"):
         chat.change("team", by="bob", **step)
     with pytest.raises(tideline.TidelineError, match=r"update\.only_own"):
-        chat.change("team", by="bob", update=Delete(1, only_own=True))
+        chat.change("team", by="bob", delete=Delete(1, only_own=True))
     assert [each.shared for each in chat.roster("team")] == [IS_ADMIN, {}]
 
     assert chat.change("team", by="ana", **step).meta_sums == {"renames": 1}
@@ -47,13 +47,15 @@ def test_rules_hold_for_a_plain_send_and_a_ban_lasts(client):
     ruled = client.messenger(f"rules-{secrets.token_hex(4)}").create_stores()
     ruled.set_rules(if_meta=~Field("locked").exists())
     create(ruled, "team", "bob")
-    ruled.change("team", by="ana", update=Edit(1, {"text": "hi"}, keep_earlier=1))
+    ruled.change("team", by="ana", edit=Edit(1, {"text": "hi"}, keep_earlier=1))
     with pytest.raises(tideline.TidelineError, match=r"update\.only_own"):
-        ruled.change("team", by="bob", update=PurgeEarlier(1, only_own_or=IS_ADMIN))
+        ruled.change("team", by="bob", purge_earlier=PurgeEarlier(1, only_own_or=IS_ADMIN))
     with pytest.raises(tideline.TidelineError, match=r"guard\.target_filter"):
         ruled.change("team", by="bob", if_targets=~Field("role").exists(), ban=["ana"])
 
-    ruled.change("team", by="ana", ban=["bob"], update=PurgeEarlier(1), meta={"locked": True})
+    ruled.change(
+        "team", by="ana", ban=["bob"], purge_earlier=PurgeEarlier(1), meta={"locked": True}
+    )
     with pytest.raises(tideline.TidelineError, match="rules"):
         ruled.send("team", "ana", {"text": "hello?"})
     with pytest.raises(tideline.TidelineError, match="banned"):
@@ -61,7 +63,7 @@ def test_rules_hold_for_a_plain_send_and_a_ban_lasts(client):
     assert [each.user for each in ruled.roster("team", banned=True)] == ["bob"]
     assert [each.earlier for each in ruled.history("bob", "team")] == [[]]
     ruled.await_delivery("team")
-    events = ruled.sync("bob", state=True, message_where=Field("thread").exists()).events
+    events = ruled.sync("bob", state=True, where_message=Field("thread").exists()).events
     assert [each.filtered_out for each in events if each.kind == "message"] == [True]
     [view] = [each.state for each in events if each.kind == "state"][-1:]
     assert (view.departure, view.banned) == ("removed", True)
@@ -81,7 +83,7 @@ def test_a_visitor_reads_an_authors_page_until_the_author_is_erased(client):
 
 def test_a_recall_removes_edit_history_and_reactions(chat):
     create(chat, "edits", "bob", "cy")
-    chat.change("edits", by="ana", update=Edit(1, {"text": "hi"}, keep_earlier=5))
+    chat.change("edits", by="ana", edit=Edit(1, {"text": "hi"}, keep_earlier=5))
     chat.add_reaction("edits", 1, "cy", "👍")
     assert chat.add_reaction("edits", 1, "bob", "👍").reaction_count == 2
     assert [each.user for each in chat.reactions("edits", 1, page_size=1)] == ["bob", "cy"]
@@ -91,7 +93,7 @@ def test_a_recall_removes_edit_history_and_reactions(chat):
     assert [each.message for each in entry.earlier] == [{"text": "hello"}]
     assert entry.reactions == {"👍": ReactionCount(1, ["bob"], mine=True)}
 
-    chat.change("edits", by="ana", update=Recall(1, keep=["sender"]))
+    chat.change("edits", by="ana", recall=Recall(1, keep=["sender"]))
     [entry] = chat.history("bob", "edits")
     assert (entry.message, entry.earlier, entry.reactions) == ({"sender": "ana"}, [], {})
     assert list(chat.reactions("edits", 1, seen_by="bob")) == []
@@ -108,10 +110,10 @@ def test_history_goes_both_ways_and_list_and_badge_count_mentions_alike(chat):
     assert ids(chat.around("dora", "long", datetime(2000, 1, 1, tzinfo=UTC), limit=2).entries) == [
         1
     ]
-    assert ids(chat.history("dora", "long", where={"thread": 1})) == [8, 4]
+    assert ids(chat.history("dora", "long", where_message={"thread": 1})) == [8, 4]
 
     counts = {"mentions": {"for": "dora"}, "polls": Field("poll").exists()}
-    options = {"message_where": ~Field("thread").exists(), "counts": counts}
+    options = {"where_message": ~Field("thread").exists(), "counts": counts}
     [row] = chat.conversations("dora", **options)
     badge = chat.unread("dora", **options)
     assert (row.unread, row.counts) == (7, {"mentions": 2, "polls": 0})

@@ -40,7 +40,7 @@ def test_a_message_reaches_a_device_once_and_so_does_its_recall(chat):
         chat.sync("ana", position)
 
     assert chat.unread("bob") == UnreadTotal(1, 1, False)
-    assert chat.unread("bob", where={"pinned": True}).messages == 0
+    assert chat.unread("bob", where_member={"pinned": True}).messages == 0
     chat.mark_read("team", "bob", sent.id)
     assert [(each.timeline, each.unread) for each in chat.conversations("bob")] == [("team", 0)]
     assert chat.react("team", sent.id, "bob", "👍").values == {"reaction:👍": ["bob"]}
@@ -68,7 +68,7 @@ def test_the_roster_tells_whom_to_notify(chat):
         RosterMember("rob", {}, 0, True),
     ]
     audible = ~tideline.Field("muted").exists()
-    due = chat.roster("push", at=sent.id, unread=True, where=audible, page_size=1)
+    due = chat.roster("push", at=sent.id, unread=True, where_member=audible, page_size=1)
     assert [(each.user, each.present) for each in due] == [("rob", True), ("sue", False)]
 
 
@@ -137,3 +137,15 @@ def test_stores_are_taken_over_and_a_user_is_erased(client):
     client._caller.call(off, AlterStoreResponse)
     with pytest.raises(tideline.ConflictError, match="was switched off"):
         old.create_stores()
+
+
+def test_creating_stores_switches_the_change_stream_on_also_if_they_exist(client):
+    streamed = client.messenger(f"{PREFIX}-streamed").create_stores(index=None)
+    changes = client.changes(streamed.store.name)
+    with pytest.raises(tideline.TidelineError, match="no change stream"):
+        changes.read()
+
+    streamed.create_stores(change_retention=timedelta(hours=1))
+    streamed.create_stores()
+
+    assert changes.read().events == []

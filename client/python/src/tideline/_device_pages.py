@@ -48,7 +48,7 @@ def state_page(request: wire.SyncInboxRequest, reply: wire.SyncInboxResponse) ->
     if not reply.with_state:
         raise _errors.older_node("the option state", "0.6")
     if request.HasField("message_filter") and not reply.is_filtered:
-        raise _errors.older_node("the option message_where", "0.7")
+        raise _errors.older_node("the option where_message", "0.7")
     events = [
         _state_event(each) if each.kind in _STATE_KINDS else _event(request.user.string_value, each)
         for each in reply.events

@@ -49,8 +49,10 @@ class MessageChange:
 
     id: int
     _: KW_ONLY
-    where: Where | None = None
+    only_if: Where | None = field(default=None, repr=False)
     """The message must match; else CONDITION_FAILED."""
+    where: Where | None = None
+    """Deprecated: use `only_if`."""
     only_own: bool = False
     """The user `by` must have sent it; else CONDITION_FAILED."""
     only_own_or: Where | None = field(default=None, repr=False)
@@ -83,11 +85,12 @@ class Delete(MessageChange):
 
 @dataclass(frozen=True, slots=True)
 class React(MessageChange):
-    """As `add_reaction`, or with `remove` as `remove_reaction`."""
+    """The reaction that the `add_reaction` or `remove_reaction` of a step names."""
 
     user: Name
     kind: str
     remove: bool = field(default=False, kw_only=True)
+    """Deprecated: use the step's `remove_reaction`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -185,7 +188,7 @@ class DeviceEvent:
     expires: datetime | None
     """When the device should remove the message, by its own TTL or the conversation's."""
     filtered_out: bool = field(default=False, kw_only=True, repr=False)
-    """Whether `entry` does not match `message_where`. It is then neither last nor unread."""
+    """Whether `entry` does not match `where_message`. It is then neither last nor unread."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Callable, Iterable, Sequence
+from typing import overload
 
 from google.protobuf.message import Message
 
@@ -9,8 +10,9 @@ from tideline import _replies
 from tideline._async.caller import Caller
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
+from tideline._deprecation import deprecated
 from tideline._errors import TidelineError, older_node
-from tideline._filters import Where, encode_filter
+from tideline._filters import Where, both, encode_filter
 from tideline._io_async import sleep
 from tideline._model import Conversation, Page
 from tideline._values import (
@@ -43,7 +45,7 @@ class ConversationListing(Listing[Conversation]):
 
         def rows(reply: wire.ListConversationsResponse) -> list[Conversation]:
             if counts is not None and not reply.is_filtered:
-                raise older_node("message_where or counts", "0.6")
+                raise older_node("where_message or counts", "0.6")
             return [_replies.conversation(row, counts or ()) for row in reply.conversations]
 
         super().__init__(caller, request, wire.ListConversationsResponse, rows)
@@ -68,6 +70,7 @@ def _is_unavailable(row: Conversation) -> bool:
 
 
 class Conversations(StoreCalls):
+    @overload
     def conversations(
         self,
         timelines: Iterable[TimelineLike] | None = None,
@@ -75,30 +78,75 @@ class Conversations(StoreCalls):
         prefix: TimelineLike | None = None,
         memberships: tuple[str, TimelineLike] | None = None,
         reader: Name = "",
-        where: Where | None = None,
+        where_message: Where | None = None,
         unread_where: Where | None = None,
         unread_limit: int | None = None,
-        membership_where: Where | None = None,
+        where_member: Where | None = None,
         fields: Sequence[str] | None = None,
         meta: Sequence[str] | bool = False,
         membership_fields: Sequence[str] | bool = False,
         page_size: int = PAGE_SIZE_MAX,
+    ) -> Listing[Conversation]: ...
+
+    @overload
+    @deprecated(
+        "Use where_message for where, and where_member for membership_where.", category=None
+    )
+    def conversations(
+        self,
+        timelines: Iterable[TimelineLike] | None = None,
+        *,
+        prefix: TimelineLike | None = None,
+        memberships: tuple[str, TimelineLike] | None = None,
+        reader: Name = "",
+        where_message: Where | None = None,
+        unread_where: Where | None = None,
+        unread_limit: int | None = None,
+        where_member: Where | None = None,
+        fields: Sequence[str] | None = None,
+        meta: Sequence[str] | bool = False,
+        membership_fields: Sequence[str] | bool = False,
+        page_size: int = PAGE_SIZE_MAX,
+        where: Where | None = None,
+        membership_where: Where | None = None,
+    ) -> Listing[Conversation]: ...
+
+    def conversations(
+        self,
+        timelines: Iterable[TimelineLike] | None = None,
+        *,
+        prefix: TimelineLike | None = None,
+        memberships: tuple[str, TimelineLike] | None = None,
+        reader: Name = "",
+        where_message: Where | None = None,
+        unread_where: Where | None = None,
+        unread_limit: int | None = None,
+        where_member: Where | None = None,
+        fields: Sequence[str] | None = None,
+        meta: Sequence[str] | bool = False,
+        membership_fields: Sequence[str] | bool = False,
+        page_size: int = PAGE_SIZE_MAX,
+        where: Where | None = None,
+        membership_where: Where | None = None,
     ) -> Listing[Conversation]:
         """Timelines by their last message, newest first, with the unread count of `reader`.
 
         Choose named `timelines`, those with a `prefix`, or the `memberships` (store, user).
-        Only entries that match `where` are messages, and only messages that match `unread_where`
-        are unread. `meta` and `membership_fields` name the fields to return, or are True for all.
+        Only entries that match `where_message` are messages, and only messages that match
+        `unread_where` are unread. `where_member` tests the records of `memberships`. `meta` and
+        `membership_fields` name the fields to return, or are True for all.
 
-        A timeline that cannot be read comes at the end of every page, with its `error`. One that
-        gets a message while the pages are read can be missed or repeated.
+        A timeline that cannot be read comes at the end of every page, with its `error`. Later
+        pages keep the first page's order, so a new message makes them neither miss nor repeat a
+        row. That needs cluster version 0.5.
         """
         if [timelines, prefix, memberships].count(None) != 2:
             raise ValueError("give exactly one of timelines, prefix and memberships")
+        where_member = both(where_member, membership_where)
         request = wire.ListConversationsRequest(
             store=self._store,
             reader=encode_text(reader, "reader"),
-            message_filter=encode_filter(where),
+            message_filter=encode_filter(both(where_message, where)),
             unread_filter=encode_filter(unread_where),
             unread_limit=unread_limit,
             projection=encode_projection(fields),
@@ -113,12 +161,12 @@ class Conversations(StoreCalls):
             records = wire.UserMemberships(
                 store=memberships[0],
                 prefix=encode_id(memberships[1]).fields,
-                filter=encode_filter(membership_where),
+                filter=encode_filter(where_member),
                 projection=_wanted(membership_fields),
             )
             request.memberships.CopyFrom(records)
-        elif membership_where is not None or membership_fields:
-            raise ValueError("membership_where and membership_fields need memberships")
+        elif where_member is not None or membership_fields:
+            raise ValueError("where_member and membership_fields need memberships")
 
         def with_token(token: bytes) -> wire.ListConversationsRequest | None:
             if request.HasField("named") and not request.named.timelines:

@@ -8,8 +8,9 @@ from google.protobuf.message import Message
 from tideline._async.caller import Caller
 from tideline._async.calls import StoreCalls
 from tideline._async.tails import _Stream
+from tideline._deprecation import deprecated
 from tideline._device_pages import device_page, state_page
-from tideline._filters import Where, encode_filter
+from tideline._filters import Where, both, encode_filter
 from tideline._values import Name, encode_user
 from tideline.messenger import DevicePage, StatePage
 from tideline.v1 import inbox_pb2 as wire
@@ -82,6 +83,21 @@ class Devices(StoreCalls):
         page_size: int | None = None,
         state: Literal[True],
         recent: int | None = None,
+        where_message: Where | None = None,
+    ) -> StatePage: ...
+
+    @overload
+    @deprecated("Use where_message for message_where.", category=None)
+    async def sync(
+        self,
+        user: Name,
+        position: bytes | None = None,
+        *,
+        from_now: bool = False,
+        page_size: int | None = None,
+        state: Literal[True],
+        recent: int | None = None,
+        where_message: Where | None = None,
         message_where: Where | None = None,
     ) -> StatePage: ...
 
@@ -94,6 +110,7 @@ class Devices(StoreCalls):
         page_size: int | None = None,
         state: bool = False,
         recent: int | None = None,
+        where_message: Where | None = None,
         message_where: Where | None = None,
     ) -> DevicePage | StatePage:
         """What is new for a device. Call again with the page's position while it `has_more`.
@@ -103,9 +120,10 @@ class Devices(StoreCalls):
         `state` adds the events of `StateEvent`, from any position, and needs cluster version 0.6.
         With `recent`, a device that is new or far behind gets the newest conversations first, each
         with at most so many messages. A page then has up to 1,000 events by default, and else 100.
-        With `message_where`, rows count only what matches, as in `conversations`. That needs 0.7.
+        With `where_message`, rows count only what matches, as in `conversations`. That needs 0.7.
         """
-        request = self._request(user, position, from_now, page_size, state, recent, message_where)
+        where_message = both(where_message, message_where)
+        request = self._request(user, position, from_now, page_size, state, recent, where_message)
         reply = await self._caller.call(request, wire.SyncInboxResponse)
         return state_page(request, reply) if state else device_page(request, reply)
 
@@ -130,6 +148,21 @@ class Devices(StoreCalls):
         page_size: int | None = None,
         state: Literal[True],
         recent: int | None = None,
+        where_message: Where | None = None,
+    ) -> StateTail: ...
+
+    @overload
+    @deprecated("Use where_message for message_where.", category=None)
+    def tail(
+        self,
+        user: Name,
+        position: bytes | None = None,
+        *,
+        from_now: bool = False,
+        page_size: int | None = None,
+        state: Literal[True],
+        recent: int | None = None,
+        where_message: Where | None = None,
         message_where: Where | None = None,
     ) -> StateTail: ...
 
@@ -142,10 +175,12 @@ class Devices(StoreCalls):
         page_size: int | None = None,
         state: bool = False,
         recent: int | None = None,
+        where_message: Where | None = None,
         message_where: Where | None = None,
     ) -> DeviceTail | StateTail:
         """The pages of `sync` as they come. It opens at the first read, and resumes on any node."""
-        request = self._request(user, position, from_now, page_size, state, recent, message_where)
+        where_message = both(where_message, message_where)
+        request = self._request(user, position, from_now, page_size, state, recent, where_message)
         return StateTail(self._caller, request) if state else DeviceTail(self._caller, request)
 
     def _request(
@@ -156,7 +191,7 @@ class Devices(StoreCalls):
         limit: int | None,
         state: bool,
         recent: int | None,
-        message_where: Where | None,
+        where_message: Where | None,
     ) -> wire.SyncInboxRequest:
         return wire.SyncInboxRequest(
             store=self._store,
@@ -166,6 +201,6 @@ class Devices(StoreCalls):
             limit=limit,
             with_state=state,
             recent=recent,
-            message_filter=encode_filter(message_where),
+            message_filter=encode_filter(where_message),
             position_patches=True,
         )

@@ -1,12 +1,14 @@
 """Writes that change or remove entries."""
 
 from collections.abc import Mapping, Sequence
+from typing import overload
 
 from tideline import _changes
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
+from tideline._deprecation import deprecated
 from tideline._errors import InvalidRequestError, Kind, TidelineError
-from tideline._filters import Where, encode_filter
+from tideline._filters import Where, both, encode_filter
 from tideline._model import Removed, Updated
 from tideline._values import Name, TimelineLike, decode_message, encode_id, encode_message
 from tideline.v1 import timeline_pb2 as wire
@@ -31,26 +33,56 @@ class Edits(StoreCalls):
         )
         await self._caller.call(request, wire.PutResponse, Kind.ONCE)
 
+    @overload
     async def update(
         self,
         timeline: TimelineLike,
         entry_id: int,
         changes: Mapping[str, object],
         *,
-        where: Where | None = None,
+        only_if: Where | None = None,
         expected_revision: int | None = None,
         announce: bool = False,
         key: Name | None = None,
+    ) -> Updated: ...
+
+    @overload
+    @deprecated("Use only_if for where.", category=None)
+    async def update(
+        self,
+        timeline: TimelineLike,
+        entry_id: int,
+        changes: Mapping[str, object],
+        *,
+        only_if: Where | None = None,
+        expected_revision: int | None = None,
+        announce: bool = False,
+        key: Name | None = None,
+        where: Where | None = None,
+    ) -> Updated: ...
+
+    async def update(
+        self,
+        timeline: TimelineLike,
+        entry_id: int,
+        changes: Mapping[str, object],
+        *,
+        only_if: Where | None = None,
+        expected_revision: int | None = None,
+        announce: bool = False,
+        key: Name | None = None,
+        where: Where | None = None,
     ) -> Updated:
         """Gives each field a new value or a change, such as `Increment(1)`: all of them or none.
 
-        `announce` also appends a CHANGE entry, so that tails and syncs learn of the edit.
+        The message must match `only_if`; else CONDITION_FAILED. `announce` also appends a CHANGE
+        entry, so that tails and syncs learn of the edit.
         """
         request = wire.UpdateRequest(
             store=self._store,
             timeline=encode_id(timeline),
             sequence_id=entry_id,
-            condition=encode_filter(where),
+            condition=encode_filter(both(only_if, where)),
             expected_revision=expected_revision,
             announce=announce,
             request_id=key_or_new(key),

@@ -2,13 +2,14 @@
 
 from collections.abc import AsyncIterator, Mapping
 from datetime import datetime, timedelta
-from typing import Self, cast
+from typing import Self, cast, overload
 
 from tideline._async.appends import key_or_new
 from tideline._async.messenger import INDEX, Messenger
 from tideline._async.pages import Listing
+from tideline._deprecation import deprecated
 from tideline._errors import TidelineError
-from tideline._filters import Where
+from tideline._filters import Where, both
 from tideline._model import Entry
 from tideline._schemas import Index
 from tideline._values import Name
@@ -29,6 +30,7 @@ class Feed:
         index: Index | None = INDEX,
         language: str | None = None,
         fan_out_members_max: int | None = None,
+        change_retention: timedelta | None = None,
     ) -> Self:
         """As the messenger's. An author with more than `fan_out_members_max` is merged at reads."""
         await self.messenger.create_stores(
@@ -36,6 +38,7 @@ class Feed:
             index=index,
             language=language,
             fan_out_members_max=fan_out_members_max,
+            change_retention=change_retention,
         )
         return self
 
@@ -63,18 +66,70 @@ class Feed:
             done = await self.messenger.change(author, by=author, message=post, key=key)
         return Posted(cast(int, done.id), cast(datetime, done.time), done.duplicate)
 
+    @overload
     def home(
         self,
         user: Name,
         *,
+        where_message: Where | None = None,
+        where_member: Where | None = None,
+        page_size: int = 100,
+    ) -> Listing[Entry]: ...
+
+    @overload
+    @deprecated("Use where_message for where, and where_member for member_where.", category=None)
+    def home(
+        self,
+        user: Name,
+        *,
+        where_message: Where | None = None,
+        where_member: Where | None = None,
+        page_size: int = 100,
         where: Where | None = None,
         member_where: Where | None = None,
+    ) -> Listing[Entry]: ...
+
+    def home(
+        self,
+        user: Name,
+        *,
+        where_message: Where | None = None,
+        where_member: Where | None = None,
         page_size: int = 100,
+        where: Where | None = None,
+        member_where: Where | None = None,
     ) -> Listing[Entry]:
         """As `Messenger.feed`: the posts of all whom the user follows. `timeline` is the author."""
         return self.messenger.feed(
-            user, where=where, member_where=member_where, page_size=page_size
+            user,
+            where_message=both(where_message, where),
+            where_member=both(where_member, member_where),
+            page_size=page_size,
         )
+
+    @overload
+    def posts(
+        self,
+        user: Name,
+        author: Name,
+        *,
+        before: int | None = None,
+        limit: int | None = None,
+        where_message: Where | None = None,
+    ) -> AsyncIterator[Entry]: ...
+
+    @overload
+    @deprecated("Use where_message for where.", category=None)
+    def posts(
+        self,
+        user: Name,
+        author: Name,
+        *,
+        before: int | None = None,
+        limit: int | None = None,
+        where_message: Where | None = None,
+        where: Where | None = None,
+    ) -> AsyncIterator[Entry]: ...
 
     def posts(
         self,
@@ -83,6 +138,7 @@ class Feed:
         *,
         before: int | None = None,
         limit: int | None = None,
+        where_message: Where | None = None,
         where: Where | None = None,
     ) -> AsyncIterator[Entry]:
         """An author's public page as any user sees it, with that user's own reactions.
@@ -90,14 +146,19 @@ class Feed:
         It is for accounts, and needs cluster version 0.7.
         """
         return self.messenger.history(
-            user, author, before=before, limit=limit, where=where, as_visitor=True
+            user,
+            author,
+            before=before,
+            limit=limit,
+            where_message=both(where_message, where),
+            as_visitor=True,
         )
 
     async def add_reaction(
         self, author: Name, entry_id: int, user: Name, kind: str
     ) -> ConversationChanged:
         """As the messenger's, but the user need not follow the author."""
-        return await self.messenger.change(author, update=React(entry_id, user, kind))
+        return await self.messenger.change(author, add_reaction=React(entry_id, user, kind))
 
     async def remove_reaction(
         self, author: Name, entry_id: int, user: Name, kind: str

@@ -2,12 +2,14 @@
 
 from collections.abc import AsyncIterator
 from datetime import datetime
+from typing import overload
 
 from tideline import _replies
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import Listing
+from tideline._deprecation import deprecated
 from tideline._errors import invalid, older_node
-from tideline._filters import Where, encode_filter
+from tideline._filters import Where, both, encode_filter
 from tideline._model import Entry
 from tideline._values import (
     Name,
@@ -23,6 +25,36 @@ from tideline.v1 import inbox_pb2 as wire
 
 
 class History(StoreCalls):
+    @overload
+    def history(
+        self,
+        user: Name,
+        conversation: Name,
+        *,
+        before: int | None = None,
+        limit: int | None = None,
+        page_size: int = 100,
+        start: int | None = None,
+        where_message: Where | None = None,
+        as_visitor: bool = False,
+    ) -> AsyncIterator[Entry]: ...
+
+    @overload
+    @deprecated("Use where_message for where.", category=None)
+    def history(
+        self,
+        user: Name,
+        conversation: Name,
+        *,
+        before: int | None = None,
+        limit: int | None = None,
+        page_size: int = 100,
+        start: int | None = None,
+        where_message: Where | None = None,
+        as_visitor: bool = False,
+        where: Where | None = None,
+    ) -> AsyncIterator[Entry]: ...
+
     async def history(
         self,
         user: Name,
@@ -32,15 +64,17 @@ class History(StoreCalls):
         limit: int | None = None,
         page_size: int = 100,
         start: int | None = None,
-        where: Where | None = None,
+        where_message: Where | None = None,
         as_visitor: bool = False,
+        where: Where | None = None,
     ) -> AsyncIterator[Entry]:
         """The messages that the user may see, newest first. A stranger gets NOT_A_MEMBER.
 
-        With `start`, they go from that id on, oldest first. That and `where` need nodes of 0.6.
-        `as_visitor` reads all messages, as on a public page. It is for accounts, and needs 0.7.
+        With `start`, they go from that id on, oldest first. That and `where_message` need nodes
+        of 0.6. `as_visitor` reads all messages, as on a public page. It is for accounts, and
+        needs 0.7.
         """
-        request = self._history_request(user, conversation, where)
+        request = self._history_request(user, conversation, both(where_message, where))
         request.MergeFrom(
             wire.ReadHistoryRequest(
                 before_sequence_id=before, from_sequence_id=start, as_visitor=as_visitor
@@ -60,18 +94,45 @@ class History(StoreCalls):
             else:
                 return
 
+    @overload
     async def around(
         self,
         user: Name,
         conversation: Name,
         place: int | datetime,
         *,
-        where: Where | None = None,
+        where_message: Where | None = None,
         limit: int = 100,
         as_visitor: bool = False,
+    ) -> HistoryWindow: ...
+
+    @overload
+    @deprecated("Use where_message for where.", category=None)
+    async def around(
+        self,
+        user: Name,
+        conversation: Name,
+        place: int | datetime,
+        *,
+        where_message: Where | None = None,
+        limit: int = 100,
+        as_visitor: bool = False,
+        where: Where | None = None,
+    ) -> HistoryWindow: ...
+
+    async def around(
+        self,
+        user: Name,
+        conversation: Name,
+        place: int | datetime,
+        *,
+        where_message: Where | None = None,
+        limit: int = 100,
+        as_visitor: bool = False,
+        where: Where | None = None,
     ) -> HistoryWindow:
         """A page of history around a message or a date, as for a search hit. Needs nodes of 0.6."""
-        request = self._history_request(user, conversation, where)
+        request = self._history_request(user, conversation, both(where_message, where))
         request.limit, request.as_visitor = limit, as_visitor
         if isinstance(place, datetime):
             request.around_time_ms = encode_time(place)
@@ -102,26 +163,51 @@ class History(StoreCalls):
             reply.next_from_sequence_id or None,
         )
 
+    @overload
     def feed(
         self,
         user: Name,
         *,
+        where_message: Where | None = None,
+        where_member: Where | None = None,
+        page_size: int = 100,
+    ) -> Listing[Entry]: ...
+
+    @overload
+    @deprecated("Use where_message for where, and where_member for member_where.", category=None)
+    def feed(
+        self,
+        user: Name,
+        *,
+        where_message: Where | None = None,
+        where_member: Where | None = None,
+        page_size: int = 100,
         where: Where | None = None,
         member_where: Where | None = None,
+    ) -> Listing[Entry]: ...
+
+    def feed(
+        self,
+        user: Name,
+        *,
+        where_message: Where | None = None,
+        where_member: Where | None = None,
         page_size: int = 100,
+        where: Where | None = None,
+        member_where: Where | None = None,
     ) -> Listing[Entry]:
         """The delivered messages of all conversations that the user is in, newest first.
 
-        `where` tests the messages, so a page may be short and not be the last. `member_where`
-        tests the user's fields in each conversation. Needs cluster version 0.6.
+        `where_message` tests the messages, so a page may be short and not be the last.
+        `where_member` tests the user's fields in each conversation. Needs cluster version 0.6.
         """
         return Listing(
             self._caller,
             lambda token: wire.ReadFeedRequest(
                 store=self._store,
                 user=encode_user(user),
-                filter=encode_filter(where),
-                membership_filter=encode_filter(member_where),
+                filter=encode_filter(both(where_message, where)),
+                membership_filter=encode_filter(both(where_member, member_where)),
                 limit=page_size,
                 page_token=token,
             ),

@@ -2,13 +2,15 @@
 
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
+from typing import overload
 
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
 from tideline._changes import add_operations
+from tideline._deprecation import deprecated
 from tideline._errors import Kind, TidelineError, invalid, older_node
-from tideline._filters import Where, encode_filter
+from tideline._filters import Where, both, encode_filter
 from tideline._values import (
     Name,
     decode_message,
@@ -118,7 +120,8 @@ class Members(StoreCalls):
     ) -> None:
         """Changes fields of a present or former member, such as "muted", as `Store.update` does.
 
-        It grants no access: a stranger is NOT_A_MEMBER. Needs cluster version 0.6.
+        It grants no access: a stranger is NOT_A_MEMBER. Guards do not see these fields, so give a
+        role with the `share` of a step. Needs cluster version 0.6.
         """
         key = key_or_new(key)
         request = wire.UpdateMemberRequest(
@@ -130,25 +133,55 @@ class Members(StoreCalls):
         add_operations(request, changes)
         await self._caller.call(request, wire.UpdateMemberResponse, Kind.REPEATABLE, key)
 
+    @overload
     def roster(
         self,
         conversation: Name,
         *,
         at: int | None = None,
-        where: Where | None = None,
+        where_member: Where | None = None,
         unread: bool = False,
         page_size: int = PAGE_SIZE_MAX,
         without_sender: bool = False,
         banned: bool = False,
+    ) -> Listing[RosterMember]: ...
+
+    @overload
+    @deprecated("Use where_member for where.", category=None)
+    def roster(
+        self,
+        conversation: Name,
+        *,
+        at: int | None = None,
+        where_member: Where | None = None,
+        unread: bool = False,
+        page_size: int = PAGE_SIZE_MAX,
+        without_sender: bool = False,
+        banned: bool = False,
+        where: Where | None = None,
+    ) -> Listing[RosterMember]: ...
+
+    def roster(
+        self,
+        conversation: Name,
+        *,
+        at: int | None = None,
+        where_member: Where | None = None,
+        unread: bool = False,
+        page_size: int = PAGE_SIZE_MAX,
+        without_sender: bool = False,
+        banned: bool = False,
+        where: Where | None = None,
     ) -> Listing[RosterMember]:
         """The present members with their fields and cursors, by name. Needs cluster version 0.6.
 
-        `at` lists those who were members when that message was sent. `where` tests their fields.
+        `at` lists those who were members when that message was sent.
+        `where_member` tests their fields.
         `unread` keeps those who got that message, or else the newest, and have not read it.
         `without_sender` leaves out who has sent the message `at`, which gives its recipients.
         `banned` lists the banned users instead, and needs cluster version 0.7.
         """
-        condition = encode_filter(where)
+        condition = encode_filter(both(where_member, where))
         return Listing(
             self._caller,
             lambda token: wire.QueryMembersRequest(

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import timedelta
 from types import MappingProxyType
-from typing import Self
+from typing import Self, overload
 
 from tideline._async.caller import Caller
 from tideline._async.devices import Devices
@@ -16,7 +16,8 @@ from tideline._async.store import Store
 from tideline._async.store_setup import MessengerSetup
 from tideline._async.users import Users
 from tideline._changes import AddToSet, RemoveFromSet
-from tideline._filters import Where
+from tideline._deprecation import deprecated
+from tideline._filters import Where, both
 from tideline._model import Entry, Hit, Removed, Updated
 from tideline._schemas import Index, encode_index, require_text_for
 from tideline._values import Name, encode_retention, encode_text
@@ -47,11 +48,15 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         language: str | None = None,
         fan_out_members_max: int | None = None,
         backlog_entries_max: int | None = None,
+        change_retention: timedelta | None = None,
     ) -> Self:
         """Creates the stores that are absent. If it fails, repeat it. `Delivery` tells the limits.
 
         Stores that an application has fanned out itself are taken over, with the members of their
         membership records. Stop the programs that write those records first.
+
+        `change_retention` switches on the change stream of the conversations, also if the stores
+        exist. Its readers may fall so far behind. A stream that is on keeps its retention.
         """
         require_text_for(language, index)
         delivery = DeliveryOptions(
@@ -65,8 +70,33 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
                 message_index=encode_index(index, language), delivery=delivery
             ),
             inboxes=StoreOptions(ttl_ms=encode_retention(inbox_ttl, "inbox_ttl")),
+            change_retention_ms=encode_retention(change_retention, "change_retention"),
         )
         return self
+
+    @overload
+    async def edit(
+        self,
+        conversation: Name,
+        entry_id: int,
+        changes: Mapping[str, object],
+        *,
+        only_if: Where | None = None,
+        key: Name | None = None,
+    ) -> Updated: ...
+
+    @overload
+    @deprecated("Use only_if for where.", category=None)
+    async def edit(
+        self,
+        conversation: Name,
+        entry_id: int,
+        changes: Mapping[str, object],
+        *,
+        only_if: Where | None = None,
+        key: Name | None = None,
+        where: Where | None = None,
+    ) -> Updated: ...
 
     async def edit(
         self,
@@ -74,12 +104,13 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         entry_id: int,
         changes: Mapping[str, object],
         *,
-        where: Where | None = None,
+        only_if: Where | None = None,
         key: Name | None = None,
+        where: Where | None = None,
     ) -> Updated:
         """As `Store.update`, whoever has sent the message. `change` can check that."""
         return await self.store.update(
-            conversation, entry_id, changes, where=where, announce=True, key=key
+            conversation, entry_id, changes, only_if=both(only_if, where), announce=True, key=key
         )
 
     async def recall(
@@ -95,14 +126,17 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
             conversation, entry_id, keep=keep, announce=True, key=key
         )
 
+    @deprecated("Use add_reaction.", category=None)
     async def react(self, conversation: Name, entry_id: int, user: Name, reaction: str) -> Updated:
         """Adds the user to the set in the message's field "reaction:REACTION".
 
-        That takes 10,000 users, and each read carries them, so prefer `add_reaction`.
+        That takes 10,000 users, and each read carries them. `add_reaction` does not count the users
+        of a set, so messages that have sets must keep them.
         """
         changes = {_REACTION_PREFIX + reaction: AddToSet(user)}
         return await self.edit(conversation, entry_id, changes)
 
+    @deprecated("Use remove_reaction for what add_reaction has added.", category=None)
     async def unreact(
         self, conversation: Name, entry_id: int, user: Name, reaction: str
     ) -> Updated:

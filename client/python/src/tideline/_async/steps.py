@@ -1,15 +1,17 @@
 """One guarded, atomic step of a conversation."""
 
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from datetime import timedelta
-from typing import Literal
+from typing import Literal, overload
 
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.members import names_of
 from tideline._changes import encode_operations
+from tideline._deprecation import deprecated
 from tideline._errors import InvalidRequestError, Kind, invalid, older_node
-from tideline._filters import Where, encode_filter
+from tideline._filters import Where, both, encode_filter
 from tideline._values import (
     Name,
     decode_message,
@@ -41,6 +43,7 @@ _ENDINGS = {
 
 
 class Steps(StoreCalls):
+    @overload
     async def change(
         self,
         conversation: Name,
@@ -51,9 +54,14 @@ class Steps(StoreCalls):
         if_new: bool = False,
         join: Iterable[Name] = (),
         with_history: bool = False,
-        members: Mapping[str, Mapping[str, object]] | None = None,
+        share: Mapping[str, Mapping[str, object]] | None = None,
         meta: Mapping[str, object] | None = None,
-        update: MessageChange | None = None,
+        edit: Edit | None = None,
+        recall: Recall | None = None,
+        delete: Delete | None = None,
+        add_reaction: React | None = None,
+        remove_reaction: React | None = None,
+        purge_earlier: PurgeEarlier | None = None,
         message: Mapping[str, object] | None = None,
         ttl: timedelta | None = None,
         leave: Iterable[Name] = (),
@@ -63,13 +71,84 @@ class Steps(StoreCalls):
         ignore_rules: bool = False,
         ban: Iterable[Name] = (),
         unban: Iterable[Name] = (),
+    ) -> ConversationChanged: ...
+
+    @overload
+    @deprecated(
+        "Use share for members, and edit, recall, delete, add_reaction, remove_reaction "
+        "or purge_earlier for update.",
+        category=None,
+    )
+    async def change(
+        self,
+        conversation: Name,
+        *,
+        by: Name | None = None,
+        if_member: Where | None = None,
+        if_meta: Where | None = None,
+        if_new: bool = False,
+        join: Iterable[Name] = (),
+        with_history: bool = False,
+        share: Mapping[str, Mapping[str, object]] | None = None,
+        meta: Mapping[str, object] | None = None,
+        edit: Edit | None = None,
+        recall: Recall | None = None,
+        delete: Delete | None = None,
+        add_reaction: React | None = None,
+        remove_reaction: React | None = None,
+        purge_earlier: PurgeEarlier | None = None,
+        message: Mapping[str, object] | None = None,
+        ttl: timedelta | None = None,
+        leave: Iterable[Name] = (),
+        end: Literal["close", "dissolve"] | None = None,
+        key: Name | None = None,
+        if_targets: Where | None = None,
+        ignore_rules: bool = False,
+        ban: Iterable[Name] = (),
+        unban: Iterable[Name] = (),
+        members: Mapping[str, Mapping[str, object]] | None = None,
+        update: MessageChange | None = None,
+    ) -> ConversationChanged: ...
+
+    async def change(
+        self,
+        conversation: Name,
+        *,
+        by: Name | None = None,
+        if_member: Where | None = None,
+        if_meta: Where | None = None,
+        if_new: bool = False,
+        join: Iterable[Name] = (),
+        with_history: bool = False,
+        share: Mapping[str, Mapping[str, object]] | None = None,
+        meta: Mapping[str, object] | None = None,
+        edit: Edit | None = None,
+        recall: Recall | None = None,
+        delete: Delete | None = None,
+        add_reaction: React | None = None,
+        remove_reaction: React | None = None,
+        purge_earlier: PurgeEarlier | None = None,
+        message: Mapping[str, object] | None = None,
+        ttl: timedelta | None = None,
+        leave: Iterable[Name] = (),
+        end: Literal["close", "dissolve"] | None = None,
+        key: Name | None = None,
+        if_targets: Where | None = None,
+        ignore_rules: bool = False,
+        ban: Iterable[Name] = (),
+        unban: Iterable[Name] = (),
+        members: Mapping[str, Mapping[str, object]] | None = None,
+        update: MessageChange | None = None,
     ) -> ConversationChanged:
         """Checks conditions and takes the other parts in this order, all or none of them.
 
         `by` must be a member, and sends `message`; without it the system acts. `if_member` tests
-        the shared fields of `by`, such as a role, which `members` changes. With `if_new` the
+        the shared fields of `by`, such as a role, which `share` changes. With `if_new` the
         conversation must not exist, and `by` must join. A failed condition is CONDITION_FAILED,
         whose `field` names it.
+
+        A step changes at most one earlier message, so give at most one of the parts from `edit` to
+        `purge_earlier`.
 
         With `end`, all members leave, and later joins and messages are CONVERSATION_CLOSED.
         "dissolve" also deletes all content.
@@ -78,10 +157,14 @@ class Steps(StoreCalls):
 
         The rest needs 0.7. `ban` removes users and keeps them out: their joins and reactions fail.
         `unban` lifts that, before `join`. `if_targets` tests the shared fields of each user in
-        `members`, `leave` and `ban`. `ignore_rules` passes by those of `set_rules`.
+        `share`, `leave` and `ban`. `ignore_rules` passes by those of `set_rules`.
         """
         if end not in _ENDINGS:
             raise invalid("OUT_OF_RANGE", "end", end, "close or dissolve")
+        if add_reaction is not None and add_reaction.remove:
+            raise invalid("MALFORMED_REQUEST", "add_reaction", "remove", "a React without it")
+        removal = remove_reaction and replace(remove_reaction, remove=True)
+        update = _at_most_one(edit, recall, delete, add_reaction, removal, purge_earlier, update)
         key = key_or_new(key)
         request = wire.ChangeConversationRequest(
             store=self._store,
@@ -102,7 +185,7 @@ class Steps(StoreCalls):
             with_history=with_history,
             members=(
                 wire.SharedChange(user=encode_user(user), operations=encode_operations(changes))
-                for user, changes in (members or {}).items()
+                for user, changes in [*(share or {}).items(), *(members or {}).items()]
             ),
             meta=encode_operations(meta or {}, "meta"),
             update=None if update is None else _encode_update(update),
@@ -150,13 +233,21 @@ class Steps(StoreCalls):
 
         A message takes any number, of up to 64 kinds, and its entry's `reactions` count them.
         """
-        return await self.change(conversation, by=user, update=React(entry_id, user, kind))
+        return await self.change(conversation, by=user, add_reaction=React(entry_id, user, kind))
 
     async def remove_reaction(
         self, conversation: Name, entry_id: int, user: Name, kind: str
     ) -> ConversationChanged:
         """Also after the user has left."""
-        return await self.change(conversation, update=React(entry_id, user, kind, remove=True))
+        return await self.change(conversation, remove_reaction=React(entry_id, user, kind))
+
+
+def _at_most_one(*parts: MessageChange | None) -> MessageChange | None:
+    given = [part for part in parts if part is not None]
+    if len(given) > 1:
+        names = " and ".join(type(part).__name__ for part in given)
+        raise invalid("MALFORMED_REQUEST", "change", names, "only one of these")
+    return given[0] if given else None
 
 
 def _needs_version_07(request: wire.ChangeConversationRequest) -> bool:
@@ -199,7 +290,7 @@ def _encode_update(update: MessageChange) -> wire.MessageChange:
     change.MergeFrom(
         wire.MessageChange(
             sequence_id=update.id,
-            condition=encode_filter(update.where),
+            condition=encode_filter(both(update.only_if, update.where)),
             only_own=update.only_own or update.only_own_or is not None,
             or_member=encode_filter(update.only_own_or),
         )

@@ -12,6 +12,7 @@ from tideline._async.inbox import InboxSync, Memberships
 from tideline._async.meta import Metas
 from tideline._async.reads import Reads
 from tideline._async.search import Searches
+from tideline._deprecation import deprecated
 from tideline._model import Entry, Retention
 from tideline._values import TimelineLike, canonical
 from tideline.inbox import Reference, State
@@ -36,6 +37,7 @@ class Store(Appends, Edits, Reads, Conversations, Searches):
             ttl, options.retention_max_entries or None, options.retention_max_bytes or None
         )
 
+    @deprecated("Use Messenger.sync or Messenger.tail.", category=None)
     def inbox_sync(
         self,
         inbox: TimelineLike,

@@ -52,7 +52,9 @@ async def create_store(
 class MessengerSetup(StoreCalls):
     """Several programs may run it at once, in any language. Each resumes what another has begun."""
 
-    async def run(self, conversations: wire.StoreOptions, inboxes: wire.StoreOptions) -> None:
+    async def run(
+        self, conversations: wire.StoreOptions, inboxes: wire.StoreOptions, change_retention_ms: int
+    ) -> None:
         found = await self._find(self._store)
         delivery = conversations.delivery
         if found is not None and found.options.HasField("delivery"):
@@ -71,6 +73,10 @@ class MessengerSetup(StoreCalls):
             await self._adopt_members()
         while _ADOPTING in store.options.annotations.values:
             store = await self._alter(store, None)
+        if change_retention_ms and not store.options.HasField("changes"):
+            request = wire.AlterStoreRequest(name=self._store, update_fields=["changes"])
+            request.options.changes.retention_ms = change_retention_ms
+            await self._caller.call(request, wire.AlterStoreResponse, Kind.REPEATABLE)
 
     async def _describe(self, name: str) -> wire.Store:
         request = wire.DescribeStoreRequest(name=name, without_partitions=True)

@@ -1,7 +1,7 @@
 """What one user of a messenger sees, and that user's erasure."""
 
 from collections.abc import Iterable, Mapping
-from typing import TypeVar
+from typing import TypeVar, overload
 
 from google.protobuf.message import Message
 
@@ -9,8 +9,9 @@ from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.conversations import ConversationListing
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
+from tideline._deprecation import deprecated
 from tideline._errors import Kind, TidelineError, older_node
-from tideline._filters import Where, encode_filter
+from tideline._filters import Where, both, encode_filter
 from tideline._model import Conversation
 from tideline._values import Name, decode_time, encode_id, encode_text, encode_user
 from tideline.messenger import ErasureReport, UnreadTotal
@@ -21,33 +22,67 @@ Reply = TypeVar("Reply", bound=Message)
 
 
 class Users(StoreCalls):
+    @overload
     def conversations(
         self,
         user: Name,
         *,
-        where: Where | None = None,
+        where_member: Where | None = None,
         page_size: int = PAGE_SIZE_MAX,
         as_delivered: bool = False,
-        message_where: Where | None = None,
+        where_message: Where | None = None,
         counts: Mapping[str, Where] | None = None,
         from_inbox: bool = False,
+    ) -> Listing[Conversation]: ...
+
+    @overload
+    @deprecated("Use where_member for where, and where_message for message_where.", category=None)
+    def conversations(
+        self,
+        user: Name,
+        *,
+        where_member: Where | None = None,
+        page_size: int = PAGE_SIZE_MAX,
+        as_delivered: bool = False,
+        where_message: Where | None = None,
+        counts: Mapping[str, Where] | None = None,
+        from_inbox: bool = False,
+        where: Where | None = None,
+        message_where: Where | None = None,
+    ) -> Listing[Conversation]: ...
+
+    def conversations(
+        self,
+        user: Name,
+        *,
+        where_member: Where | None = None,
+        page_size: int = PAGE_SIZE_MAX,
+        as_delivered: bool = False,
+        where_message: Where | None = None,
+        counts: Mapping[str, Where] | None = None,
+        from_inbox: bool = False,
+        where: Where | None = None,
+        message_where: Where | None = None,
     ) -> Listing[Conversation]:
-        """Those that the user is or was in, newest first. `where` tests the membership record.
+        """Those that the user is or was in, newest first. `where_member` tests their fields.
 
         `as_delivered` lets the answer lack what is not yet delivered. It then costs by its size,
         not by the user's conversations. `from_inbox` also takes the rows from the user's inbox, so
         that it asks few nodes on any cluster. They then show reads, edits and meta once delivered.
 
-        Only entries that match `message_where` can be the last or unread. `counts` names up to four
+        Only entries that match `where_message` can be the last or unread. `counts` names up to four
         further counts of unread messages, such as of mentions. Both need nodes of 0.6.
         """
-        messages, counted = encode_filter(message_where), _encode_counts(counts)
+        messages, counted = (
+            encode_filter(both(where_message, message_where)),
+            _encode_counts(counts),
+        )
         return ConversationListing(
             self._caller,
             lambda token: wire.ListUserConversationsRequest(
                 store=self._store,
                 user=encode_user(user),
-                membership_filter=encode_filter(where),
+                membership_filter=encode_filter(both(where_member, where)),
                 limit=page_size,
                 page_token=token,
                 as_delivered=as_delivered or from_inbox,
@@ -58,27 +93,57 @@ class Users(StoreCalls):
             list(counted) if counted or messages else None,
         )
 
+    @overload
     async def unread(
         self,
         user: Name,
         *,
-        where: Where | None = None,
+        where_member: Where | None = None,
         as_delivered: bool = False,
-        message_where: Where | None = None,
+        where_message: Where | None = None,
         counts: Mapping[str, Where] | None = None,
+        from_inbox: bool = False,
+    ) -> UnreadTotal: ...
+
+    @overload
+    @deprecated("Use where_member for where, and where_message for message_where.", category=None)
+    async def unread(
+        self,
+        user: Name,
+        *,
+        where_member: Where | None = None,
+        as_delivered: bool = False,
+        where_message: Where | None = None,
+        counts: Mapping[str, Where] | None = None,
+        from_inbox: bool = False,
+        where: Where | None = None,
+        message_where: Where | None = None,
+    ) -> UnreadTotal: ...
+
+    async def unread(
+        self,
+        user: Name,
+        *,
+        where_member: Where | None = None,
+        as_delivered: bool = False,
+        where_message: Where | None = None,
+        counts: Mapping[str, Where] | None = None,
+        from_inbox: bool = False,
+        where: Where | None = None,
+        message_where: Where | None = None,
     ) -> UnreadTotal:
         """The number for a badge, without own messages. The options are as in `conversations`."""
         request = wire.TotalUnreadRequest(
             store=self._store,
             user=encode_user(user),
-            membership_filter=encode_filter(where),
-            as_delivered=as_delivered,
-            message_filter=encode_filter(message_where),
+            membership_filter=encode_filter(both(where_member, where)),
+            as_delivered=as_delivered or from_inbox,
+            message_filter=encode_filter(both(where_message, message_where)),
             counts=_encode_counts(counts),
         )
         reply = await self._caller.call(request, wire.TotalUnreadResponse)
         if (request.counts or request.HasField("message_filter")) and not reply.is_filtered:
-            raise older_node("message_where or counts", "0.6")
+            raise older_node("where_message or counts", "0.6")
         sums = {name: reply.counts.get(name, 0) for name in counts or ()}
         return UnreadTotal(reply.messages, reply.conversations, reply.capped, counts=sums)
 

@@ -79,19 +79,35 @@ public final class ConversationListSpec {
   }
 
   /** Only entries that match are a last message or unread. */
-  public ConversationListSpec withMessageFilter(Filter filter) {
+  public ConversationListSpec whereMessage(Filter filter) {
     return new ConversationListSpec(
         request.toBuilder().setMessageFilter(WireValues.toWire(filter)));
   }
 
+  /**
+   * @deprecated use {@link #whereMessage}
+   */
+  @Deprecated(since = "0.7")
+  public ConversationListSpec withMessageFilter(Filter filter) {
+    return whereMessage(filter);
+  }
+
   /** Only messages that match are unread. Replaces an earlier filter. */
-  public ConversationListSpec withUnreadFilter(Filter filter) {
+  public ConversationListSpec unreadWhere(Filter filter) {
     return new ConversationListSpec(request.toBuilder().setUnreadFilter(WireValues.toWire(filter)));
   }
 
-  /** The {@link #withUnreadFilter unread filter} that leaves out the reader's own messages. */
+  /**
+   * @deprecated use {@link #unreadWhere}
+   */
+  @Deprecated(since = "0.7")
+  public ConversationListSpec withUnreadFilter(Filter filter) {
+    return unreadWhere(filter);
+  }
+
+  /** The {@link #unreadWhere unread filter} that leaves out the reader's own messages. */
   public ConversationListSpec withUnreadNotFrom(String field, Object sender) {
-    return withUnreadFilter(Filter.not(Filter.equal(field, sender)));
+    return unreadWhere(Filter.not(Filter.equal(field, sender)));
   }
 
   /** Where counting stops in each timeline, 1 to 1,000; 100 by default. */
@@ -115,8 +131,16 @@ public final class ConversationListSpec {
    *
    * @throws IllegalStateException unless this lists {@link #memberships}
    */
-  public ConversationListSpec withMembershipFilter(Filter filter) {
+  public ConversationListSpec whereMember(Filter filter) {
     return with(membershipsBuilder().setFilter(WireValues.toWire(filter)));
+  }
+
+  /**
+   * @deprecated use {@link #whereMember}
+   */
+  @Deprecated(since = "0.7")
+  public ConversationListSpec withMembershipFilter(Filter filter) {
+    return whereMember(filter);
   }
 
   /**

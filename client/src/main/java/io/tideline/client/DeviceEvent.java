@@ -10,8 +10,27 @@ import org.jspecify.annotations.Nullable;
 /** One piece of news for a device. */
 public final class DeviceEvent {
 
-  /** What has happened, for a device without state. {@link Type} covers all events. */
+  /**
+   * What has happened, for a device without state.
+   *
+   * @deprecated use {@link Type}, which covers all events
+   */
+  @Deprecated(since = "0.7")
   public enum Kind {
+    MESSAGE,
+    CHANGED,
+    DELETED,
+    REWOUND,
+    DIRECT,
+    /**
+     * An event of {@linkplain DeviceOptions#withState state}, or one that this client is too old to
+     * know.
+     */
+    UNKNOWN
+  }
+
+  /** What has happened. It may grow, so give a switch a default. */
+  public enum Type {
     /** The entry is a new message. It may be edited, recalled or withheld already. */
     MESSAGE,
     /** The entry is the present state of an earlier message. It may repeat. */
@@ -21,20 +40,6 @@ public final class DeviceEvent {
     /** A restore or a recovery has lost messages. Forget those after this id. */
     REWOUND,
     /** The application has appended the entry to the inbox itself. */
-    DIRECT,
-    /**
-     * An event of {@linkplain DeviceOptions#withState state}, or one that this client is too old to
-     * know.
-     */
-    UNKNOWN
-  }
-
-  /** Every {@link Kind}, and the events of state. It may grow, so give a switch a default. */
-  public enum Type {
-    MESSAGE,
-    CHANGED,
-    DELETED,
-    REWOUND,
     DIRECT,
     /**
      * {@link DeviceEvent#state} replaces what the device knows of the conversation. It may repeat.
@@ -115,7 +120,10 @@ public final class DeviceEvent {
     return type;
   }
 
-  /** As {@link #type}, but UNKNOWN for the events of state. */
+  /**
+   * @deprecated use {@link #type}; this is UNKNOWN for the events of state
+   */
+  @Deprecated(since = "0.7")
   public Kind kind() {
     return switch (type) {
       case MESSAGE -> Kind.MESSAGE;
@@ -153,7 +161,7 @@ public final class DeviceEvent {
   }
 
   /**
-   * Whether the entry does not match {@link DeviceOptions#withMessages}. It is then neither a last
+   * Whether the entry does not match {@link DeviceOptions#whereMessage}. It is then neither a last
    * message nor unread.
    */
   public boolean isFilteredOut() {

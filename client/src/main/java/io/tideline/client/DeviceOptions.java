@@ -46,8 +46,16 @@ public final class DeviceOptions {
    * Last messages and unread counts leave out what does not match, as in a list with this filter.
    * Those messages still come. Needs {@link #withState}, and cluster version 0.7.
    */
-  public DeviceOptions withMessages(Filter filter) {
+  public DeviceOptions whereMessage(Filter filter) {
     return new DeviceOptions(toWire().setMessageFilter(WireValues.toWire(filter)));
+  }
+
+  /**
+   * @deprecated use {@link #whereMessage}
+   */
+  @Deprecated(since = "0.7")
+  public DeviceOptions withMessages(Filter filter) {
+    return whereMessage(filter);
   }
 
   /** Events in a page, 1 to 1,000. The default is 100, or 1,000 {@link #withRecent}. */

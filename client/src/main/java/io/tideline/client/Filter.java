@@ -54,8 +54,16 @@ public sealed interface Filter {
   }
 
   /** A text field that begins with this. */
-  static Filter prefix(String field, String prefix) {
+  static Filter startsWith(String field, String prefix) {
     return new Comparison(field, Operator.PREFIX, Value.of(prefix));
+  }
+
+  /**
+   * @deprecated use {@link #startsWith}
+   */
+  @Deprecated(since = "0.7")
+  static Filter prefix(String field, String prefix) {
+    return startsWith(field, prefix);
   }
 
   /** A string-list field that contains this. */

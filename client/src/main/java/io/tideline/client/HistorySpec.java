@@ -46,8 +46,16 @@ public final class HistorySpec {
   }
 
   /** Only messages that match, such as a thread. A page may then be short, and not be the last. */
-  public HistorySpec withFilter(Filter filter) {
+  public HistorySpec whereMessage(Filter filter) {
     return new HistorySpec(toWire().setFilter(WireValues.toWire(filter)));
+  }
+
+  /**
+   * @deprecated use {@link #whereMessage}
+   */
+  @Deprecated(since = "0.7")
+  public HistorySpec withFilter(Filter filter) {
+    return whereMessage(filter);
   }
 
   /**

@@ -34,8 +34,16 @@ public final class ListOptions {
   }
 
   /** Only conversations whose membership record matches, such as those not muted. */
-  public ListOptions withFilter(Filter membershipFilter) {
+  public ListOptions whereMember(Filter membershipFilter) {
     return new ListOptions(membershipFilter, isAsDelivered, isFromInbox, messages, counts);
+  }
+
+  /**
+   * @deprecated use {@link #whereMember}
+   */
+  @Deprecated(since = "0.7")
+  public ListOptions withFilter(Filter membershipFilter) {
+    return whereMember(membershipFilter);
   }
 
   /**
@@ -51,7 +59,7 @@ public final class ListOptions {
    * As {@link #asDelivered}, but a list takes its rows from the user's inbox too, so it asks few
    * nodes on any cluster. Rows that the inbox cannot give are read from their conversations. A row
    * then shows a read mark, an edit, a recall or new meta only once that is delivered. It saves
-   * nothing with {@link #withMessages} or {@link #counting}, for a badge, and before cluster
+   * nothing with {@link #whereMessage} or {@link #counting}, for a badge, and before cluster
    * version 0.7.
    */
   public ListOptions fromInbox() {
@@ -62,12 +70,20 @@ public final class ListOptions {
    * Only messages that match are previews and unread, such as those outside threads. Needs nodes of
    * 0.6.
    */
-  public ListOptions withMessages(Filter messageFilter) {
+  public ListOptions whereMessage(Filter messageFilter) {
     return new ListOptions(filter, isAsDelivered, isFromInbox, messageFilter, counts);
   }
 
   /**
-   * Also counts the unread messages that match, such as mentions, whatever {@link #withMessages}
+   * @deprecated use {@link #whereMessage}
+   */
+  @Deprecated(since = "0.7")
+  public ListOptions withMessages(Filter messageFilter) {
+    return whereMessage(messageFilter);
+  }
+
+  /**
+   * Also counts the unread messages that match, such as mentions, whatever {@link #whereMessage}
    * says. A call has up to four counts; see {@link ConversationRow#count} and {@link
    * UnreadTotal#count}. Needs cluster version 0.6.
    */

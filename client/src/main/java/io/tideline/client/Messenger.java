@@ -32,7 +32,7 @@ import java.util.function.Consumer;
  */
 public final class Messenger {
 
-  /** A reaction is a set of users, in the field whose name is this and the reaction. */
+  /** {@link #react} keeps a set of users, in the field whose name is this and the reaction. */
   public static final String REACTION_PREFIX = "reaction:";
 
   static final String TEXT = "text";
@@ -123,7 +123,8 @@ public final class Messenger {
    * Joins and removes users, in order with the messages. Removing a stranger changes nothing, nor
    * does joining a member, unless {@link MemberChange.Builder#withHistory} lets them read more.
    *
-   * <p>Up to 1,000 users change atomically. More take several steps; if that fails, repeat it.
+   * <p>Up to 1,000 users change atomically. More take several steps; if that fails, repeat it. For
+   * fewer users, {@link #change} does the same and can check conditions.
    */
   public MemberChangeResult changeMembers(String conversation, MemberChange change) {
     return members.change(conversation(conversation), change);
@@ -152,7 +153,8 @@ public final class Messenger {
 
   /**
    * Sets the application's fields of a present or former member, such as "muted". It grants no
-   * access, and needs cluster version 0.6.
+   * access, and guards do not see these fields: give a role with {@link
+   * ConversationChange.Builder#share}. Needs cluster version 0.6.
    *
    * @throws TidelineException NOT_A_MEMBER if the user never was one; INVALID_NAME for a field that
    *     the cluster keeps, such as "through"
@@ -308,14 +310,23 @@ public final class Messenger {
 
   /**
    * Adds a user to a set in the message; see {@link #REACTION_PREFIX}. It does not check
-   * membership. The set takes 10,000 users, and each read carries them, so prefer {@link
-   * #addReaction}.
+   * membership. The set takes 10,000 users, and each read carries them.
+   *
+   * @deprecated use {@link #addReaction}. It does not count the users of a set, so messages that
+   *     have sets must keep them
    */
+  @Deprecated(since = "0.7")
   public UpdateResult react(String conversation, long sequenceId, String user, String reaction) {
     return update(
         conversation, sequenceId, EntryUpdate.builder().addToSet(REACTION_PREFIX + reaction, user));
   }
 
+  /**
+   * Takes back what {@link #react} has added.
+   *
+   * @deprecated use {@link #removeReaction} for what {@link #addReaction} has added
+   */
+  @Deprecated(since = "0.7")
   public UpdateResult unreact(String conversation, long sequenceId, String user, String reaction) {
     return update(
         conversation,
@@ -521,12 +532,16 @@ public final class Messenger {
     return conversations(user, ListOptions.defaults());
   }
 
-  /** Those whose membership record matches. */
+  /**
+   * @deprecated use {@link #conversations(String, ListOptions)} with {@link
+   *     ListOptions#whereMember}
+   */
+  @Deprecated(since = "0.7")
   public Iterable<Conversation> conversations(String user, Filter membershipFilter) {
-    return conversations(user, ListOptions.defaults().withFilter(membershipFilter));
+    return conversations(user, ListOptions.defaults().whereMember(membershipFilter));
   }
 
-  /** Prefer this with {@link ListOptions#asDelivered} for users with many conversations. */
+  /** Prefer this with {@link ListOptions#fromInbox} for users with many conversations. */
   public Iterable<Conversation> conversations(String user, ListOptions options) {
     return atList(user, options).conversations(options);
   }
@@ -543,12 +558,15 @@ public final class Messenger {
     return unread(user, ListOptions.defaults());
   }
 
-  /** Counts only conversations whose membership record matches, such as those not muted. */
+  /**
+   * @deprecated use {@link #unread(String, ListOptions)} with {@link ListOptions#whereMember}
+   */
+  @Deprecated(since = "0.7")
   public UnreadTotal unread(String user, Filter membershipFilter) {
-    return unread(user, ListOptions.defaults().withFilter(membershipFilter));
+    return unread(user, ListOptions.defaults().whereMember(membershipFilter));
   }
 
-  /** Prefer this with {@link ListOptions#asDelivered} for users with many conversations. */
+  /** Prefer this with {@link ListOptions#fromInbox} for users with many conversations. */
   public UnreadTotal unread(String user, ListOptions options) {
     return atList(user, options).unread(options);
   }

@@ -66,6 +66,10 @@ final class MessengerSetup {
       request.getOptionsBuilder().getAnnotationsBuilder().removeValues(ADOPTING);
       store = alter(store, request.build());
     }
+    if (settings.changeRetention.isPresent() && !store.getOptions().hasChanges()) {
+      stores.alter(
+          calls.store(), StoreAlteration.builder().changes(settings.changeRetention.get()).build());
+    }
   }
 
   private static StoreSpec.Builder spec(String store, String... fields) {

@@ -6,7 +6,7 @@ import io.tideline.proto.v1.QueryMembersRequest;
  * Which members {@link Messenger#roster(String, RosterSpec)} lists. Immutable.
  *
  * <pre>{@code
- * RosterSpec toNotify = RosterSpec.at(id).withoutSender().unreadOnly().withFilter(Filter.not(Filter.equal("muted", true)));
+ * RosterSpec toNotify = RosterSpec.at(id).withoutSender().unreadOnly().whereMember(Filter.not(Filter.equal("muted", true)));
  * }</pre>
  */
 public final class RosterSpec {
@@ -38,8 +38,16 @@ public final class RosterSpec {
   }
 
   /** Only members whose {@linkplain RosterMember#fields fields} match. */
-  public RosterSpec withFilter(Filter filter) {
+  public RosterSpec whereMember(Filter filter) {
     return new RosterSpec(toWire().setFilter(WireValues.toWire(filter)));
+  }
+
+  /**
+   * @deprecated use {@link #whereMember}
+   */
+  @Deprecated(since = "0.7")
+  public RosterSpec withFilter(Filter filter) {
+    return whereMember(filter);
   }
 
   /** Only members who got the message of {@link #at}, or else the newest, and have not read it. */

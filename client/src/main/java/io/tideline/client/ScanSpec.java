@@ -220,9 +220,17 @@ public final class ScanSpec {
     }
 
     /** Return only entries that match; the server skips the others. */
-    public Builder filter(Filter filter) {
+    public Builder where(Filter filter) {
       this.filter = filter;
       return this;
+    }
+
+    /**
+     * @deprecated use {@link #where}
+     */
+    @Deprecated(since = "0.7")
+    public Builder filter(Filter filter) {
+      return where(filter);
     }
 
     public Builder projection(Projection projection) {

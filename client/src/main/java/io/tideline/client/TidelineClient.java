@@ -782,7 +782,10 @@ public final class TidelineClient implements AutoCloseable {
    * not enough.
    *
    * @param state where the device stands, as its last {@link InboxBatch} said
+   * @deprecated use {@link Messenger#sync} or {@link Messenger#tail}, and let the cluster write the
+   *     inboxes. {@link Messenger#createStores} takes over existing stores
    */
+  @Deprecated(since = "0.7")
   public InboxSync inboxSync(InboxSyncSpec spec, InboxState state) {
     return new InboxSync(this, core.damage(), spec, state);
   }

@@ -2,6 +2,7 @@ package io.tideline.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.proto.v1.ListConversationsRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -11,7 +12,7 @@ import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** What programs written for 0.1 call. */
+/** What programs written for earlier releases call. */
 @SuppressWarnings("deprecation")
 final class DeprecatedFormsTest {
 
@@ -34,6 +35,39 @@ final class DeprecatedFormsTest {
         .map(builder -> builder.build().conversations())
         .containsOnly(Map.of(ROOM, Membership.of(range)));
     assertThat(inbox().conversations(Map::of).build().conversations()).isEmpty();
+  }
+
+  @Test
+  void theOlderNamesOfFiltersSetWhatTheirReplacementsSet() {
+    Filter some = Filter.prefix("text", "a");
+    assertThat(some).isEqualTo(Filter.startsWith("text", "a"));
+    var wire = WireValues.toWire(some);
+
+    assertThat(HistorySpec.newest().withFilter(some).toWire().getFilter()).isEqualTo(wire);
+    assertThat(RosterSpec.present().withFilter(some).toWire().getFilter()).isEqualTo(wire);
+    assertThat(FeedSpec.newest().withFilter(some).toWire().getFilter()).isEqualTo(wire);
+    assertThat(FeedSpec.newest().withMembershipFilter(some).toWire().getMembershipFilter())
+        .isEqualTo(wire);
+    assertThat(DeviceOptions.defaults().withMessages(some).toWire().getMessageFilter())
+        .isEqualTo(wire);
+    assertThat(ListOptions.defaults().withFilter(some).filter).isEqualTo(some);
+    assertThat(ListOptions.defaults().withMessages(some).messages).isEqualTo(some);
+    assertThat(ScanSpec.builder(TimelineKey.of("rooms", "a")).filter(some).build().filter())
+        .hasValue(some);
+  }
+
+  @Test
+  void theOlderNamesOfAListsFiltersSetWhatTheirReplacementsSet() {
+    Filter messages = Filter.exists("text");
+    Filter unread = Filter.exists("mention");
+    Filter member = Filter.exists("pinned");
+    ConversationListSpec list = ConversationListSpec.memberships("rooms", "members", "ana");
+
+    assertThat(
+            list.withMessageFilter(messages).withUnreadFilter(unread).withMembershipFilter(member))
+        .usingRecursiveComparison()
+        .withEqualsForType(Object::equals, ListConversationsRequest.class)
+        .isEqualTo(list.whereMessage(messages).unreadWhere(unread).whereMember(member));
   }
 
   @Test

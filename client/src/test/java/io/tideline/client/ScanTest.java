@@ -232,7 +232,7 @@ class ScanTest {
     ids(
         client.scan(
             room()
-                .filter(Filter.and(Filter.equal("type", "image"), Filter.greater("size", 10)))
+                .where(Filter.and(Filter.equal("type", "image"), Filter.greater("size", 10)))
                 .projection(Projection.of("text"))
                 .pageBytes(4_096)
                 .limit(1)

@@ -56,7 +56,7 @@ final class WireReadsTest {
       int bytes = random.nextInt(1, 4 << 20);
       maybe(() -> spec.pageBytes(bytes), () -> expected.setLimitBytes(bytes));
       Filter filter = Filter.not(Filter.equal("text", text()));
-      maybe(() -> spec.filter(filter), () -> expected.setFilter(WireValues.toWire(filter)));
+      maybe(() -> spec.where(filter), () -> expected.setFilter(WireValues.toWire(filter)));
 
       assertThat(WireReads.scan(spec.build(), read))
           .as("seed %d, round %d", seed, round)

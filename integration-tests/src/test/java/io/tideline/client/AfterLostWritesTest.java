@@ -145,6 +145,7 @@ final class AfterLostWritesTest {
     }
   }
 
+  @SuppressWarnings("deprecation") // Older programs sync their own inboxes.
   private List<String> pull(InboxState state) {
     InboxSync sync = client.inboxSync(SPEC, state);
     List<String> told = new ArrayList<>();

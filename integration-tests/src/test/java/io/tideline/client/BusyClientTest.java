@@ -154,6 +154,7 @@ final class BusyClientTest {
     }
   }
 
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   private static void chat(Messenger messenger, String user) {
     String room = "room of " + user;
     messenger.join(room, user, "ana");

@@ -186,6 +186,7 @@ final class LaggingReplicaTest {
     }
   }
 
+  @SuppressWarnings("deprecation") // Older programs sync their own inboxes.
   private static void readConversations(TidelineClient session) {
     InboxSync sync =
         session.inboxSync(

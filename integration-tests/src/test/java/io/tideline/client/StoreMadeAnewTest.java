@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows what docs/coding/client.md tells devices to do after the conversations were made anew.
+ * Follows what docs/reference/older-calls.md tells devices to do after the conversations were made anew.
  */
 @Tag("slow")
 final class StoreMadeAnewTest {
@@ -83,6 +83,7 @@ final class StoreMadeAnewTest {
     }
   }
 
+  @SuppressWarnings("deprecation") // Older programs sync their own inboxes.
   private static List<String> texts(
       TidelineClient client, InboxState state, boolean readsConversations) {
     InboxSync sync = client.inboxSync(SPEC, state);

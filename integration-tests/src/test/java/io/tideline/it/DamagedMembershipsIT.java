@@ -8,6 +8,7 @@ import io.tideline.client.ClusterEventQuery;
 import io.tideline.client.Conversation;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.Filter;
+import io.tideline.client.ListOptions;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MetaUpdate;
@@ -76,7 +77,9 @@ final class DamagedMembershipsIT {
 
     assertThat(chat.sync("deleted", DevicePosition.START).events()).hasSize(2);
     assertThat(chat.unread("deleted").messages()).isEqualTo(2);
-    assertThat(chat.conversations("former", Filter.exists("muted")))
+    assertThat(
+            chat.conversations(
+                "former", ListOptions.defaults().whereMember(Filter.exists("muted"))))
         .extracting(Conversation::meta)
         .containsExactly(Message.of("title", "Hikers"));
     Map.of("stranger", 0, "former", 1, "widened", 1)

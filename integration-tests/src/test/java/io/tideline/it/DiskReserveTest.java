@@ -126,6 +126,7 @@ final class DiskReserveTest {
     var _ = client.admin().splitPartition(id, point);
   }
 
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   private static void fill(TidelineClient client, Messenger chat) {
     var _ =
         client
@@ -184,6 +185,7 @@ final class DiskReserveTest {
                     .hasSize(nodes));
   }
 
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   private static void assertWritesAreRefused(TidelineClient client) {
     TidelineClient once = client.withRetryPolicy(RetryPolicy.never());
     Messenger chat = once.messenger("chat");

@@ -108,7 +108,8 @@ final class FeedTest {
     assertThat(readAll("bob", FeedSpec.newest().withLimit(1_000)))
         .map(FeedTest::numberOf)
         .isEqualTo(all.stream().map(FeedTest::numberOf).toList());
-    assertThat(readAll("bob", FeedSpec.newest().withLimit(2).withFilter(Filter.less("number", 5))))
+    assertThat(
+            readAll("bob", FeedSpec.newest().withLimit(2).whereMessage(Filter.less("number", 5))))
         .map(FeedTest::numberOf)
         .containsExactlyInAnyOrder(0, 1, 2, 3, 4);
   }
@@ -123,9 +124,7 @@ final class FeedTest {
 
     feed.messenger().updateMember("ana", "dora", Message.builder().put("muted", true).build());
     assertThat(
-            feed.home(
-                    "dora",
-                    FeedSpec.newest().withMembershipFilter(Filter.not(Filter.exists("muted"))))
+            feed.home("dora", FeedSpec.newest().whereMember(Filter.not(Filter.exists("muted"))))
                 .items())
         .isEmpty();
 

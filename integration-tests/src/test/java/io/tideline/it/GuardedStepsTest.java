@@ -98,7 +98,7 @@ final class GuardedStepsTest {
 
     assertThat(List.of(created.sequenceId(), created.memberCount())).containsExactly(1L, 3L);
     assertThat(created.changedCount()).isEqualTo(3);
-    assertThat(chat.roster("new", RosterSpec.present().withFilter(IS_ADMIN)))
+    assertThat(chat.roster("new", RosterSpec.present().whereMember(IS_ADMIN)))
         .extracting(RosterMember::user, RosterMember::shared)
         .containsExactly(tuple("ana", ADMIN), tuple("bob", ADMIN));
     Conversation row = row("bob", "new");
@@ -265,6 +265,7 @@ final class GuardedStepsTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void editHistoryKeepsTheNewestVersionsAndGoesWithTheContent() {
     create("edits");
     chat.leave("edits", "cy");

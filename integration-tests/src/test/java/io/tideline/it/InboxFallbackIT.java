@@ -55,6 +55,7 @@ class InboxFallbackIT {
   private final AtomicBoolean sending = new AtomicBoolean(true);
 
   /** What a device has stored: ids with text by conversation, and its position. */
+  @SuppressWarnings("deprecation") // Older programs sync their own inboxes.
   private static final class Device {
     final Map<Identifier, TreeMap<Long, String>> view = new HashMap<>();
     final List<InboxEvent> other = new ArrayList<>();

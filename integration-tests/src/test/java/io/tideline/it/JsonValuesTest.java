@@ -238,7 +238,7 @@ final class JsonValuesTest {
 
     var _ = client.update(key, 2, EntryUpdate.builder().set("seen", true).onlyIf(isOpen).build());
 
-    assertThat(messages(ScanSpec.builder(key).filter(Filter.equal("call.name", "天气"))))
+    assertThat(messages(ScanSpec.builder(key).where(Filter.equal("call.name", "天气"))))
         .containsExactly(Message.builder().putJson("call", CALL).put("seen", true).build());
   }
 
@@ -265,7 +265,7 @@ final class JsonValuesTest {
           .hasValue(0.25);
     }
 
-    assertThat(messages(ScanSpec.builder(key).filter(Filter.equal("call.status", "done"))))
+    assertThat(messages(ScanSpec.builder(key).where(Filter.equal("call.status", "done"))))
         .containsExactly(done);
     assertThat(client.meta().get(key).orElseThrow().fields()).isEqualTo(done);
     assertThatThrownBy(

@@ -100,6 +100,7 @@ final class MessengerErasureTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void noFileKeepsAnErasedUser() {
     String user = "e-ERASEDUSER";
     for (String conversation : List.of("books", "walks")) {

@@ -58,6 +58,7 @@ final class ProgramsOf05IT {
 
   @ParameterizedTest
   @CsvSource({"update, dan", "put, eve"})
+  @SuppressWarnings("deprecation") // It is the form of 0.5.
   void itsClientMutesByAMetaWrite(String write, String user) throws Exception {
     old("messenger join chat loud fay " + user);
 

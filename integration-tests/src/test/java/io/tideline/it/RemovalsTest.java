@@ -99,7 +99,7 @@ final class RemovalsTest {
     Entry root = client.get(room, 1).orElseThrow();
     assertThat(root.recalled()).isTrue();
     assertThat(root.message().fields()).containsOnlyKeys("replies");
-    assertThat(client.scan(ScanSpec.builder(room).filter(Filter.exists("replies")).build()))
+    assertThat(client.scan(ScanSpec.builder(room).where(Filter.exists("replies")).build()))
         .containsExactly(root);
     assertThat(
             client

@@ -89,6 +89,7 @@ final class RulesAndBansTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void sendsStepsAndBothFormsOfReactionsObeyTheRules() {
     create("ruled");
     List<ThrowingCallable> ofCy =
@@ -123,6 +124,7 @@ final class RulesAndBansTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void aBanOutlastsForgettingAndKeepsOutAUserWhoWasNeverAMember() {
     create("banning");
     chat.change("banning", by("ana").ban("cy", "eve").build());
@@ -260,6 +262,7 @@ final class RulesAndBansTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void nothingThatIsAddedAfterARemovalReachesTheRemovedUser() {
     create("counted");
     chat.react("counted", 1, "bob", "early");
@@ -278,7 +281,7 @@ final class RulesAndBansTest {
     assertThat(told.reactions()).isEmpty();
     assertThat(told.areAdditionsWithheld()).isTrue();
     assertThat(
-            chat.history("cy", "counted", HistorySpec.newest().withFilter(Filter.exists("codes")))
+            chat.history("cy", "counted", HistorySpec.newest().whereMessage(Filter.exists("codes")))
                 .entries())
         .isEmpty();
     assertThat(synced(new DeviceState("cy"), "cy", STATE).fullMessages("counted"))
@@ -323,7 +326,7 @@ final class RulesAndBansTest {
   @Test
   void aDeviceWithAFilterCountsAsTheListDoes() {
     Filter roots = Filter.not(Filter.exists("thread"));
-    DeviceOptions options = STATE.withMessages(roots);
+    DeviceOptions options = STATE.whereMessage(roots);
     chat.join("threads", "fay", "gus");
     DeviceState device = synced(new DeviceState("gus"), "gus", options);
     chat.send("threads", "fay", Message.of("text", "root"));
@@ -334,7 +337,7 @@ final class RulesAndBansTest {
       ConversationView view = synced(one, "gus", options).conversation("threads").orElseThrow();
       assertThat(view.row().lastMessage().message().getString("text")).hasValue("root");
       assertThat(one.unread())
-          .hasToString(chat.unread("gus", ListOptions.defaults().withMessages(roots)).toString());
+          .hasToString(chat.unread("gus", ListOptions.defaults().whereMessage(roots)).toString());
       assertThat(one.messages("threads")).hasSize(2);
     }
     assertThat(synced(device, "gus", STATE).unread().messages())

@@ -348,6 +348,7 @@ class ImportArrivalTest {
 
   @ParameterizedTest
   @CsvSource({"fresh, false", "taken, true"})
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void threadsAndReactionsBecomeTheMessengers(String prefix, boolean wasPlain) throws Exception {
     Path day = directory.resolve(prefix + ".json");
     String records =

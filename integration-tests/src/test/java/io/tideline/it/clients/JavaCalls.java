@@ -177,7 +177,7 @@ final class JavaCalls {
       spec.pageSize(request.get("pageSize").asInt());
     }
     if (request.has("where")) {
-      spec.filter(allEqual(request.get("where")));
+      spec.where(allEqual(request.get("where")));
     }
     return Trees.array(client.scan(spec.build()), JavaValues::toJson);
   }
@@ -249,11 +249,11 @@ final class JavaCalls {
     if (request.has("notFrom")) {
       JsonNode own = request.get("notFrom");
       spec =
-          spec.withUnreadFilter(
+          spec.unreadWhere(
               Filter.not(Filter.equal(own.get("field").asText(), value(own.get("value")))));
     }
     if (request.has("where")) {
-      spec = spec.withMessageFilter(allEqual(request.get("where")));
+      spec = spec.whereMessage(allEqual(request.get("where")));
     }
     if (request.has("unreadLimit")) {
       spec = spec.withUnreadLimit(request.get("unreadLimit").asInt());

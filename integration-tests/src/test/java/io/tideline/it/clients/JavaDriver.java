@@ -195,6 +195,7 @@ final class JavaDriver implements Driver {
     return Duration.ofNanos(nanos);
   }
 
+  @SuppressWarnings("deprecation") // Older programs sync their own inboxes.
   private JsonNode inbox(JsonNode request) {
     Map<Identifier, Membership> conversations = new HashMap<>();
     for (JsonNode one : request.required("conversations")) {

@@ -74,6 +74,7 @@ final class MovedMessengerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"load", "copy"})
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void aMessengerKeepsItsTtlsAndWithholdsLaterEdits(String way) {
     MessengerSettings settings = MessengerSettings.defaults().withoutIndex();
     Messenger chat = client.messenger(way).createStores(settings);

@@ -119,7 +119,7 @@ final class MessengerDrillsTest {
     restoreAll(time);
 
     assertThat(chat.sync("bob", position).events())
-        .map(event -> event.entry().map(Phone::text).orElse(event.kind().name()))
+        .map(event -> event.entry().map(Phone::text).orElse(event.type().name()))
         .containsExactly("REWOUND", "kept");
   }
 
@@ -223,6 +223,7 @@ final class MessengerDrillsTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void anErasedUsersTextsAreInNoRestoredStoreNorOnAnOldPhone() throws IOException {
     chat.join("team", "zed");
     long id = send("team", "hello");

@@ -128,6 +128,7 @@ final class RestoreTest {
 
   @ParameterizedTest
   @EnumSource(names = {"DENSE", "MONOTONIC"})
+  @SuppressWarnings("deprecation") // Older programs sync their own inboxes.
   void aDeviceThatIsAheadOfTheBackupGetsEveryNewMessage(SequenceMode mode) {
     TimelineKey room = TimelineKey.of("rooms" + mode.ordinal(), "family");
     TimelineKey inbox = TimelineKey.of("inboxes" + mode.ordinal(), "ana");

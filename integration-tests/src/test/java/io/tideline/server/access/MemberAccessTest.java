@@ -13,6 +13,7 @@ import io.tideline.client.ErrorCode;
 import io.tideline.client.Filter;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
+import io.tideline.client.ListOptions;
 import io.tideline.client.MemberChange;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
@@ -160,7 +161,8 @@ final class MemberAccessTest {
     assertIsStranger(stranger, room);
     chat.join(room, stranger);
     for (String user : List.of(member, former, stranger)) {
-      assertThat(chat.conversations(user, Filter.exists("muted")))
+      assertThat(
+              chat.conversations(user, ListOptions.defaults().whereMember(Filter.exists("muted"))))
           .hasSize(room.startsWith("DELETE") ? 0 : 1);
     }
   }

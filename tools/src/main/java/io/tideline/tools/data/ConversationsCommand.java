@@ -140,7 +140,7 @@ public final class ConversationsCommand implements Callable<Integer> {
 
   private ConversationListSpec withOptions(ConversationListSpec selection) {
     ConversationListSpec spec = meta ? selection.withMeta(Projection.all()) : selection;
-    spec = having == null ? spec : spec.withMessageFilter(Filter.exists(having));
+    spec = having == null ? spec : spec.whereMessage(Filter.exists(having));
     spec = reader == null ? spec : spec.withReader(reader).withUnreadLimit(PAGE_SIZE_MAX);
     if (notFrom == null) {
       return spec;

@@ -133,7 +133,7 @@ public final class ImReader {
         throw refused;
       }
       return summaries(
-          client.conversations(memberships(user).withReader(user).withUnreadFilter(fromOthers())));
+          client.conversations(memberships(user).withReader(user).unreadWhere(fromOthers())));
     }
   }
 
@@ -146,7 +146,7 @@ public final class ImReader {
   /** What is unread outside muted conversations. */
   public UnreadTotal badge() {
     return messenger.unread(
-        user, AS_DELIVERED.withFilter(Filter.not(Filter.equal(ImStores.MUTED, true))));
+        user, AS_DELIVERED.whereMember(Filter.not(Filter.equal(ImStores.MUTED, true))));
   }
 
   /** Deletes a message for this user alone. */
@@ -199,7 +199,7 @@ public final class ImReader {
    */
   public boolean markUnread(String conversation) {
     ConversationListSpec one =
-        memberships(user, conversation).withReader(user).withMessageFilter(fromOthers());
+        memberships(user, conversation).withReader(user).whereMessage(fromOthers());
     for (Conversation row : client.conversations(one)) {
       Entry last = row.orThrow().lastMessage();
       if (last != null) {

@@ -37,6 +37,7 @@ final class InboxFeed implements Feed {
   /** Tells that the inbox has got something; opened when somebody waits for that. */
   private @Nullable Tail news;
 
+  @SuppressWarnings("deprecation") // Stores without delivery have no other sync.
   InboxFeed(TidelineClient client, Memberships memberships, String user, InboxState state) {
     this.client = client;
     this.memberships = memberships;

@@ -115,7 +115,7 @@ public final class DeviceSyncCommand extends MessengerCommand {
     }
     DeviceOptions options = state ? DeviceOptions.defaults().withState() : DeviceOptions.defaults();
     if (uncounted != null) {
-      options = options.withMessages(Filter.not(Filter.exists(uncounted)));
+      options = options.whereMessage(Filter.not(Filter.exists(uncounted)));
     }
     return recent == null ? options : options.withRecent(recent);
   }

@@ -90,7 +90,7 @@ public final class RosterCommand extends MessengerCommand {
     if (at != null) {
       spec = RosterSpec.at(at);
     }
-    spec = Conditions.of(wanted, unwanted).map(spec::withFilter).orElse(spec);
+    spec = Conditions.of(wanted, unwanted).map(spec::whereMember).orElse(spec);
     return unread ? spec.unreadOnly() : spec;
   }
 

@@ -177,7 +177,9 @@ final class UserExport {
       for (long next = 1; next != 0; ) {
         HistoryPage page =
             chat.history(
-                user, conversation, HistorySpec.from(next).withFilter(own).withLimit(PAGE_ENTRIES));
+                user,
+                conversation,
+                HistorySpec.from(next).whereMessage(own).withLimit(PAGE_ENTRIES));
         page.fullEntries().forEach(visitor);
         next = page.nextFromSequenceId();
       }

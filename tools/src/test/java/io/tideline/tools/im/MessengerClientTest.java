@@ -69,6 +69,7 @@ class MessengerClientTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // It also makes the calls of older programs.
   void aMessageIsFollowedCountedChangedAndErasedWithItsSender() throws InterruptedException {
     Messenger chat =
         client.messenger("chat").createStores(MessengerSettings.defaults().withFanOutMembersMax(2));
@@ -88,6 +89,7 @@ class MessengerClientTest {
     assertThat(event.expireTime()).hasValue(entry.appendTime().plus(Duration.ofDays(1)));
     assertThat(chat.unread("bob").messages()).isOne();
     assertThat(chat.unread("bob", Filter.exists("pinned")).messages()).isZero();
+    assertThat(chat.conversations("bob", Filter.exists("pinned"))).isEmpty();
     chat.markRead("team", "bob", id);
     assertThat(chat.conversations("bob")).extracting(Conversation::unreadCount).containsExactly(0);
 
@@ -100,6 +102,7 @@ class MessengerClientTest {
     assertThat(chat.describe("team").isLarge()).isTrue();
     assertThat(chat.search("cy", "dinner").hits()).hasSize(1);
     DeviceEvent changed = chat.sync("bob", page.position()).events().getLast();
+    assertThat(changed.type()).isEqualTo(DeviceEvent.Type.CHANGED);
     assertThat(changed.kind()).isEqualTo(DeviceEvent.Kind.CHANGED);
     assertThat(changed.entry().orElseThrow().message().getStringList("reaction:+1"))
         .hasValue(List.of("bob"));
@@ -110,6 +113,19 @@ class MessengerClientTest {
     assertThat(chat.history("cy", "team").entries())
         .extracting(Entry::recalled)
         .containsExactly(true);
+  }
+
+  @Test
+  void creatingStoresSwitchesTheChangeStreamOnAndKeepsItsRetention() {
+    MessengerSettings plain = MessengerSettings.defaults().withoutIndex();
+    Messenger chat = client.messenger("streamed").createStores(plain);
+    assertThat(client.stores().changeRetention(chat.store())).isEmpty();
+
+    chat.createStores(plain.withChangeRetention(Duration.ofHours(2)));
+    chat.createStores(plain.withChangeRetention(Duration.ofHours(1)));
+    chat.createStores(plain);
+
+    assertThat(client.stores().changeRetention(chat.store())).hasValue(Duration.ofHours(2));
   }
 
   @Test
@@ -132,7 +148,7 @@ class MessengerClientTest {
             tuple("cy", Map.of(), 0L),
             tuple("ed", Map.of(), 0L));
     Filter audible = Filter.not(Filter.equal("muted", true));
-    assertThat(chat.roster("team", RosterSpec.at(id).unreadOnly().withFilter(audible)))
+    assertThat(chat.roster("team", RosterSpec.at(id).unreadOnly().whereMember(audible)))
         .extracting(RosterMember::user, RosterMember::isPresent)
         .containsExactly(tuple("cy", true), tuple("di", false));
   }

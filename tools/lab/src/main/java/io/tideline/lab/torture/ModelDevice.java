@@ -99,7 +99,7 @@ final class ModelDevice implements AutoCloseable {
   private void apply(DeviceEvent event) {
     Map<Long, Entry> messages = shown.computeIfAbsent(event.conversation(), _ -> new HashMap<>());
     long id = event.sequenceId();
-    switch (event.kind()) {
+    switch (event.type()) {
       case MESSAGE -> {
         Long last = lastIds.put(event.conversation(), id);
         if (last != null && last >= id) {
@@ -118,7 +118,7 @@ final class ModelDevice implements AutoCloseable {
           tally.find(this + " got " + event);
         }
       }
-      case DIRECT, UNKNOWN -> tally.find(this + " got " + event);
+      default -> tally.find(this + " got " + event);
     }
   }
 

@@ -130,6 +130,7 @@ final class Talk {
     }
   }
 
+  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   private String alter(long id, String user, int dice) {
     if (dice < 4) {
       String text = newText();

@@ -51,13 +51,13 @@ record PositionCost(CostStage stage, Chats chats, CostRounds rounds) {
   }
 
   private DevicePosition syncAll(Account account) {
-    List<DeviceEvent.Kind> kinds = new ArrayList<>();
+    List<DeviceEvent.Type> kinds = new ArrayList<>();
     DevicePosition end =
-        stage.catchUp(account.user(), DevicePosition.START, event -> kinds.add(event.kind()));
+        stage.catchUp(account.user(), DevicePosition.START, event -> kinds.add(event.type()));
     expect(
         "a new device's messages",
         account.chats(),
-        Collections.frequency(kinds, DeviceEvent.Kind.MESSAGE));
+        Collections.frequency(kinds, DeviceEvent.Type.MESSAGE));
     rounds.table().add(account.label(), Map.of("position_bytes", (double) end.toBytes().length));
     return end;
   }

@@ -95,7 +95,10 @@ final class ThroughEveryNodeTest {
           .replace("$Q", SampleDialogue.timeline("q"))
           .replace("$Z", SampleDialogue.timeline("z"));
 
-  /** $U comes back, and makes the calls on timelines that a member may make. */
+  /**
+   * $U comes back, and makes the calls on timelines that a member may make. UpdateMember follows
+   * SyncInbox: no call awaits its notice, which adds a STATE to a sync that it meets.
+   */
   private static final String AFTER_THE_ERASURE =
       """
       ListMembers {$D,$T}
@@ -123,12 +126,12 @@ final class ThroughEveryNodeTest {
       SearchMessages {$D,"user":$U}
       Append {$D,$T,"memberMessage":{"sender":$U,"message":{"fields":{"text":$V}}}}
       ChangeConversation {$D,$T,"guard":{"user":$U},"message":{"fields":{"text":$V}}}
-      UpdateMember {$D,$T,"user":$U,"operations":{"muted":{"set":$V}}}
       CountUnread {$D,"reader":"ana","timelines":[$I]}
       DescribeStore {"name":"$P_chat"}
       ReadHistory {$D,$T,"user":{"stringValue":"guest"},"asVisitor":true}
       ReadMemberExtras {"store":"$P_of","timelines":[{"fields":[$U,{"stringValue":"z"}]}]}
       SyncInbox {$D,"user":$U,"withState":true,"messageFilter":{"exists":"thread"}}
+      UpdateMember {$D,$T,"user":$U,"operations":{"muted":{"set":$V}}}
       ChangeMembers {$D,$T,"remove":[$U]}
       ForgetConversation {$D,$T,"user":$U}
       AlterConsumer {$D,"consumer":"mail","create":"CHANGE_START_NOW"}

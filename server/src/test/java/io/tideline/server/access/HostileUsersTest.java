@@ -404,12 +404,12 @@ final class HostileUsersTest {
   @Tag("long")
   @Test
   void whoReadsNoRefusalsIsCutOff() throws Exception {
+    var trim = TimelineServiceGrpc.getTrimMethod();
+    assertThat(MethodRule.of(trim).isForUsers()).as("its headers alone are refused").isFalse();
     String token = app.token("deaf".repeat(32));
     try (RawConnection user = RawConnection.toGrpc(callers, node)) {
       user.begin(SCAN_PATH, token);
-      var _ =
-          catchThrowable(
-              () -> user.beginUnread(10_000, "/tideline.v1.TimelineService/Append", token));
+      var _ = catchThrowable(() -> user.beginUnread(10_000, "/" + trim.getFullMethodName(), token));
 
       // Sooner than a connection that says nothing is given up.
       await().atMost(PATIENCE).until(() -> catchThrowable(user::poke) instanceof IOException);

@@ -1,8 +1,10 @@
 package io.tideline.tools.im;
 
+import io.tideline.client.ConversationChange;
 import io.tideline.client.EntryKind;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
+import io.tideline.client.HistorySpec;
 import io.tideline.client.Identifier;
 import io.tideline.client.Message;
 import io.tideline.client.MetaUpdate;
@@ -339,9 +341,60 @@ public final class Im {
     if (!memberships.includes(user, conversation, id)) {
       throw new IllegalArgumentException(user + " may not read #" + id + " of " + conversation);
     }
+    String kind = Reactions.canonical(reaction);
+    boolean isInSet = isInSet(conversation, id, user, kind);
+    if (isOn && isInSet) {
+      return;
+    }
+    ConversationChange.Builder step = ConversationChange.builder().requestId(key);
+    try {
+      byCluster
+          .messenger()
+          .change(
+              conversation,
+              (isOn ? step.addReaction(id, user, kind) : step.removeReaction(id, user, kind))
+                  .build());
+    } catch (TidelineException refused) {
+      if (!ImStores.lacksDelivery(refused)) {
+        throw refused;
+      }
+      reactInSet(conversation, id, user, kind, isOn, key);
+      return;
+    }
+    if (isInSet) {
+      reactInSet(conversation, id, user, kind, false, newKey());
+    }
+  }
+
+  /** Whether the user has this reaction to a message, as a record or in a set. */
+  boolean hasReacted(String conversation, long id, String user, String reaction) {
+    String kind = Reactions.canonical(reaction);
+    if (isInSet(conversation, id, user, kind)) {
+      return true;
+    }
+    return delivery().equals(byCluster)
+        && byCluster
+            .messenger()
+            .history(user, conversation, HistorySpec.before(id + 1).withLimit(1))
+            .fullEntries()
+            .stream()
+            .filter(full -> full.entry().sequenceId() == id)
+            .map(full -> full.reactions().get(kind))
+            .anyMatch(count -> count != null && count.isMine());
+  }
+
+  private boolean isInSet(String conversation, long id, String user, String kind) {
+    return message(conversation, id)
+        .filter(message -> message.reactions().getOrDefault(kind, List.of()).contains(user))
+        .isPresent();
+  }
+
+  /** Sets are the only form of reactions without delivery, and before cluster version 0.6. */
+  private void reactInSet(
+      String conversation, long id, String user, String kind, boolean isOn, String key) {
     EntryUpdate.Builder update =
         EntryUpdate.builder().increment(ImMessage.REACTION_UPDATES, 1).requestId(key).announced();
-    String field = ImMessage.REACTION + Reactions.canonical(reaction);
+    String field = ImMessage.REACTION + kind;
     if (isOn) {
       update.addToSet(field, user);
     } else {

@@ -67,7 +67,7 @@ public record ImMessage(
 
   static final String THREAD = "thread";
 
-  /** How many of a message's revisions come from this program's reactions. */
+  /** How many of a message's revisions come from this program's reactions in sets. */
   static final String REACTION_UPDATES = "reaction_updates";
 
   /** Conversation and id there, in inbox entries. */
@@ -98,10 +98,14 @@ public record ImMessage(
 
   /** The same with reaction records and edit history. */
   static ImMessage of(FullEntry full) {
-    boolean hasOtherRevisions = !full.reactions().isEmpty() || full.areAdditionsWithheld();
+    Entry entry = full.entry();
+    // A reaction record that was added and taken back leaves nothing but two revisions.
+    long uncounted = entry.revision() - entry.message().getLong(REACTION_UPDATES).orElse(0);
+    boolean hasOtherRevisions =
+        !full.reactions().isEmpty() || full.areAdditionsWithheld() || uncounted % 2 == 0;
     return of(
-        full.entry(),
-        (hasOtherRevisions ? full.editSequenceId() != 0 : hasUnmarkedEdit(full.entry()))
+        entry,
+        (hasOtherRevisions ? full.editSequenceId() != 0 : hasUnmarkedEdit(entry))
             || !full.earlier().isEmpty(),
         full.reactions(),
         full.earlier().stream().flatMap(one -> one.fields().getString(TEXT).stream()).toList());

@@ -377,12 +377,10 @@ final class ImTerminal {
   }
 
   private void react(String conversation, long id, String reaction) {
-    ImMessage message =
-        im.message(conversation, id)
-            .filter(found -> !found.isRecalled())
-            .orElseThrow(() -> new IllegalArgumentException("there is no message #" + id));
-    boolean hasReacted =
-        message.reactions().getOrDefault(Reactions.canonical(reaction), List.of()).contains(user);
+    if (im.message(conversation, id).filter(found -> !found.isRecalled()).isEmpty()) {
+      throw new IllegalArgumentException("there is no message #" + id);
+    }
+    boolean hasReacted = im.hasReacted(conversation, id, user, reaction);
     im.react(conversation, id, user, reaction, !hasReacted, Im.newKey());
   }
 

@@ -256,7 +256,7 @@ class ImTerminalTest {
       ida.type("/list");
       assertThat(ida.quit())
           .contains("! there is no message #2", "single:ida:jon  1 unread  " + preview);
-      assertThat(old.im.message("single:ida:jon", 1).orElseThrow().reactions()).isEmpty();
+      assertThat(old.im.message("single:ida:jon", 1).orElseThrow().reactionCounts()).isEmpty();
     }
   }
 

@@ -396,6 +396,8 @@ class ImTest {
         .extracting(row -> row.unread() + " " + row.lastMessage().orElseThrow().text())
         .containsExactly("0 newer", "0 old news");
     assertThat(node.phone("k1").pull().shown(old)).containsExactly("k2: old news");
+    im.react(old, id, "k2", "👍", false, Im.newKey());
+    assertThat(node.phone("k1").pull().shown(old)).containsExactly("k2: old news");
     im.edit(old, id, "news");
     assertThat(node.phone("k1").pull().shown(old)).containsExactly("k2: news (edited)");
   }
@@ -418,8 +420,11 @@ class ImTest {
     im.react(group, id, "fan0", "🎉", false, Im.newKey());
     im.react(group, id, "fan0", "🎉", true, "on-fan0");
 
-    assertThat(phone.pull().messages.get(group).get(id).reactions().get("🎉"))
-        .containsExactlyInAnyOrderElementsOf(fans.subList(1, fans.size()));
+    assertThat(phone.pull().messages.get(group).get(id).reactionCounts())
+        .isEqualTo(Map.of("🎉", 9L));
+    assertThat(fans)
+        .filteredOn(fan -> !im.hasReacted(group, id, fan, "🎉"))
+        .containsExactly("fan0");
     assertThat(node.client.head(ImStores.conversation(group)).lastSequenceId()).isEqualTo(12);
   }
 
@@ -437,14 +442,14 @@ class ImTest {
               ImStores.conversation(group),
               id,
               EntryUpdate.builder().addToSet(ImMessage.REACTION + typed, "enc3").build());
-      assertThat(im.message(group, id).orElseThrow().reactions().get(shown))
-          .containsExactlyInAnyOrder("enc1", "enc2", "enc3");
+      im.react(group, id, "enc3", shown, true, Im.newKey());
+      assertThat(im.message(group, id).orElseThrow().reactionCounts()).isEqualTo(Map.of(shown, 3L));
 
       im.react(group, id, "enc2", typed, false, Im.newKey());
       im.react(group, id, "enc3", shown, false, Im.newKey());
 
-      assertThat(im.message(group, id).orElseThrow().reactions())
-          .isEqualTo(Map.of(shown, List.of("enc1")));
+      assertThat(im.message(group, id).orElseThrow().reactionCounts()).isEqualTo(Map.of(shown, 1L));
+      assertThat(im.hasReacted(group, id, "enc1", typed)).isTrue();
     }
   }
 
@@ -460,7 +465,7 @@ class ImTest {
       assertThatThrownBy(() -> im.react(group, id, "p1", wrong, true, Im.newKey()))
           .hasMessageContaining("1 to 16 characters");
     }
-    assertThat(im.message(group, id).orElseThrow().reactions()).isEmpty();
+    assertThat(im.message(group, id).orElseThrow().reactionCounts()).isEmpty();
   }
 
   @Test
@@ -557,8 +562,7 @@ class ImTest {
     request.put("key", new UUID(0, 2).toString());
     calls.answer("/react", request.put("id", id).put("reaction", "ok").put("on", true));
 
-    assertThat(im.message(chat, id).orElseThrow().reactions())
-        .isEqualTo(Map.of("ok", List.of(user)));
+    assertThat(im.hasReacted(chat, id, user, "ok")).isTrue();
   }
 
   @Test

@@ -3,10 +3,13 @@ package io.tideline.it.guides;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.it.harness.Nodes;
+import io.tideline.it.harness.Programs;
 import io.tideline.it.harness.PythonPackage;
+import io.tideline.it.harness.TypeScriptPackage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -20,6 +23,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Each file of a guide is written, each command is run, and it prints what the guide shows. */
 @Tag("slow")
 class GuidesIT {
+
+  private static final String INSTALL = "install.md";
+
+  private static final String AFTER_THE_CHAT = "## What users may do\n";
 
   private static final String LAST_DEPENDENCY = "</dependency>\n  </dependencies>";
 
@@ -58,33 +65,58 @@ class GuidesIT {
 
   @Test
   void javaBesideAnOldProtobuf() throws IOException {
-    follow("java.md", page -> besideProtobuf(page, "3.25.5"));
+    follow("Java", "java.md", page -> besideProtobuf(page, "3.25.5"));
   }
 
   @Test
   void springBoot() throws IOException {
-    follow("spring-boot.md", page -> besideProtobuf(page, "4.36.2"));
+    follow("Java", "spring-boot.md", page -> besideProtobuf(page, "4.36.2"));
   }
 
   @Test
   void oldestSpringBootUpToItsTest() throws IOException {
     follow(
         "spring-boot.md",
-        page -> onSpringBoot(page.substring(0, page.indexOf("## 5. Run it")), "3.5.16", "3.25.5"));
+        page -> onSpringBoot(page.substring(0, page.indexOf("## 4. Run it")), "3.5.16", "3.25.5"));
   }
 
   @ParameterizedTest
   @Tag("long")
   @CsvSource({"3.5.16, 3.25.5", "4.0.10, 4.31.1", "4.1.3, 4.36.2"})
   void olderSpringBoot(String boot, String protobuf) throws IOException {
-    follow("spring-boot.md", page -> onSpringBoot(page, boot, protobuf));
+    follow("Java", "spring-boot.md", page -> onSpringBoot(page, boot, protobuf));
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"nodejs.md", "groups.md"})
-  void nodeJs(String guide, @TempDir Path outsideTheCheckout) throws IOException {
+  @Test
+  void nodeJs(@TempDir Path outsideTheCheckout) throws IOException {
     try (Reader reader = new Reader(outsideTheCheckout, TALLY)) {
-      reader.follow(guide);
+      reader.follow(INSTALL, page -> withOnlyClient(page, "Node.js"));
+      reader.follow("nodejs.md");
+    }
+  }
+
+  /** The page's chat signs its tokens with the program that is otherwise left to another test. */
+  @Test
+  void aChatInChromium(@TempDir Path outsideTheCheckout) throws IOException {
+    String visit =
+        "```sh\nnode '%s' '%s' '%s' http://localhost:8080\n```\n"
+            .formatted(
+                Reader.SCRIPTS.resolve("visit-chat.mjs"),
+                TypeScriptPackage.tests(),
+                new Programs(outsideTheCheckout).requireChromium());
+    try (Reader reader = new Reader(outsideTheCheckout, TALLY)) {
+      reader.follow(
+          INSTALL, page -> withOnlyClient(page.substring(0, page.indexOf("## A node")), "Node.js"));
+      reader.follow(
+          "../coding/end-users.md",
+          page -> {
+            String signing =
+                changed(
+                    changed(page, "js by=UserTokenLibrariesIT", "js"),
+                    "sh by=UserTokenLibrariesIT\nnpm",
+                    "sh\nnpm");
+            return changed(signing, AFTER_THE_CHAT, visit + AFTER_THE_CHAT);
+          });
     }
   }
 
@@ -95,18 +127,20 @@ class GuidesIT {
     String wheel = "--no-index '" + PythonPackage.wheel() + "'";
     try (Reader reader = new Reader(outsideTheCheckout, TALLY)) {
       reader.follow(
-          guide,
+          INSTALL,
           page ->
               changed(
-                  changed(page, "python3 -m venv", PythonPackage.newVenv()),
+                  changed(
+                      withOnlyClient(page, "Python"), "python3 -m venv", PythonPackage.newVenv()),
                   "\"$TIDELINE_CHECKOUT/client/python\"",
                   wheel));
+      reader.follow(guide);
     }
   }
 
   @Test
   void bringYourHistory() throws IOException {
-    follow("history.md", page -> page);
+    follow("none", "history.md", page -> page);
   }
 
   @Test
@@ -120,10 +154,21 @@ class GuidesIT {
     }
   }
 
+  /** Follows a guide after getting Tideline, with this client and a node. */
+  private void follow(String client, String guide, UnaryOperator<String> variation)
+      throws IOException {
+    try (Reader reader = new Reader(nodes.directory(), TALLY)) {
+      reader.follow(INSTALL, page -> withOnlyClient(page, client));
+      reader.follow(guide, variation);
+    }
+  }
+
+  private static String withOnlyClient(String install, String client) {
+    return install.replaceAll("(?ms)^### (?!" + Pattern.quote(client) + "$).*?(?=^##|\\z)", "");
+  }
+
   private static String onSpringBoot(String page, String boot, String protobuf) {
-    // Before 4.2, Spring writes no blank before an event's data.
-    String older = page.replace("data: ana", "data:ana");
-    return besideProtobuf(changed(older, ">4.2.1<", ">" + boot + "<"), protobuf);
+    return besideProtobuf(changed(page, ">4.2.1<", ">" + boot + "<"), protobuf);
   }
 
   private static String besideProtobuf(String page, String version) {

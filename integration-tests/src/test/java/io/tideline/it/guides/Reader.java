@@ -195,13 +195,12 @@ final class Reader implements AutoCloseable {
   private Outcome setUp(Page page, Block block) throws IOException {
     Shell shell = new Shell(directory, environment);
     Outcome outcome = Outcome.RUN;
-    Path checkout = CHECKOUT;
     for (Command command : Command.of(block)) {
       if (command.begins("export")) {
-        shell.keep(command.line(), checkout, Map.of());
+        shell.keep(command.line(), CHECKOUT, Map.of());
       } else if (command.begins("npm")) {
         assertThat(command.toString()).isIn(TypeScriptPackage.COMMANDS);
-        checkout = TypeScriptPackage.checkout();
+        environment.put("TIDELINE_CHECKOUT", TypeScriptPackage.checkout().toString());
       } else if (!Choice.has(page.name(), command.toString())) {
         outcome = Outcome.TAKES_LONG;
       } else if (!BUILT.contains(command.toString())) {

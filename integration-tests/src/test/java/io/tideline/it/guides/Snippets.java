@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,13 +31,7 @@ final class Snippets {
   private static final String BLOCKS = "// The blocks of the page.";
   private static final String ADDRESS = "\"(node-\\d|localhost):7420\"";
   private static final Map<String, String> OWN_FRAMES =
-      Map.of(
-          "README.md",
-          "Readme",
-          "docs/coding/im.md",
-          "Recipes",
-          "docs/coding/changes.md",
-          "Pushes");
+      Map.of("README.md", "Readme", "docs/coding/im.md", "Messaging");
 
   private Snippets() {}
 
@@ -61,14 +56,17 @@ final class Snippets {
     }
   }
 
-  private static void compile(Path source) throws URISyntaxException {
+  /** Compiles for Java 17, with nothing but the client. The classes lie beside their sources. */
+  static void compile(Path... sources) throws URISyntaxException {
     StringWriter said = new StringWriter();
     PrintWriter out = new PrintWriter(said, true);
     String classPath = jarOf(TidelineClient.class) + File.pathSeparator + jarOf(Nullable.class);
-    int exitCode =
-        ToolProvider.findFirst("javac")
-            .orElseThrow()
-            .run(out, out, "--release", "17", "-proc:none", "-cp", classPath, source.toString());
+    String[] arguments =
+        Stream.concat(
+                Stream.of("--release", "17", "-proc:none", "-cp", classPath),
+                Stream.of(sources).map(Path::toString))
+            .toArray(String[]::new);
+    int exitCode = ToolProvider.findFirst("javac").orElseThrow().run(out, out, arguments);
     assertThat(exitCode).as("%s", said).isZero();
   }
 

@@ -4,10 +4,10 @@ import java.util.*;
 import java.util.concurrent.*;
 
 /**
- * What the recipes of the messenger's page presume, and what they must bring about. The test {@code
+ * What the blocks of the messenger's page presume, and what they must bring about. The test {@code
  * Snippets} puts them into it. Each runs twice with one key, as after a lost answer.
  */
-public final class Recipes implements Callable<List<String>> {
+public final class Messaging implements Callable<List<String>> {
 
   interface Block {
     void run() throws Exception;
@@ -16,20 +16,20 @@ public final class Recipes implements Callable<List<String>> {
   final TidelineClient client;
   final Messenger chat;
   final TimelineKey team;
-  final long root = 2;
+  final long id = 2;
   byte[] stored = DevicePosition.START.toBytes();
   String key;
   boolean running;
 
   private final List<String> shown = new ArrayList<>();
 
-  public Recipes(String endpoint) {
+  public Messaging(String endpoint) {
     client = TidelineClient.connect(endpoint);
-    chat = client.messenger("im");
+    chat = client.messenger("chat");
     team = chat.conversation("team");
   }
 
-  /** Fails if the recipes show or store anything else than they should. */
+  /** Fails if the blocks show or store anything else than they should. */
   @Override
   public List<String> call() throws Exception {
     try (client) {
@@ -51,11 +51,14 @@ public final class Recipes implements Callable<List<String>> {
     chat.send("pair", "bob", Message.of("text", "helo"));
     chat.send("team", "bob", Message.of("text", "morning"));
     chat.send("team", "carl", Message.of("text", "lunch?"));
-    chat.markRead("team", "ana", root);
+    chat.markRead("team", "ana", id);
+    chat.change("team", ConversationChange.builder().share("ana", Message.of("role", "admin")).build());
     chat.edit("pair", 2, Message.of("text", "hello"));
   }
 
   private void run(Block block) throws Exception {
+    chat.awaitDelivery("pair"); // Lists from the inbox show only what is delivered.
+    chat.awaitDelivery("team");
     key = UUID.randomUUID().toString();
     for (int attempt = 0; attempt < 2; attempt++) {
       running = true;
@@ -67,17 +70,13 @@ public final class Recipes implements Callable<List<String>> {
     expect(
         shown,
         List.of(
-            "Dora joined", "welcome",
-            "group welcome 2", "group welcome 2",
-            "ana typing", "ana typing",
-            "group welcome 1", "single hello 1", "group welcome 1", "single hello 1",
-            "at noon", "at noon",
+            "Dora joined",
+            "group Dora joined 1", "group Dora joined 1",
+            "group Dora joined 0", "single hello 1", "group Dora joined 0", "single hello 1",
             "bob has read 2", "bob has read 2"));
-    expect(client.get(team, root).orElseThrow().message().getLong("replies"), OptionalLong.of(1));
-    // Two messages, the join, the welcome, the reply, and its change of the root.
-    expect(client.head(team).lastSequenceId(), 6L);
-    CursorResult bob = client.cursors().get(team.store(), "bob", List.of(team.identifier())).get(0);
-    expect(bob.orThrow().sequenceId(), root - 1);
+    expect(text(client.get(team, id).orElseThrow()), "lunch at one?");
+    // Two messages, the welcome, the join, and the edit.
+    expect(client.head(team).lastSequenceId(), 5L);
   }
 
   private static void expect(Object found, Object expected) {
@@ -90,19 +89,13 @@ public final class Recipes implements Callable<List<String>> {
     shown.add(meta.getString("kind").orElseThrow() + " " + text(last) + " " + badge);
   }
 
-  void showSignals(List<Signal> signals) {
-    for (Signal signal : signals) {
-      shown.add(signal.user() + " " + signal.name());
-      running = false;
-    }
-  }
-
-  void showReply(Entry reply) {
-    shown.add(text(reply));
-  }
-
   void storeTogether(List<DeviceEvent> events, byte[] position) {
-    events.forEach(event -> shown.add(text(event.entry().orElseThrow())));
+    for (DeviceEvent event : events) {
+      if (event.type() == DeviceEvent.Type.MESSAGE) {
+        shown.add(text(event.entry().orElseThrow()));
+      }
+    }
+    running = !shown.contains("Dora joined");
     stored = position;
   }
 

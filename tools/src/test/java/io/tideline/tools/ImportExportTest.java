@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tideline.client.EntryKind;
 import io.tideline.client.GeoPoint;
 import io.tideline.client.Message;
+import io.tideline.client.Messenger;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
@@ -104,6 +105,25 @@ class ImportExportTest {
 
     assertThat(texts("conversations", "a")).containsExactly("one", "two");
     assertThat(texts("inbox", "ana")).containsExactly("one", "x", "two");
+  }
+
+  @Test
+  void exportAndDeliveryFindTheMessengerChatUnlessAnImportComesFirst() throws Exception {
+    Messenger chat = client.messenger("chat").createStores();
+    chat.join("team", "ana", "bob");
+    chat.send("team", "ana", Message.of("text", "lunch?"));
+    chat.awaitDelivery("team");
+    Path sent = directory.resolve("sent.jsonl");
+    Path imported = directory.resolve("imported.jsonl");
+
+    run(ExitCode.OK, "export", sent.toString());
+    run(ExitCode.OK, "import", log("a 1 one"));
+    run(ExitCode.OK, "export", imported.toString());
+
+    assertThat(sent).content().contains("lunch?");
+    assertThat(imported).content().contains("one").doesNotContain("lunch?");
+    assertThat(run(ExitCode.OK, "delivery", "bob", "team")).contains("chat_conversations");
+    assertThat(run(ExitCode.OK, "delivery", "ana", "a")).doesNotContain("chat_conversations");
   }
 
   @Test

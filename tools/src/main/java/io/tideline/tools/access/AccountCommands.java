@@ -54,7 +54,7 @@ public final class AccountCommands {
         "two. admin is every right on the cluster and on all stores.",
         "",
         "Examples:",
-        "  tideline account create chat 'writer:im_*' --service",
+        "  tideline account create chat 'writer:chat_*' --service",
         "  tideline account list",
       })
   public static final class Group {}
@@ -73,8 +73,8 @@ public final class AccountCommands {
         "Whatever a person reads or writes is noted in the audit log. 'token create' comes next.",
         "",
         "Examples:",
-        "  tideline account create chat 'writer:im_*' --service",
-        "  tideline account create ana operator reader:im_inboxes",
+        "  tideline account create chat 'writer:chat_*' --service",
+        "  tideline account create ana operator reader:chat_inboxes",
       })
   public static final class Create extends AccessCommand {
     @Parameters(index = "0", paramLabel = "ACCOUNT", description = "The account's name.")
@@ -86,7 +86,7 @@ public final class AccountCommands {
         paramLabel = "GRANT",
         converter = GrantText.Converter.class,
         description =
-            "A role or rights, and after a colon the stores: writer:im_*, operator, admin.")
+            "A role or rights, and after a colon the stores: writer:chat_*, operator, admin.")
     private List<GrantText> grants = new ArrayList<>();
 
     @Option(names = "--service", description = "It is a program's, not a person's.")
@@ -142,7 +142,7 @@ public final class AccountCommands {
         "two. admin is every right on the cluster and on all stores.",
         "",
         "Examples:",
-        "  tideline account grant chat editor:im_conversations",
+        "  tideline account grant chat editor:chat_conversations",
         "  tideline account grant prometheus monitor",
       })
   public static final class Give extends AccessCommand {
@@ -155,7 +155,7 @@ public final class AccountCommands {
         paramLabel = "GRANT",
         converter = GrantText.Converter.class,
         description =
-            "A role or rights, and after a colon the stores: writer:im_*, operator, admin.")
+            "A role or rights, and after a colon the stores: writer:chat_*, operator, admin.")
     private List<GrantText> grants = new ArrayList<>();
 
     public Give(ToolContext context) {
@@ -174,12 +174,12 @@ public final class AccountCommands {
       description = "Take rights from an account. Its tails that need them end.",
       footer = {
         "",
-        "Refused if another grant would still give one of them, as im_* does for im_inboxes. To narrow a",
+        "Refused if another grant would still give one of them, as chat_* does for chat_inboxes. To narrow a",
         "grant, revoke it and name with --keep what stays.",
         "",
         "Examples:",
-        "  tideline account revoke chat edit:im_conversations",
-        "  tideline account revoke chat 'writer:im_*' --keep writer:im_inboxes",
+        "  tideline account revoke chat edit:chat_conversations",
+        "  tideline account revoke chat 'writer:chat_*' --keep writer:chat_inboxes",
       })
   public static final class Revoke extends AccessCommand {
     @Parameters(index = "0", paramLabel = "ACCOUNT", description = "The account's name.")
@@ -191,7 +191,7 @@ public final class AccountCommands {
         paramLabel = "GRANT",
         converter = GrantText.Converter.class,
         description =
-            "A role or rights, and after a colon the stores: writer:im_*, operator, admin.")
+            "A role or rights, and after a colon the stores: writer:chat_*, operator, admin.")
     private List<GrantText> grants = new ArrayList<>();
 
     @Option(

@@ -14,7 +14,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Grants as people write them: {@code writer:im_*}, {@code read,edit:inbox}, {@code operator},
+ * Grants as people write them: {@code writer:chat_*}, {@code read,edit:inbox}, {@code operator},
  * {@code admin}.
  *
  * @param grants one, or those of {@code admin}
@@ -39,7 +39,7 @@ record GrantText(List<Grant> grants) {
       if (rights.stream().anyMatch(right -> right.isOnStores() == stores.isEmpty())) {
         throw new TypeConversionException(
             stores.isEmpty()
-                ? "'" + text + "' names no stores; write them after a colon, like writer:im_*"
+                ? "'" + text + "' names no stores; write them after a colon, like writer:chat_*"
                 : "'" + text + "' has rights on the cluster; write those alone, like operator");
       }
       return new GrantText(List.of(new Grant(stores, rights)));

@@ -29,7 +29,7 @@ public final class IssuerCommands {
         "the cluster, which has its public keys and its policy. docs/coding/end-users.md goes through it.",
         "",
         "Examples:",
-        "  tideline issuer create app --preset im",
+        "  tideline issuer create app --preset chat",
         "  tideline issuer list",
       })
   public static final class Group {}
@@ -43,7 +43,7 @@ public final class IssuerCommands {
         RuleText.HELP,
         "",
         "Examples:",
-        "  tideline issuer create app --preset im",
+        "  tideline issuer create app --preset chat",
         "  tideline issuer create web --preset chat --allow receipts,signal,react,send",
         "  tideline issuer create news feeds:own,cursors --ttl-max 1h",
         "  tideline issuer create shop orders:own --public-key shop.pub",
@@ -139,7 +139,7 @@ public final class IssuerCommands {
         RuleText.HELP,
         "",
         "Examples:",
-        "  tideline issuer policy app --preset im feeds:own",
+        "  tideline issuer policy app --preset chat feeds:own",
         "  tideline issuer policy app inbox:own,cursors rooms:member=memberships",
       })
   public static final class SetPolicy extends AccessCommand {

@@ -181,7 +181,7 @@ public final class TokenCommands {
         "",
         "Examples:",
         "  tideline token sign ana --issuer-key app.1.pem > ana.token",
-        "  tideline token sign ana --issuer-key app.1.pem --ttl 1h --only im_inboxes",
+        "  tideline token sign ana --issuer-key app.1.pem --ttl 1h --only chat_inboxes",
       })
   public static final class Sign implements Callable<Integer> {
     private final ToolContext context;

@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Checks the message, the membership, the inbox and the cursors, and says what to do. It shows no",
-      "content. Without --store it uses the stores of 'tideline im', or those of 'demo' and 'import'.",
+      "content. Without --store it looks in the stores of 'im', of 'import' and of the messenger chat.",
       "A store with delivery names its memberships and inboxes itself.",
       "The exit code is 1 if the verdict's status is unknown.",
       "",

@@ -10,7 +10,9 @@ import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.IdentifierText;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The stores that a check reads; empty for none. */
@@ -19,7 +21,10 @@ record DeliveryStores(String conversations, String memberships, String inboxes) 
   private static final DeliveryStores IM =
       new DeliveryStores("im_conversations", "im_memberships", "im_inboxes");
 
-  /** Of demo and import. */
+  /** Of the demo and the guides. */
+  private static final String CHAT = "chat_conversations";
+
+  /** Of import. */
   private static final DeliveryStores IMPORTED = new DeliveryStores("conversations", "", "inbox");
 
   /**
@@ -49,30 +54,41 @@ record DeliveryStores(String conversations, String memberships, String inboxes) 
     return new DeliveryStores(chosen, "", "");
   }
 
+  /** The first usual store that has the conversation, or else one that exists. */
   private static String choose(
       TidelineClient client, Map<String, List<IdentifierField>> schemas, String conversation) {
-    List<IdentifierField> im = schemas.get(IM.conversations);
-    boolean hasImported = schemas.containsKey(IMPORTED.conversations);
-    if (im == null && !hasImported) {
+    List<String> present =
+        Stream.of(IM.conversations, IMPORTED.conversations, CHAT)
+            .filter(schemas::containsKey)
+            .toList();
+    if (present.isEmpty()) {
       throw new ToolException(
           ExitCode.FAILED,
           "there is no store "
+              + CHAT
+              + ", "
               + IM.conversations
               + " or "
               + IMPORTED.conversations
               + " that you may read",
           "Name the store of the conversations with --store; 'tideline store list' shows them.");
     }
-    return im != null && (!hasImported || imHas(conversation, im, client))
-        ? IM.conversations
-        : IMPORTED.conversations;
+    if (present.size() == 1) {
+      return present.getFirst();
+    }
+    return present.stream()
+        .filter(
+            store -> has(store, conversation, Objects.requireNonNull(schemas.get(store)), client))
+        .findFirst()
+        .orElse(
+            present.contains(IMPORTED.conversations) ? IMPORTED.conversations : present.getFirst());
   }
 
-  private static boolean imHas(
-      String conversation, List<IdentifierField> schema, TidelineClient client) {
+  private static boolean has(
+      String store, String conversation, List<IdentifierField> schema, TidelineClient client) {
     TimelineKey timeline;
     try {
-      timeline = new TimelineKey(IM.conversations, IdentifierText.parse(conversation, schema));
+      timeline = new TimelineKey(store, IdentifierText.parse(conversation, schema));
     } catch (IllegalArgumentException doesNotFit) {
       return false;
     }

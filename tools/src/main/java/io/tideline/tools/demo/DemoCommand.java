@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
         "Show what Tideline does: chat, fan-out, two devices, history, a kill -9, and the proof.",
     footer = {
       "",
-      "Starts a node as a process of its own, writes realistic chat through the client, syncs two",
+      "Starts a node as a process of its own, sends realistic chat to the messenger 'chat', syncs two",
       "devices, browses history, kills the node with kill -9 in the middle of writing, starts it again",
       "and compares everything that was acknowledged. Leaves the node running for you to look at,",
       "unless --exit is given. Exit code 1 if any check fails.",
@@ -131,7 +131,7 @@ public final class DemoCommand implements Callable<Integer> {
       } finally {
         var _ = ShutdownHooks.forget(onSignal);
       }
-      finish(node, home, narrator, report);
+      finish(node, home, narrator, expected, report);
     }
     if (output.isJson()) {
       output.done("", report);
@@ -215,7 +215,8 @@ public final class DemoCommand implements Callable<Integer> {
     return Files.createDirectories(directory);
   }
 
-  private void finish(DemoNode node, Path home, Narrator narrator, ObjectNode report)
+  private void finish(
+      DemoNode node, Path home, Narrator narrator, Expectations expected, ObjectNode report)
       throws IOException, InterruptedException {
     if (exit) {
       node.stop();
@@ -242,8 +243,16 @@ public final class DemoCommand implements Callable<Integer> {
     PathHint.lines().forEach(narrator::say);
     EndpointHint.lines(context.environment()).forEach(narrator::say);
     narrator.say("  tideline store list" + option);
-    narrator.say("  tideline meta list conversations -n 10" + option);
-    narrator.say("  tideline timeline scan conversations channel:lobby --backward -n 10" + option);
+    String conversation = Expectations.largest(expected.conversations());
+    String reader = expected.members(conversation).iterator().next();
+    String store = DemoStores.CONVERSATIONS;
+    narrator.say("  tideline meta list " + store + " -n 10" + option);
+    if (data == null) { // Generated names need no quotes in a shell.
+      narrator.say(
+          "  tideline timeline scan " + store + " " + conversation + " --backward -n 10" + option);
+      narrator.say("  tideline delivery " + reader + " " + conversation + option);
+    }
+    narrator.say("  tideline export chat.jsonl.gz" + option);
     narrator.say("Stop it:");
     narrator.say("  kill " + node.pid());
     narrator.say("and remove its data:");

@@ -2,11 +2,14 @@ package io.tideline.tools.demo;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Conversation;
+import io.tideline.client.DevicePage;
+import io.tideline.client.DevicePosition;
 import io.tideline.client.Entry;
+import io.tideline.client.HistoryPage;
+import io.tideline.client.HistorySpec;
 import io.tideline.client.Message;
+import io.tideline.client.Messenger;
 import io.tideline.client.NodeStatus;
-import io.tideline.client.Page;
-import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.tools.chat.ChatMessage;
@@ -16,7 +19,6 @@ import io.tideline.tools.cli.Progress;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.transfer.ChatTarget;
 import io.tideline.tools.transfer.ChatWriter;
-import io.tideline.tools.transfer.ClientSink;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -39,6 +41,9 @@ final class DemoScript {
 
   /** Calls of each kind that are made before measuring: they meet code that is not compiled yet. */
   private static final int WARM_UP = 100;
+
+  /** The conversation in which single sends are timed, and its only member. */
+  private static final String PROBE = "demo:latency";
 
   private static final int SINGLE_APPENDS = 300;
   private static final int PULLS = 500;
@@ -105,12 +110,17 @@ final class DemoScript {
   }
 
   private void createStores(TidelineClient client) {
-    narrator.step("Creating three stores, and the members of each conversation");
+    narrator.step(
+        "Creating the messenger '"
+            + DemoStores.MESSENGER
+            + "', and the members of each conversation");
     stores(client).create();
-    narrator.say("'conversations': one timeline per conversation, kept for ever: the history.");
     narrator.say(
-        "'inbox': one timeline per user, entries expire after 14 days: what devices sync.");
-    narrator.say("'memberships': the conversations of each user.");
+        DemoStores.CONVERSATIONS + ": one timeline per conversation, kept for ever: the history.");
+    narrator.say(
+        DemoStores.INBOXES
+            + ": one timeline per user, entries expire after 14 days: what devices sync.");
+    narrator.say(DemoStores.MEMBERSHIPS + ": the conversations of each user.");
     narrator.say(
         "Groups of more than "
             + expected.fanOutMembersMax()
@@ -125,12 +135,11 @@ final class DemoScript {
 
   private void writeFirstHalf(TidelineClient client, int half) throws InterruptedException {
     narrator.step(
-        "Writing "
+        "Sending "
             + Humans.count(half)
-            + " messages, one append each; the node delivers them to the members");
-    ClientSink sink = new ClientSink(client, PATIENCE);
+            + " messages, one call each; the node delivers them to the members");
     try (Progress progress = new Progress(context, "   write", "messages")) {
-      ChatWriter writer = writer(sink, 0, progress);
+      ChatWriter writer = writer(client, 0, progress);
       long startNanos = context.nanoClock().getAsLong();
       submit(writer, 0, half, progress);
       writer.drain();
@@ -151,17 +160,14 @@ final class DemoScript {
               + " messages, "
               + Humans.rate(inboxWrites)
               + " inbox entries.");
-      sink.close();
-    } finally {
-      sink.abandon();
     }
   }
 
-  private ChatWriter writer(ClientSink sink, int first, Progress progress) {
+  private ChatWriter writer(TidelineClient client, int first, Progress progress) {
     ChatWriter[] self = new ChatWriter[1];
     self[0] =
         new ChatWriter(
-            sink,
+            new OrderedSends(DemoStores.messenger(client.withDeadline(PATIENCE))),
             TARGET,
             new ChatWriter.Position(first, "line " + first, ""),
             context.nanoClock(),
@@ -217,12 +223,13 @@ final class DemoScript {
     narrator.step("Browsing the history of '" + name + "' backwards");
     TimelineKey timeline = TARGET.conversation(name);
     List<Integer> indexes = expected.conversation(name);
+    String reader = expected.members(name).iterator().next();
     long next = client.head(timeline).lastSequenceId();
     int read = 0;
     for (int page = 0; page < HISTORY_PAGES && next > 0; page++) {
-      Page found =
-          client.scanPage(
-              ScanSpec.builder(timeline).backward().to(next + 1).pageSize(PULL_ENTRIES).build());
+      HistoryPage found =
+          DemoStores.messenger(client)
+              .history(reader, name, HistorySpec.before(next + 1).withLimit(PULL_ENTRIES));
       for (Entry entry : found.entries()) {
         Message due = expected.inConversation(indexes.get(Math.toIntExact(entry.sequenceId()) - 1));
         if (entry.sequenceId() != next || !entry.message().equals(due)) {
@@ -244,31 +251,28 @@ final class DemoScript {
   private void measureLatency(TidelineClient client, String user) {
     narrator.step("Measuring one writer and one reader at a time");
     Histogram append = new Histogram(3);
-    TimelineKey diary = TARGET.conversation("demo:latency");
+    Messenger chat = DemoStores.messenger(client);
+    chat.join(PROBE, PROBE);
     for (int i = -WARM_UP; i < SINGLE_APPENDS; i++) {
       Message message = Message.of("text", "message number " + i);
       long startNanos = context.nanoClock().getAsLong();
-      client.append(diary, message);
+      chat.send(PROBE, PROBE, message);
       if (i >= 0) {
         append.recordValue((context.nanoClock().getAsLong() - startNanos) / 1_000);
       }
     }
     Histogram pull = new Histogram(3);
-    TimelineKey inbox = TimelineKey.of(DemoStores.INBOXES, user);
-    // A log of only large groups leaves the inboxes nearly empty.
-    TimelineKey pulled = client.head(inbox).lastSequenceId() < PULL_ENTRIES ? diary : inbox;
-    long last = client.head(pulled).lastSequenceId();
+    DevicePosition position = DevicePosition.START;
     for (int i = -WARM_UP; i < PULLS; i++) {
-      long from = 1 + (long) (random.nextDouble() * Math.max(1, last - PULL_ENTRIES));
-      ScanSpec page = ScanSpec.builder(pulled).from(from).pageSize(PULL_ENTRIES).build();
       long startNanos = context.nanoClock().getAsLong();
-      client.scanPage(page);
+      DevicePage page = chat.sync(user, position, PULL_ENTRIES);
       if (i >= 0) {
         pull.recordValue((context.nanoClock().getAsLong() - startNanos) / 1_000);
       }
+      position = page.hasMore() ? page.position() : DevicePosition.START;
     }
-    narrator.say("A single append, on disk: " + percentiles("append", append) + ".");
-    narrator.say("A pull of " + PULL_ENTRIES + " entries: " + percentiles("pull", pull) + ".");
+    narrator.say("A single send, on disk: " + percentiles("append", append) + ".");
+    narrator.say("A sync of " + PULL_ENTRIES + " messages: " + percentiles("pull", pull) + ".");
   }
 
   private String percentiles(String name, Histogram micros) {
@@ -285,10 +289,9 @@ final class DemoScript {
     int all = expected.messages().size();
     long killAfter = (long) ((all - half) * (0.3 + 0.4 * random.nextDouble()));
     narrator.step(
-        "Writing the other " + Humans.count(all - half) + " messages, and kill -9 in the middle");
-    ClientSink sink = new ClientSink(client, PATIENCE);
+        "Sending the other " + Humans.count(all - half) + " messages, and kill -9 in the middle");
     try (Progress progress = new Progress(context, "   write", "messages")) {
-      ChatWriter writer = writer(sink, half, progress);
+      ChatWriter writer = writer(client, half, progress);
       CompletableFuture<Crash> crash = crashWhen(writer, killAfter, progress);
       try {
         submit(writer, half, all, progress);
@@ -301,10 +304,7 @@ final class DemoScript {
         throw gaveUp;
       }
       Crash done = crash.join();
-      sink.close();
       tellCrash(done, writer.counts(), progress);
-    } finally {
-      sink.abandon();
     }
   }
 
@@ -410,7 +410,7 @@ final class DemoScript {
   private void listConversations(TidelineClient client, String user, TimelineCheck check) {
     narrator.step("Listing the conversations of " + user + " in one call");
     List<Conversation> list =
-        new ListCheck(expected, user).fetch(client, TARGET.conversations(), check);
+        new ListCheck(expected, user).fetch(DemoStores.messenger(client), check);
     narrator.say(
         "Ordered by last message: "
             + Humans.count(list.size())

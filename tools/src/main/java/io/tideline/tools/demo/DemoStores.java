@@ -1,21 +1,17 @@
 package io.tideline.tools.demo;
 
-import io.tideline.client.DeliverySettings;
-import io.tideline.client.IdentifierType;
 import io.tideline.client.Messenger;
-import io.tideline.client.StoreClient;
-import io.tideline.client.StoreSpec;
+import io.tideline.client.MessengerSettings;
 import io.tideline.client.TidelineClient;
-import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.stream.Gatherers;
 
-/** The demo's stores, with the names that {@code import} and {@code export} use by default. */
+/** The demo's messenger, which has the name that the guides use. */
 final class DemoStores {
-  static final String CONVERSATIONS = "conversations";
-  static final String INBOXES = "inbox";
-  private static final String MEMBERSHIPS = "memberships";
-  private static final Duration INBOX_TTL = Duration.ofDays(14);
+  static final String MESSENGER = "chat";
+  static final String CONVERSATIONS = MESSENGER + "_conversations";
+  static final String INBOXES = MESSENGER + "_inboxes";
+  static final String MEMBERSHIPS = MESSENGER + "_memberships";
 
   /** Calls that are made together share their syncs of the disk. */
   private static final int CALLS_AT_ONCE = 32;
@@ -29,23 +25,16 @@ final class DemoStores {
   }
 
   static Messenger messenger(TidelineClient client) {
-    return client.messengerOn(CONVERSATIONS);
+    return client.messenger(MESSENGER);
   }
 
   /** Creates them, and the members of all conversations. */
   void create() {
-    StoreClient stores = client.stores();
-    DeliverySettings delivery =
-        DeliverySettings.of(INBOXES, MEMBERSHIPS).withFanOutMembersMax(expected.fanOutMembersMax());
-    stores.create(spec(INBOXES, "user").ttl(INBOX_TTL).build());
-    stores.create(
-        spec(MEMBERSHIPS, "user").identifierField("conversation", IdentifierType.STRING).build());
-    stores.create(spec(CONVERSATIONS, "conversation").delivery(delivery).build());
-    forEachConversation(name -> messenger(client).join(name, expected.members(name)));
-  }
-
-  private static StoreSpec.Builder spec(String store, String field) {
-    return StoreSpec.builder(store).identifierField(field, IdentifierType.STRING);
+    Messenger chat =
+        messenger(client)
+            .createStores(
+                MessengerSettings.defaults().withFanOutMembersMax(expected.fanOutMembersMax()));
+    forEachConversation(name -> chat.join(name, expected.members(name)));
   }
 
   void awaitDelivery() {

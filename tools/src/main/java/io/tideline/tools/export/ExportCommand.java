@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -61,6 +62,12 @@ import picocli.CommandLine.Spec;
 public final class ExportCommand implements Callable<Integer> {
   private static final int BUFFER_BYTES = 1 << 16;
 
+  /** The store that {@code import} fills by default. */
+  private static final String IMPORTED = "conversations";
+
+  /** The store of the messenger of the demo and the guides. */
+  private static final String CHAT = "chat_conversations";
+
   private final ToolContext context;
   @Mixin private ConnectionOptions connection;
   @Mixin private OutputOptions outputOptions;
@@ -74,9 +81,9 @@ public final class ExportCommand implements Callable<Integer> {
   @Option(
       names = "--store",
       paramLabel = "STORE",
-      defaultValue = "conversations",
-      description = "Store of the conversations (default: ${DEFAULT-VALUE}).")
-  private String store;
+      description =
+          "Store of the conversations (default: conversations, or if that is absent, chat_conversations).")
+  private @Nullable String store;
 
   @Option(
       names = "--conversation",
@@ -124,24 +131,32 @@ public final class ExportCommand implements Callable<Integer> {
   private ExportJob.Summary export(boolean toStandardOutput) throws IOException {
     try (TidelineClient client = connection.connect();
         Progress progress = new Progress(context, "export", "messages")) {
-      StoreInfo info = client.stores().describe(store).store();
-      requireOneStringField(info.identifierSchema());
-      List<String> names = conversations.isEmpty() ? allNames(client) : conversations;
+      StoreInfo info = client.stores().describe(store == null ? usualStore(client) : store).store();
+      requireOneStringField(info);
+      List<String> names = conversations.isEmpty() ? allNames(client, info.name()) : conversations;
       ExportJob job = new ExportJob(client, info, !conversations.isEmpty(), progress);
       return toStandardOutput ? toStandardOutput(job, names) : toFile(job, names, Path.of(file));
     }
   }
 
-  private void requireOneStringField(List<IdentifierField> schema) {
+  private static String usualStore(TidelineClient client) {
+    List<String> names = client.stores().list().stream().map(StoreInfo::name).toList();
+    return !names.contains(IMPORTED) && names.contains(CHAT) ? CHAT : IMPORTED;
+  }
+
+  private static void requireOneStringField(StoreInfo info) {
+    List<IdentifierField> schema = info.identifierSchema();
     if (schema.size() != 1 || schema.getFirst().type() != IdentifierType.STRING) {
       throw new ToolException(
           ExitCode.FAILED,
-          "store " + store + " does not hold chat: its identifier is not one field of type string",
+          "store "
+              + info.name()
+              + " does not hold chat: its identifier is not one field of type string",
           "Name the store of the conversations with --store.");
     }
   }
 
-  private List<String> allNames(TidelineClient client) {
+  private static List<String> allNames(TidelineClient client, String store) {
     List<String> names = new ArrayList<>();
     for (TimelineHead head : client.timelines(TimelineListSpec.of(store).withPageSize(1_000))) {
       // A deleted timeline stays listed.

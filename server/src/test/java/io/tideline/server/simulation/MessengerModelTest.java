@@ -61,11 +61,11 @@ final class MessengerModelTest {
     String symptom =
         switch (bug) {
           case UNFINISHED_SEARCH_DROPPED, WITHDRAWAL_BEFORE_APPEND -> "INBOX of ";
-          case LATER_EDIT_SHOWN -> Content.WITHHELD.text();
+          case LATER_EDIT_SHOWN -> "HISTORY of ";
           case SWEPT_CHANGE_MISSED -> "SYNC of ";
           case GUARD_SKIPPED -> "a step without the role";
           case NOTICE_LOST -> "the row of ";
-          case ERASURE_KEEPS_REACTIONS -> "HISTORY of ";
+          case ERASURE_KEEPS_REACTIONS -> "SEARCH of ";
           case RESUMED_CHANGES_SKIP_ONE -> "the change stream's copy";
           case BARRIER_REUSED, NOTICE_OF_ANOTHER_TERM ->
               throw new AssertionError("needs a torture");

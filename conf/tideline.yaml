@@ -66,7 +66,7 @@ security:
   # enforce: TLS on all ports, and callers must say who they are. open: plain text, and whoever reaches a port may
   # do everything. Empty: enforce if tls.directory is set; else open on loopback, and on any other
   # network.bind_address the node does not start. The same on all nodes. See docs/operating/security.md.
-  # observe: with certificates, but clients without TLS, credentials or rights are served and counted, until
+  # observe: with certificates, but clients without TLS, credentials or permissions are served and counted, until
   # `tideline access enforce`. It is for closing a cluster that has applications.
   mode: ""
   # How long a node that is not open keeps the files of its audit log, in audit/ of its data directory. At least 1d; 0: for ever.

@@ -140,7 +140,7 @@ export default function (test, cluster) {
 
     if (!cluster.isSecured) return;
     const viewer = await open(address({ store, id: "a" }), { as: "viewer" });
-    await sees(viewer, "needs the right read");
+    await sees(viewer, "needs the permission read");
     assert.equal(await button(viewer, "Show content").count(), 0);
     assert.deepEqual(await column(viewer), []);
   });

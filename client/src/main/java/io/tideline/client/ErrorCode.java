@@ -60,7 +60,7 @@ public enum ErrorCode {
   // --- The caller may not; nothing was written. ---
   /** The call has no credentials, or they are unknown or revoked. */
   UNAUTHENTICATED(50, Effect.REFUSED),
-  /** The caller lacks the right that {@link TidelineException#limit()} names. */
+  /** The caller lacks the permission that {@link TidelineException#limit()} names. */
   PERMISSION_DENIED(51, Effect.REFUSED),
   /** The token or certificate has ended. */
   CREDENTIAL_EXPIRED(52, Effect.REFUSED),

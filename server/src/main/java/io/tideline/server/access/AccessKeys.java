@@ -40,7 +40,7 @@ public final class AccessKeys {
       new Key(
           DEVELOPMENT,
           new Caller.Stranger(
-              "the development key counts only until rights are enforced; `tideline access-key"
+              "the development key counts only until permissions are enforced; `tideline access-key"
                   + " create` makes a key for an account"));
 
   /** What a port needs of a key. */

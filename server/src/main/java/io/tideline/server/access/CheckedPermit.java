@@ -96,11 +96,11 @@ final class CheckedPermit implements Permit {
     return denied(
         rule.name()
             + " needs "
-            + (need == Need.NEED_ANY_RIGHT ? "a right" : "the right " + right)
+            + (need == Need.NEED_ANY_RIGHT ? "a permission" : "the permission " + right)
             + (rule.isAboutAStore() ? " on store \"" + store + "\"" : " on the cluster")
             + ", which "
             + caller.name()
-            + " does not have; nothing was done. `tideline account grant` gives rights",
+            + " does not have; nothing was done. `tideline account grant` gives permissions",
         store,
         right);
   }

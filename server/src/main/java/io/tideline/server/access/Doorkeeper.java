@@ -249,7 +249,7 @@ public final class Doorkeeper {
     List<String> warnings = new ArrayList<>();
     if (mode() == ACCESS_MODE_OBSERVE) {
       warnings.add(
-          "it only observes access: it serves callers without credentials or rights. `tideline"
+          "it only observes access: it serves callers without credentials or permissions. `tideline"
               + " access check` lists them, `tideline access enforce` refuses them");
     }
     if (audit != null) {
@@ -263,7 +263,8 @@ public final class Doorkeeper {
   public void bindTo(NodeMetrics metrics) {
     metrics.counter(
         "tideline.auth.failures", "Calls refused for their credentials", unauthenticated::sum);
-    metrics.counter("tideline.access.denied", "Calls refused for want of a right", denied::sum);
+    metrics.counter(
+        "tideline.access.denied", "Calls refused for want of a permission", denied::sum);
     metrics.counter(
         "tideline.rate.limited",
         "Calls refused by a limit of their account or user",

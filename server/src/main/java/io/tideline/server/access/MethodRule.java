@@ -124,7 +124,7 @@ public final class MethodRule {
             () ->
                 new IllegalArgumentException(
                     method.getFullName()
-                        + " needs a right on a store, but its request has none of the fields "
+                        + " needs a permission on a store, but its request has none of the fields "
                         + STORE_FIELDS));
   }
 

@@ -55,7 +55,7 @@ final class JobRightsTest {
 
       assertThat(node.admin().listJobs(show).toString()).contains("night-shift");
       assertThat(operator.listJobs(show).toString())
-          .contains("only the right secure")
+          .contains("only the permission secure")
           .doesNotContain("night-shift");
       assertRefused(ERROR_REASON_CONDITION_FAILED, () -> operator.cancelJob(cancel));
     }

@@ -86,7 +86,7 @@ public final class AccessCommands {
   /** Tells who calls. */
   @Command(
       name = "whoami",
-      description = "Show who the cluster takes you for, and your rights.",
+      description = "Show who the cluster takes you for, and your permissions.",
       footer = {
         "",
         "Examples:",
@@ -111,7 +111,7 @@ public final class AccessCommands {
   /** Lists offences. */
   @Command(
       name = "check",
-      description = "List the callers that would be refused if rights were enforced.",
+      description = "List the callers that would be refused if permissions were enforced.",
       footer = {
         "",
         "Each node counts since its start. The exit code is 1 if there are any, if a node does not answer,",
@@ -180,7 +180,8 @@ public final class AccessCommands {
   /** Closes the cluster. */
   @Command(
       name = "enforce",
-      description = "Have all nodes that observe refuse callers without credentials or rights.",
+      description =
+          "Have all nodes that observe refuse callers without credentials or permissions.",
       footer = {
         "",
         "Does nothing while 'access check' lists callers, unless --force is given. 'access observe' undoes it.",
@@ -230,7 +231,7 @@ public final class AccessCommands {
             "callers of the last "
                 + Humans.duration(since)
                 + " would be locked out; nothing was done",
-            "'tideline access check' lists them. If they have their rights by now and have opened their tails anew, give a shorter --since; or give --force.");
+            "'tideline access check' lists them. If they have their permissions by now and have opened their tails anew, give a shorter --since; or give --force.");
       }
       if (!report.silentNodeIds().isEmpty()) {
         throw new ToolException(

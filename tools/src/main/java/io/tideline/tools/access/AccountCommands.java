@@ -37,7 +37,7 @@ public final class AccountCommands {
         output,
         account.name()
             + " has "
-            + (account.grants().isEmpty() ? "no rights" : GrantText.write(account.grants()))
+            + (account.grants().isEmpty() ? "no permissions" : GrantText.write(account.grants()))
             + ".",
         change);
   }
@@ -45,13 +45,13 @@ public final class AccountCommands {
   /** The group itself. */
   @Command(
       name = "account",
-      description = "Manage who may do what: accounts and their rights and limits.",
+      description = "Manage who may do what: accounts and their permissions and limits.",
       footer = {
         "",
-        "On stores (a name, a prefix and *, or *): the rights read, append, edit and manage. The roles",
+        "On stores (a name, a prefix and *, or *): the permissions read, append, edit and manage. The roles",
         "reader, writer, editor and owner are the first one, two, three and four of them.",
         "On the cluster: monitor, operate and secure. The roles viewer and operator are the first one and",
-        "two. admin is every right on the cluster and on all stores.",
+        "two. admin is every permission on the cluster and on all stores.",
         "",
         "Examples:",
         "  tideline account create chat 'writer:chat_*' --service",
@@ -65,10 +65,10 @@ public final class AccountCommands {
       description = "Make an account for a person or a service.",
       footer = {
         "",
-        "On stores (a name, a prefix and *, or *): the rights read, append, edit and manage. The roles",
+        "On stores (a name, a prefix and *, or *): the permissions read, append, edit and manage. The roles",
         "reader, writer, editor and owner are the first one, two, three and four of them.",
         "On the cluster: monitor, operate and secure. The roles viewer and operator are the first one and",
-        "two. admin is every right on the cluster and on all stores.",
+        "two. admin is every permission on the cluster and on all stores.",
         "",
         "Whatever a person reads or writes is noted in the audit log. 'token create' comes next.",
         "",
@@ -86,7 +86,7 @@ public final class AccountCommands {
         paramLabel = "GRANT",
         converter = GrantText.Converter.class,
         description =
-            "A role or rights, and after a colon the stores: writer:chat_*, operator, admin.")
+            "A role or permissions, and after a colon the stores: writer:chat_*, operator, admin.")
     private List<GrantText> grants = new ArrayList<>();
 
     @Option(names = "--service", description = "It is a program's, not a person's.")
@@ -108,7 +108,7 @@ public final class AccountCommands {
   /** Lists them. */
   @Command(
       name = "list",
-      description = "List the accounts with their rights and limits.",
+      description = "List the accounts with their permissions and limits.",
       footer = {
         "",
         "With --output json: an object per account.",
@@ -133,13 +133,13 @@ public final class AccountCommands {
   /** Gives rights. */
   @Command(
       name = "grant",
-      description = "Give an account rights.",
+      description = "Give an account permissions.",
       footer = {
         "",
-        "On stores (a name, a prefix and *, or *): the rights read, append, edit and manage. The roles",
+        "On stores (a name, a prefix and *, or *): the permissions read, append, edit and manage. The roles",
         "reader, writer, editor and owner are the first one, two, three and four of them.",
         "On the cluster: monitor, operate and secure. The roles viewer and operator are the first one and",
-        "two. admin is every right on the cluster and on all stores.",
+        "two. admin is every permission on the cluster and on all stores.",
         "",
         "Examples:",
         "  tideline account grant chat editor:chat_conversations",
@@ -155,7 +155,7 @@ public final class AccountCommands {
         paramLabel = "GRANT",
         converter = GrantText.Converter.class,
         description =
-            "A role or rights, and after a colon the stores: writer:chat_*, operator, admin.")
+            "A role or permissions, and after a colon the stores: writer:chat_*, operator, admin.")
     private List<GrantText> grants = new ArrayList<>();
 
     public Give(ToolContext context) {
@@ -171,7 +171,7 @@ public final class AccountCommands {
   /** Takes rights away. */
   @Command(
       name = "revoke",
-      description = "Take rights from an account. Its tails that need them end.",
+      description = "Take permissions from an account. Its tails that need them end.",
       footer = {
         "",
         "Refused if another grant would still give one of them, as chat_* does for chat_inboxes. To narrow a",
@@ -191,7 +191,7 @@ public final class AccountCommands {
         paramLabel = "GRANT",
         converter = GrantText.Converter.class,
         description =
-            "A role or rights, and after a colon the stores: writer:chat_*, operator, admin.")
+            "A role or permissions, and after a colon the stores: writer:chat_*, operator, admin.")
     private List<GrantText> grants = new ArrayList<>();
 
     @Option(

@@ -40,7 +40,9 @@ record GrantText(List<Grant> grants) {
         throw new TypeConversionException(
             stores.isEmpty()
                 ? "'" + text + "' names no stores; write them after a colon, like writer:chat_*"
-                : "'" + text + "' has rights on the cluster; write those alone, like operator");
+                : "'"
+                    + text
+                    + "' has permissions on the cluster; write those alone, like operator");
       }
       return new GrantText(List.of(new Grant(stores, rights)));
     }

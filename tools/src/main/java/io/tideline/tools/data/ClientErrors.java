@@ -89,7 +89,7 @@ public final class ClientErrors {
           "Try again in a moment. Searches in few timelines and in the default order cost least.";
       case UNAUTHENTICATED, CREDENTIAL_EXPIRED ->
           "Give a token with --token-file or a certificate with --certs; 'tideline login' keeps them.";
-      case PERMISSION_DENIED -> "'tideline access whoami' shows your rights.";
+      case PERMISSION_DENIED -> "'tideline access whoami' shows your permissions.";
       case ACCOUNT_NOT_FOUND, ACCOUNT_ALREADY_EXISTS ->
           "See which accounts there are: 'tideline account list'.";
       case ISSUER_NOT_FOUND, ISSUER_ALREADY_EXISTS ->

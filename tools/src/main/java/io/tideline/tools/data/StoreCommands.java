@@ -434,7 +434,7 @@ public final class StoreCommands {
         if (refused.code() != ErrorCode.PERMISSION_DENIED) {
           throw refused;
         }
-        output.note("Hot and cold bytes need the right monitor.");
+        output.note("Hot and cold bytes need the permission monitor.");
       }
     }
   }

@@ -58,7 +58,7 @@ public final class WriteCommands {
         converter = ScanCommand.InstantConverter.class,
         description =
             "The entry's own time, for history: an ISO time such as 2019-10-22T08:00:00Z, or"
-                + " milliseconds since 1970. Needs the right to manage the store.")
+                + " milliseconds since 1970. Needs the permission to manage the store.")
     private @Nullable Instant time;
 
     public Append(ToolContext context) {

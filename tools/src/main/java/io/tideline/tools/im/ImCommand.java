@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
           + " stores im_conversations, im_inboxes and im_memberships, which it makes if"
           + " they are absent; docs/coding/im.md says what is in them. Type /help for the commands.",
       "",
-      "With --issuer-key it plays two parts on a closed cluster: the application server writes and"
+      "With --issuer-key it plays two parts on a secured cluster: the application server writes and"
           + " searches with your account, and the device reads with a token of the user.",
     },
     footer = {

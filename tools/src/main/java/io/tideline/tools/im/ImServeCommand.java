@@ -85,7 +85,7 @@ public final class ImServeCommand implements Callable<Integer> {
     try (TidelineClient client = connection.connect()) {
       Optional<UserTokenSigner> signer = issuerKey.signerIfGiven(context, connection, client);
       if (signer.isEmpty() && !connection.isPlainText()) {
-        throw usage("pages need tokens to read from a closed cluster: give --issuer-key");
+        throw usage("pages need tokens to read from a secured cluster: give --issuer-key");
       }
       Im im = new Im(client);
       im.createStores();

@@ -76,7 +76,7 @@ public final class DevCommand implements Callable<Integer> {
 
   @Option(
       names = "--secure",
-      description = "Make certificates, and serve only by TLS and only callers with rights.")
+      description = "Make certificates, and serve only by TLS and only callers with permissions.")
   private boolean secure;
 
   @Option(

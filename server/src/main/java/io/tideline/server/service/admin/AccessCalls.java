@@ -560,7 +560,7 @@ public final class AccessCalls {
   private static Failure stillGranted(Grant grant) {
     return Failure.of(
             ERROR_REASON_CONDITION_FAILED,
-            "the account would keep the right "
+            "the account would keep the permission "
                 + Ascii.toLowerCase(Texts.of(grant.getRights(0)))
                 + " by its grant on "
                 + grant.getStores()

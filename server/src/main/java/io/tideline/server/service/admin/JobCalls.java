@@ -205,7 +205,7 @@ public final class JobCalls {
     }
     return job.toBuilder()
         .clearWarnings()
-        .addWarnings("it has warnings, which only the right secure shows")
+        .addWarnings("it has warnings, which only the permission secure shows")
         .build();
   }
 

@@ -151,8 +151,8 @@ public final class AccessValidator {
           "is "
               + Texts.of(right)
               + (isOnStores
-                  ? ", a right on stores; name them, or * for all"
-                  : ", a right on the cluster; give it in a grant without stores"));
+                  ? ", a permission on stores; name them, or * for all"
+                  : ", a permission on the cluster; give it in a grant without stores"));
     }
   }
 

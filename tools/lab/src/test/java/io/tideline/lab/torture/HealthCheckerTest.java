@@ -30,7 +30,7 @@ final class HealthCheckerTest {
         "node node-1: refused a message with the certificate of node-2 that claims to be from node-3."
             + " The key of node-2 may be stolen",
         "partition 7 of chat has 2 damaged tables on node-2",
-        FAILING + "PERMISSION_DENIED, RemoveCursors needs the right manage",
+        FAILING + "PERMISSION_DENIED, RemoveCursors needs the permission manage",
         FAILING + "INTERNAL, a defect",
         "node node-1: an erasure in store chat is not complete: it has failed: a defect",
       })

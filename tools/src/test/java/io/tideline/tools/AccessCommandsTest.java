@@ -24,6 +24,7 @@ import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TidelineServer;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -94,6 +95,40 @@ class AccessCommandsTest {
     assertThat(admin(ExitCode.OK, doctor + dev)).contains(dev.resolve("data").toString());
     Files.writeString(dev.resolve("ports"), "1\n2\n3\n");
     assertThat(admin(ExitCode.USAGE, doctor + dev)).contains("node-1");
+  }
+
+  @Test
+  void erasingAUserLeavesTheirNameInNoLineOfTheAuditLog() throws Exception {
+    admin(ExitCode.OK, "messenger create harbor");
+    admin(ExitCode.OK, "messenger join harbor deck zebulon");
+    admin(ExitCode.OK, "messenger list harbor zebulon");
+    await().atMost(PATIENCE).until(() -> auditLog().contains("zebulon"));
+
+    assertThat(admin(ExitCode.OK, "messenger erase-user harbor zebulon --with-messages --yes"))
+        .contains("--as-author");
+
+    admin(ExitCode.OK, "messenger join harbor ysolde fan");
+    assertThat(admin(ExitCode.OK, "messenger export-user harbor ysolde --as-author"))
+        .containsPattern("follower .*fan");
+    admin(ExitCode.OK, "messenger erase-user harbor ysolde --as-author --yes");
+    assertThat(admin(ExitCode.OK, "messenger list harbor fan")).contains("has no conversations");
+
+    admin(ExitCode.OK, "timeline scan harbor_conversations afterwards");
+    await().atMost(PATIENCE).until(() -> auditLog().contains("afterwards"));
+    assertThat(auditLog()).doesNotContain("zebulon", "ysolde");
+    for (String store : List.of("conversations", "inboxes", "memberships")) {
+      admin(ExitCode.OK, "store drop harbor_" + store + " --yes");
+    }
+  }
+
+  private static String auditLog() throws IOException {
+    StringBuilder lines = new StringBuilder();
+    try (var files = Files.newDirectoryStream(directory.resolve("data/audit"), "*.jsonl")) {
+      for (Path file : files) {
+        lines.append(Files.readString(file));
+      }
+    }
+    return lines.toString();
   }
 
   @Test

@@ -10,7 +10,6 @@ import io.tideline.client.ListOptions;
 import io.tideline.client.Messenger;
 import io.tideline.client.StoreDefinition;
 import io.tideline.client.TidelineClient;
-import io.tideline.client.TidelineException;
 import io.tideline.client.UnreadTotal;
 import io.tideline.client.Value;
 import io.tideline.tools.cli.Column;
@@ -252,9 +251,10 @@ public final class UserCommands {
         var _ = chat.eraseConversation(user, progress);
       }
       ErasureReport report = chat.eraseUser(user, withMessages, progress);
-      if (!isAuthor && hasOwnConversation(chat)) {
-        output.warn(
-            "A conversation has the user's name, and stays. If it is their feed, repeat this with --as-author: else the next owner of the name gets its followers.");
+      if (!isAuthor) {
+        // A look for that conversation would put the erased name into the audit log.
+        output.note(
+            "If the user is an author in a feed, repeat this with --as-author: else the next owner of the name gets their followers.");
       }
       EraseCommand.print(
           report,
@@ -264,19 +264,6 @@ public final class UserCommands {
           Json.object().put("store", chat.store()).put("with_messages", withMessages),
           output);
       return missedTargets.exitCode(report);
-    }
-
-    private boolean hasOwnConversation(Messenger chat) {
-      try (TidelineClient client = connect()) {
-        return chat.describe(user).memberCount() > 0
-            || client.head(chat.conversation(user)).exists()
-            || client.meta().get(chat.conversation(user)).isPresent();
-      } catch (TidelineException refused) {
-        return switch (refused.code()) {
-          case IDENTIFIER_ARITY, IDENTIFIER_TYPE -> false;
-          default -> throw refused;
-        };
-      }
     }
   }
 }

@@ -317,18 +317,16 @@ final class Scenes {
         "messenger send chat team bob --field text=secret --wait",
         "store create mail --id user:string,folder:string",
         "timeline append mail ana,inbox --field text=hello");
-    terminal.before(
-        "tideline messenger erase-user",
-        _ ->
-            assertThat(
-                    terminal
-                        .attempt(
-                            Command.of("tideline messenger export-user chat bob", "").getFirst())
-                        .out())
-                .contains("team", "secret"));
     terminal.instead(
         "tideline messenger export-user",
-        export -> assertThat(terminal.run(export)).doesNotContain("team", "secret"));
+        export -> assertThat(terminal.run(export)).contains("team", "secret"));
+    terminal.instead(
+        "tideline messenger erase-user",
+        erase -> {
+          terminal.run(erase);
+          Command export = Command.of("tideline messenger export-user chat bob", "").getFirst();
+          assertThat(terminal.run(export)).doesNotContain("team", "secret");
+        });
   }
 
   /** Until it has handed out the page; BrowserChatIT does the rest. */

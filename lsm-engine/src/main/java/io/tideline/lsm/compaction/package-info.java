@@ -35,6 +35,61 @@
  * runs remove. Heads and the tombstones of rows stay. The manifest is then written again, since old
  * edits name keys. {@code Engine.reclaim} returns when the last view of a former table is closed,
  * and the file is deleted, also from {@code quarantine/}.
+ *
+ * <h2>Slices</h2>
+ *
+ * <p>The tables of neighbouring runs form <em>slices</em> that share no key. One <em>job</em>
+ * compacts a few slices into the oldest run. So a compaction needs disk space for only one job at a
+ * time, at most 512 MiB.
+ *
+ * <h2>Priorities and back-pressure</h2>
+ *
+ * <p>Flushes have their own threads. All engines share the compaction threads. Expired runs and
+ * engines with many runs go first, and reclaiming and recompression last.
+ *
+ * <p>Compactions share one rate limit ({@code engine.compaction_bytes_per_second}). They pause
+ * while flushes are running and memtable memory is short. No disk operation happens under the lock
+ * that switches versions, so apply never waits for them.
+ *
+ * <p>The owner asks {@code pressure()} before a write enters the log:
+ *
+ * <ul>
+ *   <li><b>Memtable pool.</b> Writers are delayed at: 70 %. Refused at: 90 %.
+ *   <li><b>Flushes that await compaction.</b> Writers are delayed at: 16. Refused at: 40.
+ *   <li><b>Log held back.</b> Writers are delayed at: {@code flushLogBytes}. Refused at: nearly
+ *       twice that.
+ * </ul>
+ *
+ * <h2>Trims</h2>
+ *
+ * <p>Expiry and a {@code RetentionRule}'s trims go through the log.
+ *
+ * <p>Trimmed rows leave the disk when their run is compacted or reclaimed, so such a timeline takes
+ * about twice the space of what it keeps.
+ *
+ * <h2>When to reclaim</h2>
+ *
+ * <p>No compaction is started for the sake of a few removed rows. {@code Engine.reclaim} takes them
+ * off the disk on request. It rewrites only the tables that hold removed data, under the rate limit
+ * of compactions; {@code ReclaimSurvey} and {@code ReclaimPass} explain how. The bounds of write
+ * amplification do not include this.
+ *
+ * <h2>The two schemes</h2>
+ *
+ * <ul>
+ *   <li><b>Gathering.</b> {@code SHORT_TTL} (up to 32 days): 8 flushes become one run, within a
+ *       time window of TTL / 24 (5 minutes to a day). {@code LONG_LIVED}: 8 runs of one size become
+ *       one run of the next size.
+ *   <li><b>Final form.</b> {@code SHORT_TTL} (up to 32 days): A closed window is compacted once
+ *       more, and then never again. {@code LONG_LIVED}: When the gathered runs are as large as the
+ *       last run, they are folded into it. Beyond 16 runs, the most similar neighbours are
+ *       compacted.
+ *   <li><b>Expiry.</b> {@code SHORT_TTL} (up to 32 days): A fully expired run is dropped without
+ *       reading its rows. {@code LONG_LIVED}: A file is rewritten when half of it has expired.
+ *   <li><b>Table format.</b> {@code SHORT_TTL} (up to 32 days): Closed windows get a fuse filter.
+ *       {@code LONG_LIVED}: The last run gets a fuse filter. Files unchanged for {@code
+ *       coldAfterMillis} get zstd and 64 KiB blocks.
+ * </ul>
  */
 @NullMarked
 package io.tideline.lsm.compaction;

@@ -22,6 +22,11 @@
  *
  * <p>The engine refuses a table that has the wrong name, belongs to another engine, or is an older
  * file of the same name. Tables without a manifest are an error, not an empty engine.
+ *
+ * <h2>Directory</h2>
+ *
+ * <p>An engine's directory has its {@code MANIFEST}, its tables ({@code .sst}), a {@code LOCK}, the
+ * progress of scrubbing ({@code SCRUB}) and {@code quarantine/}.
  */
 @NullMarked
 package io.tideline.lsm.file;

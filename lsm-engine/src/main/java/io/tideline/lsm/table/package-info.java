@@ -67,6 +67,27 @@
  * <p>Version 2, from release 0.5, is written only for content that has been through cooling. A cold
  * table has the flag {@code COLD_TIER} in its properties, only appends, and explicit heads that say
  * nothing. A hot table has a backlog behind its properties, and its fragments may have flag 16.
+ *
+ * <h2>Why a head lives with its rows</h2>
+ *
+ * <p><b>Context.</b> Dense numbering needs a timeline's last id at every append, even if all its
+ * entries expired a year ago. There are far more timelines than fit in memory, and most inboxes get
+ * less than one row per flush.
+ *
+ * <p><b>Choice.</b> Each table stores its part of the head together with the timeline's rows.
+ * Compaction may drop every row, but keeps the head. A bounded cache of heads answers most appends
+ * and empty polls, and filters recognise new timelines.
+ *
+ * <p><b>Alternatives.</b>
+ *
+ * <ul>
+ *   <li><em>A separate key space for heads:</em> one more overwrite per append, and a second set of
+ *       files.
+ *   <li><em>An object per timeline in the catalog:</em> it does not scale to billions.
+ * </ul>
+ *
+ * <p><b>Consequences.</b> Heads must be carried over before an expired file is dropped. An unused
+ * timeline needs no object in memory.
  */
 @NullMarked
 package io.tideline.lsm.table;

@@ -10,6 +10,23 @@
  *
  * <p>Over gRPC, forwarded requests above 64 KiB have a connection of their own, and so do the calls
  * by which nodes watch each other. Large requests end when such a call has had no answer for 10 s.
+ *
+ * <h2>Nodes without a replica</h2>
+ *
+ * <p>A node without a replica forwards the call, and divides a call about many timelines by
+ * partition. It asks the node that answered last, and moves on after a failure or 3 s. Each
+ * partition gets a share of the reply's size and half of the caller's time. A partition that hangs
+ * affects only its own timelines, which are marked UNAVAILABLE.
+ *
+ * <p>Lists, heads, cursors and a user's short searches first go to a few nodes that cover their
+ * partitions, with one call to each. Whatever those leave out is then asked for by partition.
+ *
+ * <p>Forwarded calls share one gRPC stream to each node, and the commands for its leaders another.
+ * Calls that come together leave in one message, and the other node serves them as it serves a
+ * client's {@code Multiplex} stream. If a stream breaks, the outcome of each write that was sent is
+ * unknown. Requests above 30 KiB and the cluster's own commands are plain calls. So is everything
+ * while a node starts or has 500 open calls on the stream. A read whose reply exceeds 256 KiB is
+ * repeated as a plain call, so that it holds up no others on a thin link.
  */
 @NullMarked
 package io.tideline.server.cluster;

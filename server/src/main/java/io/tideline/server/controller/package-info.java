@@ -24,6 +24,44 @@
  * no effect. A replica that opens the partition for the first time counts the lost incarnation as
  * the voter, so two empty replicas cannot elect each other. A dropped store's partitions run only
  * during a renewal.
+ *
+ * <h2>A member that lost its disk</h2>
+ *
+ * <p>A member that returns with an empty disk has forgotten its vote, its term and its entries.
+ * Tideline has two safe ways back.
+ *
+ * <p>A replica of a partition with three or more returns as a new member, because the others can
+ * change the membership. It rejoins if there are only two, or if a creation, split, merge or move
+ * has fixed the members' names. So does a replica of the catalog, which assigns those names.
+ *
+ * <p>Until a replica votes again, it counts as down.
+ *
+ * <p>Both ways require that the member knows what it lost, which it does not if its disk was rolled
+ * back.
+ *
+ * <h3>A new member</h3>
+ *
+ * <p>A member's name consists of its node's id and an <em>incarnation</em> number.
+ *
+ * <p>On a new disk the incarnation rises, so to Raft the old member is down for good. The new one
+ * catches up as a learner, and then takes over the vote. {@code operator list} shows these renewals
+ * with names such as {@code renew-7-node-2}.
+ *
+ * <h3>Rejoining</h3>
+ *
+ * <p>A rejoining member keeps its name, and catches up without voting; {@code Rejoin} explains why
+ * that is safe. The catalog's group begins this way, which is why <b>the first start of a cluster
+ * needs all its members</b>.
+ *
+ * <h2>Finalize</h2>
+ *
+ * <p>Finalize asks every member which version it supports, and then records the version in the
+ * catalog. The same change raises the revision of each store's options. So the version reaches each
+ * partition as an entry of its own log, and all replicas change their rules at the same index.
+ * Splits and merges inherit it with the options.
+ *
+ * <p>A node that has applied the change raises the number in its {@code IDENTITY} file, so an older
+ * program refuses the directory. Members dismiss a node that starts or joins with an older program.
  */
 @NullMarked
 package io.tideline.server.controller;

@@ -18,6 +18,60 @@
  * leader.
  *
  * <p>Threading: confined to the courier's thread, where a class says nothing else.
+ *
+ * <h2>Further terms</h2>
+ *
+ * <ul>
+ *   <li><b>Lane:</b> The queue for one inbox or membership partition. One write is in flight, and
+ *       what becomes ready meanwhile forms the next.
+ *   <li><b>Leg:</b> One conversation's work for the users of one lane. Legs advance separately, so
+ *       an inbox partition that is down delays no other.
+ *   <li><b>Round:</b> A leg's work up to a goal that is fixed at its start. So a round ends however
+ *       much is sent meanwhile.
+ *   <li><b>Turn:</b> A bounded part of a round: the leg plans some commands, and waits for all
+ *       answers. Turns let conversations share a lane.
+ *   <li><b>Stretch:</b> The range of a conversation's ids that one turn reads.
+ *   <li><b>Withdrawal:</b> Replacing the copy of an edited or removed message by a
+ *       <em>reference</em>, which makes a sync read the conversation instead.
+ *   <li><b>Forerunner:</b> An extra leg that only withdraws. It runs while a full disk or a missing
+ *       membership partition blocks appends, so that recalled text still disappears. The ordinary
+ *       leg repeats its withdrawals later.
+ * </ul>
+ *
+ * <h2>Example: a leader change and a recall</h2>
+ *
+ * <p>Ana and Zoe are the members of {@code team}. Their inboxes lie in different partitions, so the
+ * conversation has two inbox legs. Everything through id 6 is delivered.
+ *
+ * <ol>
+ *   <li>Ana sends "lunch?", which gets id 7. Node A leads the conversation, and each of its legs
+ *       sends a copy.
+ *   <li>Ana's inbox appends the copy, and moves its mark to 7. The write to Zoe's inbox is held up
+ *       in the network.
+ *   <li>Node B becomes the leader. The recorded progress is still 6, because it covers only what
+ *       all legs have done.
+ *   <li>Ana recalls the message. Entry 7 loses its text, and the CHANGE entry 8 announces that.
+ *   <li>B's legs read the stretch from 7 to 8, and append it. Ana's inbox ignores 7, and takes 8.
+ *       Zoe's takes both, and 7 is already without text. Both marks are now 8.
+ *   <li>Once its append is answered, each leg withdraws the copy of 7. That removes "lunch?" from
+ *       Ana's inbox.
+ *   <li>A's delayed write reaches Zoe's inbox, which ignores it because 7 is below the mark.
+ *   <li>B records the progress 8.
+ * </ol>
+ *
+ * <p>Step 5 must come before step 6. Otherwise the withdrawal would find nothing in Zoe's inbox,
+ * and A's write could arrive before B's append. The recalled text would then stay there.
+ *
+ * <h2>Other work</h2>
+ *
+ * <ul>
+ *   <li><b>Members.</b> The courier writes a changed member's record before it delivers later
+ *       messages to their inbox partition.
+ *   <li><b>Notices</b> tell each user's index of changed members, cursors, meta and trims.
+ *   <li><b>Reactions</b> without messages go out every 1 to 10 s, depending on the group's size.
+ *   <li><b>Expiry.</b> The courier removes messages when they are due. Until then, {@code
+ *       UnexpiredView} hides them from readers.
+ * </ul>
  */
 @NullMarked
 package io.tideline.server.courier;

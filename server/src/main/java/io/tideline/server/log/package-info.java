@@ -99,6 +99,84 @@
  * failed sync the page cache may show bytes that the disk lacks. It then cuts the file after the
  * last record and continues in a new segment. A crash during recovery leaves a log that recovers to
  * the same state.
+ *
+ * <h2>Behaviour</h2>
+ *
+ * <p>An acknowledged request survives a crash or power cut. Damage is detected and never served,
+ * because checksums cover each record, its position and its predecessor. Terms and votes go into
+ * the same stream, so an election needs no extra files.
+ *
+ * <h3>Segments</h3>
+ *
+ * <p>The log consists of segments, which are allocated in full before use. Old ones are not
+ * recycled, because recovery would meet their stale records. Each begins with a <b>checkpoint</b>
+ * of all groups, so the oldest can be deleted as soon as no group needs its entries.
+ *
+ * <h3>Space</h3>
+ *
+ * <p>Writes are refused above {@code log.backlog_bytes_max} (2 GiB). These thresholds keep the log
+ * below it:
+ *
+ * <ul>
+ *   <li><b>1/16 to 1/8, held back by one partition:</b> The partition is flushed, even if it gets
+ *       no writes. Each has its own threshold, so that memtables are not all full at the same time.
+ *       It <em>holds back</em> all bytes from its first unflushed entry to the end of the log.
+ *   <li><b>3/16 since a partition's last cut:</b> It is flushed, and its log is cut up to the
+ *       previous cut. Partitions that became busy together reach this together. So it keeps 3/16 to
+ *       3/8 for members that were away, or a third of that if the disk is short of space.
+ *   <li><b>1/2, whole log:</b> This is the soft limit. Every flush cuts its partition's log, and
+ *       the oldest segment is freed.
+ *   <li><b>3/4, whole log:</b> {@code cluster health} warns, and names the partition that holds
+ *       back the most.
+ * </ul>
+ *
+ * <p>Every flush also cuts the log while entry positions take more than a sixteenth of the heap.
+ *
+ * <p>Backups and the archive also hold segments, as the package {@code backup.archive} explains.
+ *
+ * <p><b>Reclaiming.</b> On a quiet node, truncated entries could stay in a segment for ever. {@code
+ * LogReclaim} takes them off the disk on request.
+ *
+ * <p><b>Full disk.</b> The end of each segment is reserved for votes and truncations. When no new
+ * segment can be prepared, appends fail, but the node can still flush partitions and truncate their
+ * logs. So a log on a dedicated disk recovers automatically. A member that cannot even save a vote
+ * casts none.
+ *
+ * <h3>Recovery</h3>
+ *
+ * <p>At start-up the log verifies and replays every record. It drops a <b>torn tail</b>, a last
+ * write that was interrupted and never acknowledged. If durable bytes have changed, it reports
+ * <b>corruption</b> with file and offset, and changes nothing.
+ *
+ * <p>{@code LogRecovery} explains how it tells them apart. Damage to the final batch looks like a
+ * torn write. To narrow that window, the log writes a MARK record after one idle second, and when
+ * it closes.
+ *
+ * <p>A newest segment that is missing, or shorter than {@code newest-NUMBER-BYTES} says, is also
+ * corruption. If that file is lost too, or the whole directory was rolled back, the loss is noticed
+ * only when a partition has flushed an entry of a later term.
+ *
+ * <h2>Why one log for all groups</h2>
+ *
+ * <p><b>Context.</b> A node carries hundreds of partitions, each a Raft group. JRaft's stock log
+ * storage keeps one embedded database per group, and syncs each separately. The Raft log is also
+ * the engine's only write-ahead log.
+ *
+ * <p><b>Choice.</b> All groups of a node write into one segmented stream, the {@code GroupLog},
+ * behind JRaft's {@code LogStorage} and {@code RaftMetaStorage} interfaces. One writer thread
+ * gathers the waiting batches of all groups and syncs once.
+ *
+ * <p><b>Alternatives.</b>
+ *
+ * <ul>
+ *   <li><em>A log per group:</em> syncs multiply with the number of partitions. The stock storage
+ *       also cannot run on the tests' simulated file systems.
+ *   <li><em>A second log inside the engine:</em> every byte would be written twice.
+ * </ul>
+ *
+ * <p><b>Consequences.</b> The durability of every partition depends on one piece of code, so it has
+ * the heaviest crash and fault tests. Partitions that pin an old segment are flushed, and small
+ * leftovers are moved forward.
  */
 @NullMarked
 package io.tideline.server.log;

@@ -20,6 +20,25 @@
  * <p>A leader hands over if its log grows, but its commit index has not moved for two election
  * timeouts, and no entries are in transit. So does one that has sent a connected member nothing for
  * that long. If that does not help within two more timeouts, its JRaft node is recreated.
+ *
+ * <h2>Lease reads</h2>
+ *
+ * <p>A lease lasts 80 % of the election timeout, from the sending of a message that a majority
+ * accepted. Leases are off by default, because they rely on clocks. Nothing checks that all members
+ * have the same settings, as they must. {@code MemberNode} and {@code LeaderLease} close the gaps
+ * in JRaft's own leases.
+ *
+ * <h2>Reads that wait</h2>
+ *
+ * <p>A session token holds a log index for each of up to 1,000 partitions; partitions that did not
+ * fit are read as LINEARIZABLE. A replica that is behind the token waits briefly for the missing
+ * entries, then asks the leader for a read index. {@code LeaderContact} explains how it keeps to
+ * {@code reads.session_staleness_ms}.
+ *
+ * <p><b>During a membership change</b> reads are refused with a retry hint. {@code MemberNode}
+ * explains why. A node waits up to half a second for such a change, a hand-over or a split to pass,
+ * before it tells the caller. A conversation list waits up to two seconds, because it would
+ * otherwise succeed with failed rows.
  */
 @NullMarked
 package io.tideline.server.raft;

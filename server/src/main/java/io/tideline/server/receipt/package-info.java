@@ -51,6 +51,39 @@
  * </pre>
  *
  * <p><b>Compatibility.</b> A reader refuses other formats.
+ *
+ * <h2>Why keys share receipts</h2>
+ *
+ * <p><b>Context.</b> A partition remembers the first result of each message key for the dedup
+ * window. A record for each key costs about as much processor time as the entry itself, although
+ * few keys ever come again.
+ *
+ * <p><b>Choice.</b> A log entry writes one <em>receipt</em> for eight or more appends of a group. A
+ * group is one fan-out, or a block of 1,024 consecutive keys of one Java client. Apply recognises
+ * those keys by their spelling: 16 base64url characters, a hyphen and a counter in base 36. A
+ * receipt holds a hash of each timeline and key, with the result.
+ *
+ * <p>A receipt's hashes of a timeline and its message are keyed with that timeline's
+ * <em>secret</em>. The secret is a record of the timeline, derived from random bits in the log
+ * entry that first needs it. An erasure removes it, and so makes those hashes useless in every
+ * partition.
+ *
+ * <p><b>Alternatives.</b>
+ *
+ * <ul>
+ *   <li><em>The last sequence number of each producer:</em> it needs a client that sends in order,
+ *       and cannot answer an older retry with its id.
+ *   <li><em>A flag on retries:</em> a first attempt can arrive after its retry.
+ *   <li><em>Rewriting receipts at an erasure:</em> it would read all receipts of all partitions,
+ *       because both parts of a split inherit them.
+ *   <li><em>Bitmaps in memory instead of summaries:</em> each unknown producer would cost a search
+ *       of every run.
+ * </ul>
+ *
+ * <p><b>Consequences.</b> The wire format and the answers are the same for all keys. Receipts
+ * belong to no range of timelines, so every part of a split keeps all of them until they expire,
+ * and a merge unites them. A timeline in a receipt keeps its secret of 16 bytes for good. With far
+ * more active timelines than a node caches, only the busy ones share receipts.
  */
 @NullMarked
 package io.tideline.server.receipt;

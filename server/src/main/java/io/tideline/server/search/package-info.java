@@ -1,6 +1,6 @@
 /**
  * Search: a Lucene index for each replica and kind, which sees every acknowledged write. Lucene's
- * types stay below this package. {@code docs/internals/indexes.md} has the design.
+ * types stay below this package. {@code docs/internals/indexes.md} has a node's limits.
  *
  * <ul>
  *   <li>{@code text} cuts text into words.
@@ -21,6 +21,14 @@
  *   <li>Paging from a pinned reader holds files and dies with its node. Sort values in the page
  *       token do not.
  * </ul>
+ *
+ * <h2>A search sees one moment</h2>
+ *
+ * <p>A search waits for a read index, like any read. It then sees documents and rows of the same
+ * log position, so no hit is dropped afterwards.
+ *
+ * <p>The called node asks one replica of each partition. {@code ReplicaSearches} chooses it. A
+ * short search first tries the node's own partitions.
  */
 @NullMarked
 package io.tideline.server.search;

@@ -3,7 +3,7 @@
  * com.alipay.sofa.jraft.util.DisruptorBuilder}, {@link
  * com.alipay.sofa.jraft.util.NamedThreadFactory} and {@link
  * com.alipay.sofa.jraft.util.SignalHelper}. All other classes come from jraft-core. Describe every
- * addition in docs/internals/replication.md.
+ * addition in the package doc of {@code io.tideline.server.raft.jraft}.
  */
 @NullMarked
 package com.alipay.sofa.jraft.util;

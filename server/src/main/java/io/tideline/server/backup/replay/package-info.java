@@ -15,6 +15,16 @@
  * <p>For single timelines, the replay narrows the snapshot's manifest to their keys, opens the
  * engine on tables that are still at the target, and compacts it. That fetches the tables' indexes
  * and the blocks of these timelines. The partition's log is still read whole.
+ *
+ * <h2>Differences from the original</h2>
+ *
+ * <p>The result of a replay can differ from the original in two cases:
+ *
+ * <ul>
+ *   <li>A sole replica skips a write that needs a damaged table. A replay applies it.
+ *   <li>In a replay of single timelines, meta that was created after the backup may get a lower
+ *       revision.
+ * </ul>
  */
 @NullMarked
 package io.tideline.server.backup.replay;

@@ -23,6 +23,33 @@
  *   <li>Groups take turns. Small requests of other groups overtake a busy bulk connection by the
  *       control connection, up to 64 KiB at a time.
  * </ul>
+ *
+ * <h2>Idle groups</h2>
+ *
+ * <p>A node sends the heartbeats of its idle groups as one message to each follower's node.
+ * Timeouts and leases are the same as for busy groups; {@code SharedHeartbeats} explains why. Idle
+ * links are pinged less often, and unused connections close.
+ *
+ * <p>The catalog's heartbeats detect failed nodes. Above 32 nodes, they and other periodic calls
+ * are sent less often, so detecting a failure takes up to 2 s longer.
+ *
+ * <h2>The Raft port</h2>
+ *
+ * <p>Members talk over SOFABolt on the Raft port. All groups share one link to each other node;
+ * snapshots use gRPC instead.
+ *
+ * <ul>
+ *   <li><b>Entries, heartbeats and read barriers travel in Tideline's own frames,</b> so that those
+ *       of many groups share one write to the socket. Each has its own answer, so no group waits
+ *       for another.
+ *   <li><b>Every message has a checksum.</b>
+ *   <li><b>Only Raft's own messages are accepted.</b> JRaft's administration calls, its file
+ *       service and Hessian deserialization are disabled.
+ *   <li><b>Members are named by node id,</b> not by address. A node that moves announces its new
+ *       address, and the others store it in {@code IDENTITY}.
+ * </ul>
+ *
+ * <p>Without TLS the port accepts anyone, so only members should be able to reach it.
  */
 @NullMarked
 package io.tideline.server.raft.transport;

@@ -26,6 +26,52 @@
  * <p>Start reading at {@code PartitionIndex}, the one hard class. {@link
  * io.tideline.server.search.index.PartitionIndexes} is what a replica sees of it, {@link
  * io.tideline.server.search.index.NodeIndexes} what all of a node share.
+ *
+ * <h2>Following the log</h2>
+ *
+ * <p>The engine reports each batch to a listener just before the batch becomes visible. The changes
+ * wait in a <b>feed</b> for the indexer, and none is dropped. As the feed fills, writers are first
+ * slowed down, and then refused with INDEX_LAG.
+ *
+ * <h2>Crashes</h2>
+ *
+ * <p><b>A flush waits for the index to commit</b>, for up to two seconds; {@code PartitionIndex}
+ * says why. At start-up, an index is rebuilt if its commit is behind the engine, damaged, missing
+ * or in another format.
+ *
+ * <p>Checksums are verified in the background once a week, and in hot segments also after a start.
+ * Until damage is found it can cause wrong hits, but the content of a hit always comes from the
+ * engine.
+ *
+ * <h2>Disk space</h2>
+ *
+ * <p>Disk space returns when segments are merged, at the latest once a fifth of the index is
+ * deleted. When a node reclaims removed data, {@code Expunging} takes all deleted documents off the
+ * disk.
+ *
+ * <h2>Cold segments</h2>
+ *
+ * <p>With {@code --cold-after}, old messages go into <b>cold segments</b> on the HDD once they are
+ * an eighth of the hot ones, also during a build. Hot and cold segments are merged apart. Each is
+ * written on SSD first, and stays there while the HDD is full.
+ *
+ * <p>A <em>stub</em> of a few KiB on SSD lets a cold segment open without the HDD. Appends and
+ * edits of recent messages do not read it; deletions, trims and manual ids may. A search in the
+ * default order reads it only if a partition's hot segments do not fill the page, or for an exact
+ * total.
+ *
+ * <h2>Splits, merges, moves</h2>
+ *
+ * <ul>
+ *   <li><b>Split:</b> Both parts hard-link the last commit, and each deletes the other's documents
+ *       before its first search.
+ *   <li><b>Merge:</b> The new partition links both commits, and joins their segments without
+ *       copying.
+ *   <li><b>Move, catch-up, repair:</b> The last commit is part of the snapshot. If its files are
+ *       unavailable, the index is rebuilt.
+ * </ul>
+ *
+ * <p>Splits by size do not count indexes.
  */
 @NullMarked
 package io.tideline.server.search.index;

@@ -18,6 +18,20 @@
  * <p>{@link io.tideline.lab.torture.Endurance} repeats such runs for hours on one cluster, beside a
  * {@link io.tideline.lab.torture.SteadyChat}, and has {@link io.tideline.lab.torture.Trend} judge
  * whether the nodes grow.
+ *
+ * <h2>Seeded bugs</h2>
+ *
+ * <p>After changing torture's checks, try them on seeded bugs, with {@code
+ * JAVA_TOOL_OPTIONS=-ea:io.tideline.server.failpoint.SeededBug}. Only torture meets the first two,
+ * depending on timing.
+ *
+ * <ul>
+ *   <li><b>{@code BARRIER_REUSED}.</b> Options: {@code --faults slow,cut-leader}. Finding: stale
+ *       reads.
+ *   <li><b>{@code NOTICE_OF_ANOTHER_TERM}.</b> Options: the same. Finding: replicas differ.
+ *   <li><b>{@code NOTICE_LOST}.</b> Options: {@code --faults none --messenger}. Finding: a device
+ *       misses a moved cursor.
+ * </ul>
  */
 @NullMarked
 package io.tideline.lab.torture;

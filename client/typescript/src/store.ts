@@ -182,8 +182,11 @@ export class Store<M extends object = Fields> {
 
   /** Timelines with their last message, unread count and meta; the newest last message first. */
   conversations(options: ConversationOptions = {}): Pages<Conversation<M>> {
-    checkOptions(options, names.CONVERSATIONS);
-    if (options.memberships) checkOptions(options.memberships, names.FILTERED, "options.memberships");
+    const { memberships, whereMember } = checkOptions(options, names.CONVERSATIONS);
+    if (memberships && !whereMember) {
+      checkOptions(options, names.BESIDE_MEMBERSHIPS);
+      checkOptions(memberships, names.IN_MEMBERSHIPS, "options.memberships");
+    }
     return conversations<M>(this.#target, options);
   }
 

@@ -82,5 +82,13 @@ test("a roster, a sync and a store's list obey the older names of their filters"
     { messageFilter: one },
     { messageFilter: one, selection: { value: { filter: other } } },
   ]);
-  assert.throws(() => rooms.conversations({ whereMember: one }), { field: "whereMember" });
+});
+
+test("a store's list without memberships ignores the whereMember of options that it shares with a feed", async (t) => {
+  const { tideline, requests } = await recording(t);
+
+  await tideline.store("rooms").conversations({ whereMember: one }).toArray();
+  await tideline.store("rooms").conversations().toArray();
+
+  assert.deepEqual(requests[0], requests[1]);
 });

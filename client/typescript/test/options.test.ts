@@ -39,6 +39,58 @@ test("a near-miss of a restriction is refused", async (t) => {
   assert.throws(() => rooms.search(query.all(), ["team"] as object), { reason: "MALFORMED_REQUEST" });
 });
 
+test("a near-miss of a filter is refused with the filter's present name", async (t) => {
+  const tideline = connect(t, await fakeNode(t, {}));
+  const [rooms, chat] = [tideline.store("rooms"), tideline.messenger("chat")];
+  const memberships = { store: "m", user: "ana" };
+  const [ofMember, ofMessage] = [
+    ["where_member", "whereMembers"],
+    ["where_message", "whereMessages"],
+  ];
+  const ofWhere = ["filter", "wher"];
+  const calls: [(options: object) => unknown, Record<string, string[]>][] = [
+    [(o) => chat.roster("team", o), { whereMember: [...ofMember, ...ofWhere] }],
+    [(o) => chat.unread("ana", o), { whereMember: [...ofMember, ...ofWhere], whereMessage: ofMessage }],
+    [(o) => chat.conversations("ana", o), { whereMember: [...ofMember, ...ofWhere], whereMessage: ofMessage }],
+    [(o) => chat.feed("ana", o), { whereMember: ofMember, whereMessage: [...ofMessage, ...ofWhere] }],
+    [(o) => chat.history("ana", "team", o), { whereMessage: ofMessage }],
+    [(o) => chat.around("ana", "team", 1, o), { whereMessage: [...ofMessage, "filter"] }],
+    [(o) => chat.sync("ana", { state: true, ...o }), { whereMessage: ofMessage }],
+    [(o) => chat.tail("ana", { state: true, ...o }), { whereMessage: ofMessage }],
+    [(o) => rooms.conversations(o), { whereMessage: [...ofMessage, ...ofWhere] }],
+    [(o) => rooms.conversations({ memberships, ...o }), { whereMember: ofMember }],
+    [
+      (o) => rooms.conversations({ memberships: { ...memberships, ...o } }),
+      { "options.whereMember": [...ofWhere, "whereMember"] },
+    ],
+    [(o) => rooms.scan("team", o), { where: ofWhere }],
+  ];
+
+  for (const [call, misses] of calls) {
+    for (const [meant, names] of Object.entries(misses)) {
+      for (const value of names) {
+        const refusal = { reason: "INVALID_NAME", value, limit: `${meant}, or left out` };
+        await assert.rejects(async () => await call({ [value]: 1 }), refusal, `${value} in ${String(call)}`);
+      }
+    }
+  }
+});
+
+test("a near-miss is ignored beside either name of its filter", async (t) => {
+  const tideline = connect(t, await fakeNode(t, {}));
+  const [rooms, chat] = [tideline.store("rooms"), tideline.messenger("chat")];
+  const beside = (name: string): object => ({ [name]: filter.exists("one"), filter: "mine" });
+
+  for (const name of ["where", "whereMember"]) {
+    assert.doesNotThrow(() => chat.roster("team", beside(name)));
+    assert.doesNotThrow(() => chat.conversations("ana", beside(name)));
+  }
+  for (const name of ["where", "whereMessage"]) {
+    assert.doesNotThrow(() => chat.feed("ana", beside(name)));
+    assert.doesNotThrow(() => rooms.conversations(beside(name)));
+  }
+});
+
 test("an application's own members, and options of other calls, are ignored", async (t) => {
   const node = await fakeNode(t, {
     append: () => ({ sequenceId: 7n }),

@@ -3,8 +3,11 @@
 import { invalid } from "../errors.js";
 import { describe } from "./scalars.js";
 
-/** The options without which a call would read, change or allow more, each with the names that are mistaken for it. */
-export type Restrictions<T> = { readonly [Name in keyof T]?: readonly string[] };
+/**
+ * The options without which a call would read, change or allow more, each with the names that are mistaken for it. An
+ * older name has the present one instead.
+ */
+export type Restrictions<T> = { readonly [Name in keyof T]?: readonly string[] | string };
 
 /** One letter turns a shorter name into other words, such as "from" into "form". */
 const TYPO_LENGTH_MIN = 5;
@@ -13,10 +16,15 @@ const TYPO_LENGTH_MIN = 5;
 export function checkOptions<T extends object>(options: T, known: NoInfer<Restrictions<T>>, field = "options"): T {
   const members = membersOf(options, field);
   const restrictions: Restrictions<typeof members> = known;
+  const present = (one: string) => (typeof restrictions[one] === "string" ? restrictions[one] : one);
+  const isGiven = (one: string) =>
+    Object.keys(restrictions).some((any) => present(any) === one && members[any] !== undefined);
   for (const name of Object.keys(members)) {
     if (members[name] === undefined || Object.hasOwn(restrictions, name)) continue;
-    const meant = Object.keys(restrictions).filter((one) => resembles(name, one) || restrictions[one]?.includes(name));
-    if (meant.length > 0 && meant.every((one) => members[one] === undefined)) {
+    const meant = Object.entries(restrictions)
+      .filter(([one, mistaken]) => resembles(name, one) || (typeof mistaken === "object" && mistaken.includes(name)))
+      .map(([one]) => present(one));
+    if (meant.length > 0 && !meant.some(isGiven)) {
       throw invalid("INVALID_NAME", field, name, `${meant.join(" or ")}, or left out`);
     }
   }

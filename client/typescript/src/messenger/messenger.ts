@@ -346,13 +346,13 @@ export class Messenger<M extends object = Fields> {
 
   /** The conversations that the user is or was in, newest first. */
   conversations(user: string, options: users.UserListOptions & PageOptions = {}): Pages<Conversation<M>> {
-    checkOptions(options, names.FILTERED);
+    checkOptions(options, names.USER_LIST);
     return users.conversations<M>(this.#target, user, options);
   }
 
   /** The number for a badge. The user's own messages are not unread. */
   async unread(user: string, options: users.UserListOptions & CallOptions = {}): Promise<users.UnreadTotal> {
-    checkOptions(options, names.FILTERED);
+    checkOptions(options, names.USER_LIST);
     return users.unread(this.#target, user, options);
   }
 

@@ -465,7 +465,9 @@ test("under a policy without actions, her page acts through its server", async (
   await type("say by proxy");
   await shown("by proxy");
   await choose(page.locator("#messages li").last(), "🎉");
-  await page.getByRole("button", { name: "🎉 1", pressed: true }).waitFor();
+  const reaction = page.getByRole("button", { name: "🎉 1", pressed: true });
+  await reaction.click();
+  await reaction.waitFor({ state: "detached" });
   await press("Mute");
   await page.locator("#list").getByText("muted").waitFor();
   await page.getByRole("searchbox").fill("proxy");

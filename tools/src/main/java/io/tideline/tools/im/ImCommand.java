@@ -29,10 +29,11 @@ import picocli.CommandLine.Spec;
       "",
       "Start one in each of two terminals, as two users, and talk. It keeps all it needs in the"
           + " stores im_conversations, im_inboxes and im_memberships, which it makes if"
-          + " they are absent; docs/coding/im.md says what is in them. Type /help for the commands.",
+          + " they are absent. Type /help for the commands.",
       "",
       "With --issuer-key it plays two parts on a secured cluster: the application server writes and"
-          + " searches with your account, and the device reads with a token of the user.",
+          + " searches with your account, and the device reads with a token of the user."
+          + " The account needs owner:im_* to make the stores, and only editor:im_* once they exist.",
     },
     footer = {
       "",
@@ -40,6 +41,9 @@ import picocli.CommandLine.Spec;
       "  tideline im --user alice --to bob",
       "  tideline im --user bob",
       "  tideline im --user alice --group team --state alice-phone.state",
+      "  tideline account create chat 'owner:im_*' --service",
+      "  tideline token create chat --out chat.token",
+      "  tideline issuer create app --preset im --allow receipts,all,fields=text+reply_to",
       "  tideline im --user alice --token-file chat.token --issuer-key app.1.pem",
       "  tideline im serve",
     })

@@ -31,12 +31,17 @@ import picocli.CommandLine.Spec;
           + " The page does the rest at a node's HTTP port, so the node must list the"
           + " page's site in http.origins, and the browser must trust the node's certificate."
           + " Where the issuer's policy lacks the action, this server sends, reacts, searches and mutes for the page.",
+      "",
+      "On a secured cluster its account needs owner:im_* to make the stores, and only editor:im_*"
+          + " once they exist.",
     },
     footer = {
       "",
       "Examples:",
       "  tideline dev --set http.origins=http://localhost:7480 &",
       "  tideline im serve --bot robo",
+      "  tideline account create chat 'owner:im_*' --service",
+      "  tideline token create chat --out chat.token",
       "  tideline issuer create app --preset im --allow receipts,all,fields=text+reply_to",
       "  tideline im serve --token-file chat.token --issuer-key app.1.pem",
     })

@@ -325,6 +325,16 @@ class ImTerminalTest {
   }
 
   @Test
+  void theHelpOfBothChatsNamesTheAccountForASecuredCluster() {
+    ToolContext context = ToolContext.ofProcess();
+    for (Object command : List.of(new ImCommand(context), new ImServeCommand(context))) {
+      assertThat(new CommandLine(command).getUsageMessage())
+          .contains("account create chat 'owner:im_*'")
+          .doesNotContain("im.md");
+    }
+  }
+
+  @Test
   void aWrongNameIsRefused() throws Exception {
     Screen screen = new Screen("--user", "a".repeat(129));
     assertThat(screen.ended.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isNotZero();

@@ -67,6 +67,11 @@ record ClusterDelivery(Messenger messenger, Memberships memberships) implements 
 
   @Override
   public ImHits search(String user, SearchSpec.Builder spec, int limit) {
-    return ImHits.collect(spec.build(), page -> messenger.search(user, page), _ -> true, limit);
+    return ImHits.collect(
+        spec.build(),
+        page -> messenger.search(user, page),
+        _ -> true,
+        new UserView(messenger, user)::message,
+        limit);
   }
 }

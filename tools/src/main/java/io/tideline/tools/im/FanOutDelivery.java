@@ -93,6 +93,7 @@ record FanOutDelivery(TidelineClient client, Members members, Memberships member
         hit ->
             Objects.requireNonNull(own.get(hit.timeline().identifier()))
                 .includes(hit.entry().sequenceId()),
+        (_, entry) -> ImMessage.of(entry),
         limit);
   }
 

@@ -4,7 +4,6 @@ import io.tideline.client.ConversationChange;
 import io.tideline.client.EntryKind;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
-import io.tideline.client.HistorySpec;
 import io.tideline.client.Identifier;
 import io.tideline.client.Message;
 import io.tideline.client.MetaUpdate;
@@ -343,17 +342,14 @@ public final class Im {
     }
     String kind = Reactions.canonical(reaction);
     boolean isInSet = isInSet(conversation, id, user, kind);
-    if (isOn && isInSet) {
+    // Other programs store a reaction as it was typed.
+    List<String> others = new ArrayList<>(viewOf(user).ownSpellings(conversation, id, kind));
+    others.remove(kind);
+    if (isOn && (isInSet || !others.isEmpty())) {
       return;
     }
-    ConversationChange.Builder step = ConversationChange.builder().requestId(key);
     try {
-      byCluster
-          .messenger()
-          .change(
-              conversation,
-              (isOn ? step.addReaction(id, user, kind) : step.removeReaction(id, user, kind))
-                  .build());
+      reactInRecord(conversation, id, user, kind, isOn, key);
     } catch (TidelineException refused) {
       if (!ImStores.lacksDelivery(refused)) {
         throw refused;
@@ -361,26 +357,32 @@ public final class Im {
       reactInSet(conversation, id, user, kind, isOn, key);
       return;
     }
+    others.forEach(spelling -> reactInRecord(conversation, id, user, spelling, false, newKey()));
     if (isInSet) {
       reactInSet(conversation, id, user, kind, false, newKey());
     }
   }
 
-  /** Whether the user has this reaction to a message, as a record or in a set. */
+  /** Whether the user has this reaction to a message in any spelling, as a record or in a set. */
   boolean hasReacted(String conversation, long id, String user, String reaction) {
     String kind = Reactions.canonical(reaction);
-    if (isInSet(conversation, id, user, kind)) {
-      return true;
-    }
-    return delivery().equals(byCluster)
-        && byCluster
-            .messenger()
-            .history(user, conversation, HistorySpec.before(id + 1).withLimit(1))
-            .fullEntries()
-            .stream()
-            .filter(full -> full.entry().sequenceId() == id)
-            .map(full -> full.reactions().get(kind))
-            .anyMatch(count -> count != null && count.isMine());
+    return isInSet(conversation, id, user, kind)
+        || !viewOf(user).ownSpellings(conversation, id, kind).isEmpty();
+  }
+
+  private UserView viewOf(String user) {
+    return new UserView(byCluster.messenger(), user);
+  }
+
+  private void reactInRecord(
+      String conversation, long id, String user, String kind, boolean isOn, String key) {
+    ConversationChange.Builder step = ConversationChange.builder().requestId(key);
+    byCluster
+        .messenger()
+        .change(
+            conversation,
+            (isOn ? step.addReaction(id, user, kind) : step.removeReaction(id, user, kind))
+                .build());
   }
 
   private boolean isInSet(String conversation, long id, String user, String kind) {

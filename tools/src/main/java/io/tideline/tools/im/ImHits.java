@@ -1,11 +1,13 @@
 package io.tideline.tools.im;
 
+import io.tideline.client.Entry;
 import io.tideline.client.search.MessageHit;
 import io.tideline.client.search.SearchResult;
 import io.tideline.client.search.SearchSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -29,15 +31,16 @@ public record ImHits(List<ImHit> hits, boolean gaveUp) {
       SearchSpec first,
       Function<SearchSpec, SearchResult<MessageHit>> search,
       Predicate<MessageHit> mayRead,
+      BiFunction<String, Entry, ImMessage> shown,
       int limit) {
     List<ImHit> found = new ArrayList<>();
     int hidden = 0;
     for (Optional<SearchSpec> next = Optional.of(first); next.isPresent(); ) {
       SearchResult<MessageHit> page = search.apply(next.get());
       for (MessageHit hit : page.hits()) {
-        ImMessage message = ImMessage.of(hit.entry());
-        if (message.kind() == ImMessage.Kind.TEXT && mayRead.test(hit)) {
+        if (ImMessage.kindOf(hit.entry()) == ImMessage.Kind.TEXT && mayRead.test(hit)) {
           String conversation = ImStores.text(hit.timeline().identifier(), 0);
+          ImMessage message = shown.apply(conversation, hit.entry());
           found.add(new ImHit(conversation, message, hit.highlights().stream().findFirst()));
         } else if (++hidden == HIDDEN_HITS_MAX) {
           return new ImHits(found, true);

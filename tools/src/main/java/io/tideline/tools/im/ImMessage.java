@@ -91,7 +91,7 @@ public record ImMessage(
     return text(user, text).toBuilder().put(MEMBERSHIP, true).build();
   }
 
-  /** A MESSAGE entry of a conversation. */
+  /** A MESSAGE entry. If it may have reaction records, only {@link UserView} tells of an edit. */
   static ImMessage of(Entry entry) {
     return of(entry, hasUnmarkedEdit(entry), Map.of(), List.of());
   }
@@ -99,7 +99,8 @@ public record ImMessage(
   /** The same with reaction records and edit history. */
   static ImMessage of(FullEntry full) {
     Entry entry = full.entry();
-    // A reaction record that was added and taken back leaves nothing but two revisions.
+    // A reaction record that was added and taken back leaves nothing but two revisions, as do two
+    // edits of release 0.4. A FullEntry cannot tell them apart, so only an odd count is proof.
     long uncounted = entry.revision() - entry.message().getLong(REACTION_UPDATES).orElse(0);
     boolean hasOtherRevisions =
         !full.reactions().isEmpty() || full.areAdditionsWithheld() || uncounted % 2 == 0;
@@ -134,7 +135,7 @@ public record ImMessage(
         earlierTexts);
   }
 
-  private static Kind kindOf(Entry entry) {
+  static Kind kindOf(Entry entry) {
     if (entry.message().isEmpty() && !entry.recalled()) {
       return Kind.WITHHELD;
     }

@@ -34,6 +34,9 @@ final class InboxFeed implements Feed {
   /** What was pulled and not handed out yet, because a message it names could not be read. */
   private @Nullable InboxBatch pending;
 
+  /** This feed also reads after a take-over, until the device has caught up. */
+  private final UserView view;
+
   /** Tells that the inbox has got something; opened when somebody waits for that. */
   private @Nullable Tail news;
 
@@ -41,6 +44,7 @@ final class InboxFeed implements Feed {
   InboxFeed(TidelineClient client, Memberships memberships, String user, InboxState state) {
     this.client = client;
     this.memberships = memberships;
+    this.view = new UserView(ImStores.messenger(client), user);
     this.user = user;
     this.inbox =
         client.inboxSync(
@@ -161,10 +165,11 @@ final class InboxFeed implements Feed {
 
   private ImUpdate update(String conversation, Entry entry) {
     if (entry.kind() == EntryKind.MESSAGE) {
-      return new ImUpdate.Received(conversation, ImMessage.of(entry));
+      return new ImUpdate.Received(conversation, view.message(conversation, entry));
     }
     return read(ImStores.conversation(conversation), entry.targetSequenceId())
-        .<ImUpdate>map(target -> new ImUpdate.Changed(conversation, ImMessage.of(target)))
+        .<ImUpdate>map(
+            target -> new ImUpdate.Changed(conversation, view.message(conversation, target)))
         .orElseGet(() -> new ImUpdate.Removed(conversation, entry.targetSequenceId()));
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.client.EntryUpdate;
+import io.tideline.client.Messenger;
 import io.tideline.client.RetryPolicy;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.StoreAlteration;
@@ -88,6 +89,28 @@ class ImTest {
     assertThat(im.search("s2", "tea", 1).hits()).hasSize(1);
     assertThat(im.search("s2", "joined", 10).hits()).isEmpty();
     assertThat(im.search("nobody", "tea", 10).hits()).isEmpty();
+  }
+
+  @Test
+  void aHitHasTheReactionsThatItsReaderMaySeeAndTheyAreNoEdit() {
+    String group = im.group("hits", List.of("h1", "h2"));
+    long liked = im.send(group, "h1", "cake liked", Im.newKey());
+    long unliked = im.send(group, "h1", "cake unliked", Im.newKey());
+    long late = im.send(group, "h1", "cake late", Im.newKey());
+    im.edit(group, im.send(group, "h1", "caek", Im.newKey()), "cake");
+    im.react(group, liked, "h2", "👍", true, Im.newKey());
+    im.react(group, unliked, "h2", "👍", true, Im.newKey());
+    im.react(group, unliked, "h2", "👍", false, Im.newKey());
+    im.leave(group, "h2");
+    im.react(group, late, "h1", "🎉", true, Im.newKey());
+
+    assertThat(im.search("h2", "cake", 10).hits())
+        .extracting(hit -> ImLines.of("", hit.message()).strip())
+        .containsExactlyInAnyOrder(
+            "#1 h1: cake liked [👍 1]",
+            "#2 h1: cake unliked",
+            "#3 h1: cake late",
+            "#4 h1: cake (edited)");
   }
 
   @Test
@@ -451,6 +474,24 @@ class ImTest {
       assertThat(im.message(group, id).orElseThrow().reactionCounts()).isEqualTo(Map.of(shown, 1L));
       assertThat(im.hasReacted(group, id, "enc1", typed)).isTrue();
     }
+  }
+
+  @Test
+  void aRecordInAnotherSpellingIsTheSameReaction() {
+    String group = im.group("spellings", List.of("sp1", "sp2"));
+    long id = im.send(group, "sp1", "look", Im.newKey());
+    Messenger messenger = ImStores.messenger(node.client);
+    var _ = messenger.addReaction(group, id, "sp1", "❤");
+    var _ = messenger.addReaction(group, id, "sp1", "❤\uFE0E");
+    var _ = messenger.addReaction(group, id, "sp2", "❤");
+
+    assertThat(im.hasReacted(group, id, "sp1", "❤")).isTrue();
+    im.react(group, id, "sp2", "❤", true, Im.newKey());
+    im.react(group, id, "sp1", "❤", false, Im.newKey());
+
+    assertThat(im.hasReacted(group, id, "sp1", "❤")).isFalse();
+    assertThat(im.message(group, id).orElseThrow().reactionCounts())
+        .isEqualTo(Map.of("❤\uFE0F", 1L));
   }
 
   @Test

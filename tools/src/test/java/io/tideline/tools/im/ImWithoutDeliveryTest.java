@@ -52,6 +52,23 @@ class ImWithoutDeliveryTest {
   }
 
   @Test
+  void aDeviceFromBeforeTheTakeOverTakesNoReactionForAnEdit(@TempDir Path own) throws Exception {
+    try (ImNode old = ImNode.withoutDelivery(own, false)) {
+      String chat = old.im.single("ana", "bob");
+      long seen = old.im.send(chat, "ana", "seen", Im.newKey());
+      ImNode.Phone phone = old.phone("bob").pull();
+      old.im.createStores();
+      long unseen = old.im.send(chat, "ana", "unseen", Im.newKey());
+      old.im.react(chat, seen, "ana", "👍", true, Im.newKey());
+      old.im.react(chat, unseen, "ana", "👍", true, Im.newKey());
+
+      assertThat(phone.pull().messages.get(chat).values())
+          .extracting(message -> ImLines.of("", message).strip())
+          .containsExactly("#1 ana: seen [👍 1]", "#2 ana: unseen [👍 1]");
+    }
+  }
+
+  @Test
   void storesAreTakenOverUnderRunningSendersAndDevices(@TempDir Path own) throws Exception {
     try (ImNode old = ImNode.withoutDelivery(own, false)) {
       String group = old.im.group("team", List.of("ana", "bob", "cy"));

@@ -23,6 +23,36 @@
  * order). Runs on Java 17.
  *
  * <p>The client must not use server code. It shares only the wire contract with a node.
+ *
+ * <h2>Nodes and connections</h2>
+ *
+ * <p><b>Routing.</b> With several addresses, a messenger's reads go to a replica of the user's
+ * data, by preference its leader. To find it, the client describes the stores. An end user, or an
+ * account without that permission, reads through any node.
+ *
+ * <p><b>Names</b> are looked up again after a connection breaks. The client avoids the JVM's
+ * 30-second cache by varying their case. That needs three letters in the name, a resolver that
+ * ignores case, and {@code networkaddress.cache.ttl} at most 30. Otherwise, set that security
+ * property to 1.
+ *
+ * <p><b>Restarts.</b> A call waits for a connection until its deadline, so even writes without a
+ * key survive a restart while unsent. The client reconnects about once a second, and detects a
+ * vanished host after 25 seconds.
+ *
+ * <p><b>Hanging nodes.</b> If a node answers nothing for a third of the deadline, the client
+ * repeats safe calls on another node, and avoids the first for 10 seconds. Other writes wait until
+ * the deadline.
+ *
+ * <p><b>Threads and closing.</b> Futures complete on a growing pool, so callbacks may block.
+ * Cancelling a future cancels its call but undoes nothing. {@code close()} drains appenders and
+ * gives running calls 5 seconds.
+ *
+ * <h2>Calls that share a stream</h2>
+ *
+ * <p>A client with three or more calls in flight sends its reads, writes and searches on one stream
+ * to each node, which costs less. That is automatic, and no call waits for a timer. Retries,
+ * requests above 16 KiB, syncs of more than 16 timelines, administration and end users' calls stay
+ * separate calls.
  */
 @NullMarked
 package io.tideline.client;

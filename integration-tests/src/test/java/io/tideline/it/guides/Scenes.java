@@ -70,7 +70,6 @@ final class Scenes {
     switch (page.name()) {
       case "README.md" -> readme();
       case "tools/lab/README.md" -> lab();
-      case "docs/reference/benchmarks.md" -> benchmarks();
       case "docs/reference/cli.md" -> commandsOfOneNode();
       case "docs/coding/im.md" -> terminal.instead("tideline im serve", this::serveThePage);
       case "docs/operating/backups.md" -> terminal.given("store create notes --id user:string");
@@ -153,6 +152,7 @@ final class Scenes {
       }
     }
     theOlderBuildIsThisOne();
+    benchmarks();
   }
 
   private void theOlderBuildIsThisOne() throws IOException {
@@ -162,8 +162,7 @@ final class Scenes {
   }
 
   /** Short runs must measure something, too. */
-  private void benchmarks() throws IOException {
-    theOlderBuildIsThisOne();
+  private void benchmarks() {
     Map.of(
             "tideline bench fanout --nodes 3", "\"write\":\"append\"[^}]*\"p50_ms\":(?!0\\.0,)",
             "tideline bench sync --users 10000", "\"entries_per_pull\":\\d\\.",

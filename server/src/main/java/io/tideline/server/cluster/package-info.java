@@ -27,6 +27,13 @@
  * unknown. Requests above 30 KiB and the cluster's own commands are plain calls. So is everything
  * while a node starts or has 500 open calls on the stream. A read whose reply exceeds 256 KiB is
  * repeated as a plain call, so that it holds up no others on a thin link.
+ *
+ * <h2>Clocks</h2>
+ *
+ * <p>In a cluster, a node asks the others for their time at start-up, every 10 s, and after its
+ * clock steps. If it is more than 5 s from the median, the median counts. So a wrong minority
+ * changes an entry's life by at most 10 s, and a wrong majority is believed. Above nine nodes, a
+ * periodic round asks only a sample, unless that disagrees.
  */
 @NullMarked
 package io.tideline.server.cluster;

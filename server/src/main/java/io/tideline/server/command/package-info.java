@@ -163,6 +163,13 @@
  * <p>TRIM_TIME and INSERT_COUNT are written from the entry on that gives the partition options of
  * cluster version 0.3. So are {@link io.tideline.server.receipt receipts}, which take the place of
  * many DEDUP records.
+ *
+ * <h2>Cost of caps</h2>
+ *
+ * <p>{@code retention_max_bytes}, and {@code retention_max_entries} outside DENSE, must count, and
+ * read about eight messages for each one written. One batch of writes reads at most the largest of
+ * 16 MiB, 16 times the bytes written, and one whole timeline. The timelines that it skips can
+ * exceed their cap until a later write.
  */
 @NullMarked
 package io.tideline.server.command;

@@ -22,6 +22,23 @@
  *
  * <p><b>Consequences.</b> The scripts have their types in JSDoc comments. A restart loses that
  * node's sessions and history.
+ *
+ * <h2>What the pages show</h2>
+ *
+ * <p>The live tail keeps the newest 50 entries, so it skips some in a flood. It pauses in a hidden
+ * tab, and notices an edit or recall only if that was announced.
+ *
+ * <p>The <b>Sender</b> filter needs an index of delivery's sender field, or in other stores of
+ * {@code sender}, {@code from}, {@code author}, {@code user} or {@code role}.
+ *
+ * <p>The charts count reads, writes and searches, but no tails or administrative calls. A batch is
+ * one call, and so is a forwarded call. Latencies are estimated from buckets. Errors by reason
+ * leave out refused credentials and single items of a batch.
+ *
+ * <h2>Limits of sessions</h2>
+ *
+ * <p>An account has at most 32 sessions on a node; one more ends its oldest. After ten failures, an
+ * address gets one attempt a second. Each existing token counts separately.
  */
 @NullMarked
 package io.tideline.server.console;

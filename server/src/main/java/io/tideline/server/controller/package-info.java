@@ -62,6 +62,34 @@
  *
  * <p>A node that has applied the change raises the number in its {@code IDENTITY} file, so an older
  * program refuses the directory. Members dismiss a node that starts or joins with an older program.
+ *
+ * <h2>What splits and merges keep</h2>
+ *
+ * <p>Each part keeps all receipts of idempotency keys until the dedup window has passed, so a split
+ * does not shrink them. A partition therefore splits by size only if its other data exceeds half of
+ * {@code partition.split_bytes}.
+ *
+ * <p>A merge preserves what a split does, except that retention counts start again. Idempotency
+ * keys are remembered as far back as both partitions remember them. A partition whose time is ahead
+ * after a clock error is not merged until real time catches up, or its neighbour's entries would
+ * expire early.
+ *
+ * <p>In the gateway's auto-increment tables, the cluster splits only between values of the first
+ * key column. A split with {@code --at} can divide such a value. Its parts then give ids
+ * independently, and may give the same.
+ *
+ * <h2>Automatic merging</h2>
+ *
+ * <p>With {@code partition.merge_after_ms}, neighbours are merged, smallest first, when all of the
+ * following held for that long:
+ *
+ * <ul>
+ *   <li>together they have under a tenth of {@code partition.split_load} and under an eighth of
+ *       {@code partition.split_bytes};
+ *   <li>both came from splits or merges, so a store keeps its initial boundaries;
+ *   <li>their replicas are on the same nodes;
+ *   <li>balancing is on.
+ * </ul>
  */
 @NullMarked
 package io.tideline.server.controller;

@@ -19,7 +19,7 @@
  *
  * <p>Threading: confined to the courier's thread, where a class says nothing else.
  *
- * <h2>Further terms</h2>
+ * <h2>Terms</h2>
  *
  * <ul>
  *   <li><b>Lane:</b> The queue for one inbox or membership partition. One write is in flight, and
@@ -72,6 +72,26 @@
  *   <li><b>Expiry.</b> The courier removes messages when they are due. Until then, {@code
  *       UnexpiredView} hides them from readers.
  * </ul>
+ *
+ * <h2>Why the conversation is the queue</h2>
+ *
+ * <p><b>Context.</b> An acknowledged message must reach each inbox once and in order, whoever
+ * crashes.
+ *
+ * <p><b>Choice.</b> The conversation is the queue. A record beside it says how far it is delivered,
+ * and each inbox keeps a mark for each conversation. Both split, merge and restore with their
+ * timelines.
+ *
+ * <p><b>Alternatives.</b>
+ *
+ * <ul>
+ *   <li><em>Consuming the change stream:</em> a note for each send, and a backlog that can expire.
+ *   <li><em>Message keys instead of marks:</em> exact only within the dedup window, and blind to
+ *       what a restore has lost.
+ *   <li><em>References instead of copies:</em> a pull would read every conversation.
+ * </ul>
+ *
+ * <p><b>Consequences.</b> Marks never expire. An edit searches each member's inbox for its copy.
  */
 @NullMarked
 package io.tideline.server.courier;

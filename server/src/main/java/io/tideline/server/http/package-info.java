@@ -31,6 +31,29 @@
  * such as {@code Multiplex}, are the exception. The contract cannot have protobuf's well-known
  * types, or maps other than from strings to messages or bytes. {@code FewHeaders} extends an
  * internal Jetty class, so upgrading Jetty may require a change there.
+ *
+ * <h2>Memory</h2>
+ *
+ * <p>Half of {@code memory.http_bytes} is for connections, at 24 KiB each or 28 KiB with TLS. New
+ * connections wait when it is full, or when they would use over half of the process's file
+ * descriptors. Crafted TLS records and HTTP/2 frames can use more.
+ *
+ * <p>The other half is for calls and tails, at 11 to 13 KiB each, and for incoming bodies and
+ * unread replies. When it is full, calls and tails fail with IN_FLIGHT_BYTES, large ones first. A
+ * JSON body counts sevenfold during parsing, so one very large body can end small tails. Over
+ * HTTP/1.1, a node takes up to three heartbeats to notice that a tail's reader has gone.
+ *
+ * <h2>Encodings</h2>
+ *
+ * <p>JSON is UTF-8, unless its first bytes show UTF-16 or UTF-32, or {@code Content-Type} names a
+ * {@code charset}. Valid UTF-8 wins over the labels ISO-8859-1 and windows-1252. A byte order mark
+ * is ignored, and invalid bytes are rejected.
+ *
+ * <h2>Readiness</h2>
+ *
+ * <p>A started node is ready once its replicas have caught up, or the rest have made no progress
+ * for four election timeouts (20 s). It is not ready after that long without the catalog's
+ * majority, unless over three quarters of its replicated partitions work.
  */
 @NullMarked
 package io.tideline.server.http;

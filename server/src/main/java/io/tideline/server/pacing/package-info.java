@@ -28,6 +28,39 @@
  * as much as the leader. A read can still wait for one costly write. An ordinary write can pass a
  * costly one of its timeline that has not been answered yet. A conditional update keeps its lock
  * while it waits, so edits and updates of a 64th of the partition wait with it.
+ *
+ * <h2>Gathering deliveries</h2>
+ *
+ * <ul>
+ *   <li><b>The inbox's leader gathers.</b> A partition starts at most one entry of deliveries in 20
+ *       ms. The first after a quiet time leaves at once, and waiting ones join any earlier entry.
+ *       So many that they fill an entry do not wait. A node that leads more than four inbox
+ *       partitions for each processor lengthens the interval, up to 200 ms.
+ *   <li><b>A sender's own copy and the notice of a read ride along.</b> They join the next write to
+ *       that inbox partition, or leave after 200 ms. After a quiet second, they leave at once. The
+ *       copy rides only if no other member's inbox is in the same partition.
+ *   <li><b>A busy source gathers too.</b> A message causes one delivery for each inbox partition
+ *       that it goes to. Above 400 of those a second for each processor, a node looks for new
+ *       messages once in a window. The window is 10 ms for each inbox partition, divided by the
+ *       processors, and between 20 and 80 ms. The windows of all nodes end together, so their
+ *       writes share entries.
+ * </ul>
+ *
+ * <p>Withdrawals, membership records and backlogs wait only for that window. A conversation whose
+ * delivery a caller awaits does not wait at all: the courier then has the leader release what it
+ * holds.
+ *
+ * <h2>Which writes are costly</h2>
+ *
+ * <p>A write is <em>costly</em> if it can take long to apply:
+ *
+ * <ul>
+ *   <li>a step whose guards have more than about 25 comparisons, or fewer on large meta or
+ *       messages;
+ *   <li>a step or an update with operations on a value above about 100 KiB;
+ *   <li>one with operations on more than three JSON paths, or on fewer in a value above 8 KiB;
+ *   <li>a step that sets shared fields of more than about 250 members.
+ * </ul>
  */
 @NullMarked
 package io.tideline.server.pacing;

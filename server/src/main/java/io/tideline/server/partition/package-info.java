@@ -59,6 +59,16 @@
  * missing or foreign {@code IDENTITY} file in {@code log/} or {@code partitions/}. If only one
  * partition's directory is missing or outdated, the node replays it from the log, or repairs it if
  * the log does not reach back far enough.
+ *
+ * <h2>Several disks</h2>
+ *
+ * <ul>
+ *   <li>Merging partitions on different disks of a node copies the hot files of one first, and
+ *       writers may wait for it. One disk needs room for both.
+ *   <li>A partition stays on its disk while it changes faster than it can be copied.
+ *   <li>A replica stops accepting entries once half of {@code disk.reserve_bytes} is used. If a
+ *       majority does, writers wait.
+ * </ul>
  */
 @NullMarked
 package io.tideline.server.partition;

@@ -39,6 +39,16 @@
  * explains why. A node waits up to half a second for such a change, a hand-over or a split to pass,
  * before it tells the caller. A conversation list waits up to two seconds, because it would
  * otherwise succeed with failed rows.
+ *
+ * <h2>What a read waits for</h2>
+ *
+ * <ul>
+ *   <li><b>LINEARIZABLE:</b> The leader notes its commit index, and a majority confirms that it
+ *       still leads. The replica waits until it has applied that <em>read index</em>. Reads that
+ *       arrive during one round share the next. A sole voter skips the round.
+ *   <li><b>LEASE:</b> The same, but a lease replaces the majority's confirmation.
+ *   <li><b>SESSION:</b> The replica must have applied everything that the session has seen.
+ * </ul>
  */
 @NullMarked
 package io.tideline.server.raft;

@@ -31,6 +31,21 @@
  * it before it serves, and one of them each second afterwards. That tells a survivor its new name,
  * and stops a fenced node. Clients send the highest generation that they know, and older nodes
  * refuse them.
+ *
+ * <h2>Cases</h2>
+ *
+ * <ul>
+ *   <li><b>A partition has a majority:</b> Leaves it alone; it keeps serving.
+ *   <li><b>Replicas of a partition are left:</b> Continues from the most advanced undamaged one.
+ *       The others catch up from it.
+ *   <li><b>No replica of a partition is left:</b> Restarts it empty. Only a restore brings its data
+ *       back.
+ *   <li><b>A split, merge or move was under way:</b> Completes it if the new replicas have
+ *       survived, and undoes it otherwise.
+ *   <li><b>A survivor's catalog is damaged, and the intact ones are older:</b> Names the partitions
+ *       that they do not know. The recovery deletes those.
+ *   <li><b>A named node answers:</b> Counts it as a survivor, with whatever it has.
+ * </ul>
  */
 @NullMarked
 package io.tideline.server.recovery;

@@ -29,6 +29,18 @@
  *
  * <p>The called node asks one replica of each partition. {@code ReplicaSearches} chooses it. A
  * short search first tries the node's own partitions.
+ *
+ * <h2>Callers who ask too much</h2>
+ *
+ * <p><b>Invalid searches are refused late.</b> Each invalid search delays its host's later error
+ * responses further, up to 5 s. Valid searches are never delayed.
+ *
+ * <p><b>Long searches yield.</b> A search pauses while the node is busy with other calls, but never
+ * for longer than it has worked. Its allocations still cause garbage collections that other calls
+ * feel.
+ *
+ * <p>Neither stops a caller who sends many short searches or ignores the responses. Rate-limit
+ * untrusted callers in front of the nodes.
  */
 @NullMarked
 package io.tideline.server.search;

@@ -36,6 +36,9 @@
  *   <li>An erasure, a purge or a compaction has waited 30 s for the segment. The holder is told at
  *       once, and normally uploads it within seconds.
  * </ul>
+ *
+ * <p>If the file {@code archive/progress} is damaged, the archive writes it again. If the node has
+ * restarted meanwhile, the new file covers only the newest backup.
  */
 @NullMarked
 package io.tideline.server.backup.archive;

@@ -18,6 +18,24 @@
  *
  * <p><b>A home feed</b> merges a user's conversations backward. The user's index offers them by
  * their newest message, so the merge stops once no further one can reach the page.
+ *
+ * <h2>Lists from the inbox</h2>
+ *
+ * <p>A list {@code fromInbox} takes its rows from the user's own partition. It still reads a
+ * conversation if the inbox cannot give its row. The row is right then, and only costs more:
+ *
+ * <ul>
+ *   <li><b>Always:</b> for large groups, conversations with a TTL, meta above 2 KiB, and lists with
+ *       a filter on messages or with counts.
+ *   <li><b>Until the next message:</b> after an edit or a reaction.
+ *   <li><b>Until the user next marks it as read:</b> for unread messages that have no sender, or
+ *       are older than the inbox's TTL or than cluster version 0.7. The same holds after a repair,
+ *       and after a change of meta or members that meets 64 unread messages or races with a send.
+ * </ul>
+ *
+ * <p>A store's TTL sends no notice. So a row's coverage may still name a first message that has
+ * since expired. If an unread one has expired, the row comes from the conversation, and says
+ * TRIMMED.
  */
 @NullMarked
 package io.tideline.server.service.conversation;

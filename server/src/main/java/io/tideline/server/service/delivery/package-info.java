@@ -3,6 +3,8 @@
  * fields.
  *
  * <p>Start reading at {@link io.tideline.server.service.delivery.DeliveryCalls}.
+ *
+ * <p>A check reads the cursors of up to 100 devices.
  */
 @NullMarked
 package io.tideline.server.service.delivery;

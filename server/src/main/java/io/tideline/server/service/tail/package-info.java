@@ -27,6 +27,17 @@
  *
  * <p>Each read serves the timeline with the newest entry first. Timelines that did not fit go first
  * the next time, so one backlog does not hold up the rest.
+ *
+ * <h2>One path for history and live entries</h2>
+ *
+ * <p>The server stores only a tail's position in each timeline:
+ *
+ * <pre>
+ *  log entry applied ──▶ "timeline changed" ──▶ read after the position, as Sync does ──▶ send ──▶ move the position
+ * </pre>
+ *
+ * <p>History and live entries therefore take the same path, and a slow reader is served from the
+ * tables instead of a buffer.
  */
 @NullMarked
 package io.tideline.server.service.tail;

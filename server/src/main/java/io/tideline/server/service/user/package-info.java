@@ -40,6 +40,22 @@
  *
  * <p><b>Consequences.</b> Replies about fully visible timelines go out unparsed; others are parsed
  * again. A timeline that the user has left costs a membership read at every call.
+ *
+ * <h2>What a member's plain reads return</h2>
+ *
+ * <ul>
+ *   <li><b>Get:</b> NOT_RETAINED for a hidden id, ENTRY_NOT_FOUND for one after they left
+ *   <li><b>Scan, Sync, Tail:</b> A page stays within one range. Passing hidden ids reports TRIMMED,
+ *       unless a scan has no {@code from}; a backward scan may have more after that. CHANGE entries
+ *       about hidden entries are omitted.
+ *   <li><b>Latest, Heads:</b> The newest visible entry. {@code appended_count} is its id in DENSE
+ *       stores, otherwise 0.
+ *   <li><b>CountUnread:</b> Counts visible entries only.
+ *   <li><b>ListConversations:</b> Visible messages only, and no newer meta once they have left.
+ *       Listing by memberships also needs the rule {@code own} on the membership store.
+ *   <li><b>GetMeta, BatchGetMeta, ListMeta, ListTimelines:</b> Refused once they have left. A
+ *       listing needs the membership's fields as its prefix.
+ * </ul>
  */
 @NullMarked
 package io.tideline.server.service.user;

@@ -6,6 +6,28 @@
  * <p>Start reading at {@link io.tideline.server.service.messenger.device.Pull}. {@link
  * io.tideline.server.service.messenger.device.MemberView} finds what a device lacks of a
  * conversation.
+ *
+ * <h2>Why state travels through an index</h2>
+ *
+ * <p><b>Context.</b> Devices must hear of reads, renames and removals. A list or a badge must not
+ * open every conversation.
+ *
+ * <p><b>Choice.</b> Records beside each inbox order the user's conversations by time, by unread
+ * messages, and by their last change. They hold bounds and names, so readers take all content from
+ * the conversation. {@code UserIndex} has the layout.
+ *
+ * <p>One list is an exception, if its caller asks for that: it takes its rows from the inbox,
+ * because it would otherwise ask up to one node for each row. For that, a notice carries the
+ * member's cursor, their unread count and the meta, and each delivered message adds to the count.
+ * The last message is the inbox's copy. Whenever these may be wrong or incomplete, the row is read
+ * from the conversation. So data of earlier releases needs no migration.
+ *
+ * <p><b>Alternative.</b> <em>Inbox rows for state:</em> programs that read inboxes would meet them,
+ * and they would expire.
+ *
+ * <p><b>Consequences.</b> A read costs a delivery to one inbox. A rename or a trim, also by a cap,
+ * costs one to each member. Large groups get none: their readers compare a hash. Each present
+ * member's index has a copy of meta up to 2 KiB. The notice of a removal or an erasure deletes it.
  */
 @NullMarked
 package io.tideline.server.service.messenger.device;

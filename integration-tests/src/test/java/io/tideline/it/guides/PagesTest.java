@@ -45,8 +45,7 @@ class PagesTest {
           "npm run check:released -- VERSION", ".ci/lint-clients, without a version",
           "npm test", "NodeJsClientIT",
           "journalctl -u tideline", "PackagesIT",
-          "sudo -u tideline tideline doctor", "PackagesIT",
-          "jcmd PID Thread.dump_to_file FILE", "nothing: it is the JDK's, with placeholders");
+          "sudo -u tideline tideline doctor", "PackagesIT");
 
   /** Of the launcher's script. */
   private static final Set<String> OPTIONS_OF_OTHERS = Set.of("--make-cache");

@@ -274,6 +274,10 @@ final class Scenes {
     terminal.before(
         "tideline inspect",
         _ -> {
+          // Damage to the last batch of the log would count as a torn write.
+          for (int i = 0; i < 10; i++) {
+            append("rooms", "later", 20);
+          }
           dev.get().kill9();
           flipBits(data);
         });

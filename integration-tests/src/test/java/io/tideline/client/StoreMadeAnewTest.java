@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows what docs/reference/older-calls.md tells devices to do after the conversations were made anew.
+ * Follows what docs/reference/older-calls.md tells devices to do after the conversations were made
+ * anew.
  */
 @Tag("slow")
 final class StoreMadeAnewTest {

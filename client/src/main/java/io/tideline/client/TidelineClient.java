@@ -700,7 +700,8 @@ public final class TidelineClient implements AutoCloseable {
   /**
    * Lists timelines by their last message, newest first, with unread counts and meta. Lazy, as
    * {@link #timelines} is. A timeline that cannot be read comes with its error, at the end of every
-   * page. One that moves while pages are fetched can be missed or repeated.
+   * page. Later pages keep the first page's order, so a new message makes them neither miss nor
+   * repeat a row.
    *
    * <p>Errors: TOO_MANY (a prefix or memberships of more than 100,000 timelines).
    */

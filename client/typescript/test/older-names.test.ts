@@ -63,23 +63,20 @@ test("each older name of a part makes the same step", async (t) => {
   await assert.rejects(tideline.messenger("chat").change("team", twice), { reason: "MALFORMED_REQUEST" });
 });
 
-test("a roster, a sync and a store's list obey the older names of their filters", async (t) => {
+test("a roster and a store's list obey the older names of their filters", async (t) => {
   const { tideline, requests } = await recording(t);
   const [chat, rooms] = [tideline.messenger("chat"), tideline.store("rooms")];
   const memberships = { store: "joined", user: "ana" };
 
   await chat.roster("team", { where: one }).toArray();
-  await chat.sync("ana", { state: true, where: one });
   await rooms.conversations({ where: one, memberships: { ...memberships, where: other } }).toArray();
   const older = requests.splice(0);
   await chat.roster("team", { whereMember: one }).toArray();
-  await chat.sync("ana", { state: true, whereMessage: one });
   await rooms.conversations({ whereMessage: one, whereMember: other, memberships }).toArray();
 
   assert.deepEqual(older, requests);
   assert.partialDeepStrictEqual(requests, [
     { filter: one },
-    { messageFilter: one },
     { messageFilter: one, selection: { value: { filter: other } } },
   ]);
 });
@@ -91,4 +88,17 @@ test("a store's list without memberships ignores the whereMember of options that
   await tideline.store("rooms").conversations().toArray();
 
   assert.deepEqual(requests[0], requests[1]);
+});
+
+test("a sync takes of a list's options only whereMessage, and that only with state", async (t) => {
+  const { tideline, requests } = await recording(t);
+  const chat = tideline.messenger("chat");
+  const ofList = { where: other, whereMessage: one, pageSize: 20 };
+
+  await chat.sync("ana", ofList);
+  await chat.sync("ana", { pageSize: 20 });
+  await chat.sync("ana", { ...ofList, state: true });
+
+  assert.deepEqual(requests[0], requests[1]);
+  assert.partialDeepStrictEqual(requests[2], { messageFilter: one });
 });

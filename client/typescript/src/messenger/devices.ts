@@ -1,7 +1,7 @@
 import { timing } from "../calls/tail.js";
 import type { Target } from "../calls/target.js";
 import { decodeEntry, type Entry } from "../data/entries.js";
-import { both, type Filter } from "../data/filters.js";
+import type { Filter } from "../data/filters.js";
 import { decodeTime } from "../data/scalars.js";
 import { decodeTimeline, encodeUser } from "../data/timelines.js";
 import type { Fields } from "../data/values.js";
@@ -31,8 +31,6 @@ export interface StateOptions extends DeviceOptions {
   recent?: number;
   /** Last messages and unread counts leave out what does not match, as in `conversations`. Needs cluster version 0.7. */
   whereMessage?: Filter;
-  /** @deprecated Use `whereMessage`. */
-  where?: Filter;
 }
 
 export interface DeviceEvent<M = Fields> {
@@ -98,8 +96,7 @@ export async function* tail<M>(
 }
 
 function encode(store: string, user: string, options: Partial<StateOptions>) {
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-  const { position, fromNow, pageSize, state, recent, whereMessage, where } = options;
+  const { position, fromNow, pageSize, state, recent, whereMessage } = options;
   return {
     store,
     user: encodeUser(user),
@@ -110,7 +107,8 @@ function encode(store: string, user: string, options: Partial<StateOptions>) {
     // A shared object of options may have a `state` of another meaning, such as that of `inboxSync`.
     withState: state === true,
     recent,
-    messageFilter: both(whereMessage, where),
+    // Without state there are no rows to filter, and a shared object may have the filter of a list.
+    messageFilter: state === true ? whereMessage : undefined,
   };
 }
 

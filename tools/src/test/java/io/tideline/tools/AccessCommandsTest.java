@@ -110,7 +110,8 @@ class AccessCommandsTest {
     admin(ExitCode.OK, "messenger join harbor ysolde fan");
     assertThat(admin(ExitCode.OK, "messenger export-user harbor ysolde --as-author"))
         .containsPattern("follower .*fan");
-    admin(ExitCode.OK, "messenger erase-user harbor ysolde --as-author --yes");
+    assertThat(admin(ExitCode.OK, "messenger erase-user harbor ysolde --as-author --yes -o json"))
+        .contains("\"as_author\":true");
     assertThat(admin(ExitCode.OK, "messenger list harbor fan")).contains("has no conversations");
 
     admin(ExitCode.OK, "timeline scan harbor_conversations afterwards");
@@ -226,7 +227,8 @@ class AccessCommandsTest {
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(kept)))
         .isEqualTo("rw-------");
     run("ana", ExitCode.OK, "timeline append im_inbox ana --field text=hello");
-    assertThat(run("ana", ExitCode.FAILED, "store drop im_inbox --yes")).contains("right manage");
+    assertThat(run("ana", ExitCode.FAILED, "store drop im_inbox --yes"))
+        .contains("permission manage");
     assertThat(run("ana", ExitCode.OK, "access whoami -e " + address)).contains("writer:im_*");
     String otherName = "access whoami -e " + address.replace("127.0.0.1", "localhost");
     assertThat(run("ana", ExitCode.FAILED, otherName))

@@ -261,7 +261,10 @@ public final class UserCommands {
           "Erased the user on all nodes, "
               + (withMessages ? "with" : "but not")
               + " their messages.",
-          Json.object().put("store", chat.store()).put("with_messages", withMessages),
+          Json.object()
+              .put("store", chat.store())
+              .put("with_messages", withMessages)
+              .put("as_author", isAuthor),
           output);
       return missedTargets.exitCode(report);
     }

@@ -7,7 +7,6 @@ import pytest
 from google.protobuf.message import Message
 
 import tideline
-from tideline._sync.caller import Caller
 from tideline.messenger import Delete, Edit, PurgeEarlier, React, Recall
 
 pytestmark = pytest.mark.filterwarnings("error::DeprecationWarning")
@@ -24,8 +23,8 @@ class RequestedError(Exception):
 
 
 @pytest.fixture
-def request_of(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Message]:
-    def stop(_caller: Caller, request: Any, *_rest: object, **_options: object) -> NoReturn:
+def request_of(client: tideline.Client, monkeypatch: pytest.MonkeyPatch) -> Callable[..., Message]:
+    def stop(request: Any, *_rest: object, **_options: object) -> NoReturn:
         raise RequestedError(request)
 
     def request_of(call: Call, **options: object) -> Message:
@@ -34,7 +33,7 @@ def request_of(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Message]:
         request: Message = stopped.value.args[0]
         return request
 
-    monkeypatch.setattr(Caller, "call", stop)
+    monkeypatch.setattr(client._caller, "call", stop)
     return request_of
 
 

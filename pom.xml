@@ -774,6 +774,20 @@
                 </oldVersion>
               </configuration>
             </execution>
+            <execution>
+              <id>api-of-0.7.0</id>
+              <phase>verify</phase>
+              <goals>
+                <goal>cmp</goal>
+              </goals>
+              <configuration>
+                <oldVersion>
+                  <file>
+                    <path>${project.basedir}/src/released/0.7.0.jar</path>
+                  </file>
+                </oldVersion>
+              </configuration>
+            </execution>
           </executions>
         </plugin>
         <plugin>

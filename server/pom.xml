@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.tideline</groupId>
     <artifactId>tideline-parent</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
   </parent>
 
   <artifactId>tideline-server</artifactId>

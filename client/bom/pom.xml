@@ -7,7 +7,7 @@
   <!-- Without a parent: whoever imports this would get the versions of all that the server is made of. -->
   <groupId>io.tideline</groupId>
   <artifactId>tideline-bom</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
 
   <name>Tideline BOM</name>

@@ -73,7 +73,7 @@ class FinalizeTest {
               () ->
                   assertThat(run(endpoint, "cluster status", ExitCode.OK))
                       .containsPattern("VERSION +0\\.2")
-                      .containsPattern("n2 +up +0\\.7"));
+                      .containsPattern("n2 +up +0\\.8"));
       await()
           .atMost(PATIENCE)
           .untilAsserted(
@@ -93,21 +93,21 @@ class FinalizeTest {
 
       cluster.start(2);
       assertThat(run(cluster.grpcAddress(2), "cluster finalize", ExitCode.OK))
-          .contains("Cluster version 0.7 is active.");
+          .contains("Cluster version 0.8 is active.");
 
       assertThat(client.search().messages(SearchSpec.builder("chat", BOX).build()).hits())
           .hasSize(1);
       assertThat(countAfterAnInsert(client, "after")).isEqualTo(2);
       assertThat(textField(client, "chat").folding()).isEqualTo(TextFolding.CASE);
-      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.7");
+      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.8");
       assertThat(run(endpoint, "cluster status", ExitCode.OK))
-          .containsPattern("VERSION +0\\.7")
+          .containsPattern("VERSION +0\\.8")
           .doesNotContain("UPGRADE");
       for (int i = 0; i < 3; i++) {
         Path identity = identity(cluster.config(i));
         await()
             .atMost(PATIENCE)
-            .untilAsserted(() -> assertThat(identity).content().startsWith("tideline-data 6\n"));
+            .untilAsserted(() -> assertThat(identity).content().startsWith("tideline-data 7\n"));
       }
     }
   }
@@ -125,8 +125,8 @@ class FinalizeTest {
     }
     try (TestNode node = TestNode.start(config, InstantSource.system());
         TidelineClient client = connect(endpoint(node))) {
-      assertThat(client.admin().versions().active()).isEqualTo("0.7");
-      assertThat(identity(config)).content().startsWith("tideline-data 6\n");
+      assertThat(client.admin().versions().active()).isEqualTo("0.8");
+      assertThat(identity(config)).content().startsWith("tideline-data 7\n");
       assertThat(countAfterAnInsert(client, "after")).isEqualTo(2);
     }
   }
@@ -146,12 +146,12 @@ class FinalizeTest {
           .forEach(name -> store.identifierField(name, IdentifierType.STRING));
       client.stores().create(store.build());
       assertThatThrownBy(() -> client.append(item))
-          .hasMessageContaining("needs cluster version 0.7");
+          .hasMessageContaining("needs cluster version 0.8");
       assertThatThrownBy(
               () -> client.appendAll(List.of(item, item)).forEach(AppendOutcome::orThrow))
-          .hasMessageContaining("needs cluster version 0.7");
+          .hasMessageContaining("needs cluster version 0.8");
 
-      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.7");
+      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.8");
       client.stores().alter("long", StoreAlteration.builder().changes(Duration.ofHours(1)).build());
       client
           .appendAll(List.of(item, AppendItem.of(longest, item.message())))
@@ -184,7 +184,7 @@ class FinalizeTest {
         TidelineClient client = connect(cluster.grpcAddress(0))) {
       createStores(client, 3);
 
-      assertThat(client.admin().versions().active()).isEqualTo("0.7");
+      assertThat(client.admin().versions().active()).isEqualTo("0.8");
       assertThat(textField(client, "chat").folding()).isEqualTo(TextFolding.DEFAULT);
       assertThat(countAfterAnInsert(client, "new")).isEqualTo(2);
     }
@@ -227,7 +227,7 @@ class FinalizeTest {
                     .alter("chat", StoreAlteration.builder().ownedConsumers(false).build()))) {
       assertThatThrownBy(owning)
           .hasMessageContainingAll(
-              "FEATURE_NOT_ACTIVE", "owned_consumers needs cluster version 0.7");
+              "FEATURE_NOT_ACTIVE", "owned_consumers needs cluster version 0.8");
     }
     MessengerRules rules = MessengerRules.none().ifMeta(Filter.exists("open"));
     for (ThrowingCallable newer :
@@ -236,7 +236,7 @@ class FinalizeTest {
             () -> client.messengerOn("chat").setRules(rules),
             () -> client.history().conversations("chat").requireMemberExtras())) {
       assertThatThrownBy(newer)
-          .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "cluster version 0.7");
+          .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "cluster version 0.8");
     }
 
     TimelineKey chat = TimelineKey.of("chat", "a");

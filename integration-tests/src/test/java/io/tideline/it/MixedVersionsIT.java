@@ -99,7 +99,7 @@ class MixedVersionsIT {
               () ->
                   assertThat(client.admin().versions().nodes())
                       .extracting(ClusterVersions.Node::supported)
-                      .containsExactly("0.2", "0.7", "0.7"));
+                      .containsExactly("0.2", "0.8", "0.8"));
       assertThat(client.admin().versions().active()).isEqualTo("0.2");
       // The old node lacks GetHealth. The command line, or the node that it asks, makes up for
       // that.
@@ -125,11 +125,11 @@ class MixedVersionsIT {
       var _ = old.awaitExit(PATIENCE);
       start(0);
       assertThat(client.admin().versions().active()).isEqualTo("0.2");
-      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.7");
+      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.8");
       Path identity = data(0).resolve("IDENTITY");
       await()
           .atMost(PATIENCE)
-          .until(() -> Files.readString(identity).startsWith("tideline-data 6"));
+          .until(() -> Files.readString(identity).startsWith("tideline-data 7"));
       nodes.remove(0).close();
 
       assertEarlierIsRefused();
@@ -196,7 +196,7 @@ class MixedVersionsIT {
     assertRefused(startEarlier(data(0), place(0)), "start the program that wrote it");
     assertThat(contentHashes(data(0))).isEqualTo(before);
 
-    String tooOld = "is too old: the cluster was finalized at version 0.7";
+    String tooOld = "is too old: the cluster was finalized at version 0.8";
     assertRefused(startEarlierFounderOnAnEmptyDisk(), tooOld);
     List<String> joining =
         List.of(

@@ -55,7 +55,7 @@ final class RollingUpgradeIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"V0_4, 0.4", "V0_5, 0.5", "V0_6, 0.6"})
+  @CsvSource({"V0_4, 0.4", "V0_5, 0.5", "V0_6, 0.6", "V0_7, 0.7"})
   void oldAndNewNodesServeAtEveryStep(PreviousRelease from, String clusterVersion)
       throws IOException {
     JavaLaunch current =

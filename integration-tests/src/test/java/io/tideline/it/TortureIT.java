@@ -159,7 +159,7 @@ class TortureIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"V0_2", "V0_4", "V0_5"})
+  @EnumSource(names = {"V0_2", "V0_4", "V0_5", "V0_6"})
   @Tag("long")
   void threeNodesOfAnOlderReleaseAreUpgradedBetweenFaults(PreviousRelease from) throws IOException {
     assertFinalized(upgrade(from, "kill,pause,split,merge"));

@@ -18,10 +18,12 @@ public enum ClusterVersion {
 
   V0_6(4, "0.6"),
 
-  V0_7(5, "0.7");
+  V0_7(5, "0.7"),
+
+  V0_8(6, "0.8");
 
   /** The newest that this program supports. */
-  public static final ClusterVersion NEWEST = V0_7;
+  public static final ClusterVersion NEWEST = V0_8;
 
   private final int number;
   private final String text;

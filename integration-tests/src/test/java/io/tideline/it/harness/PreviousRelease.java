@@ -18,7 +18,9 @@ public enum PreviousRelease {
 
   V0_5("0.5.0", "7d3e3d8b59c22c7640da581f2551a7f6ebba4fc6", "tideline.release.0.5.0"),
 
-  V0_6("0.6.0", "d4d293b64f73ad67b9f79d76bade859e5cb78846", "tideline.release.0.6.0");
+  V0_6("0.6.0", "d4d293b64f73ad67b9f79d76bade859e5cb78846", "tideline.release.0.6.0"),
+
+  V0_7("0.7.0", "7c6d7ccddb3953b40d8521d3a2d96fa594e662d0", "tideline.release.0.7.0");
 
   private final String version;
   private final String commit;

@@ -146,10 +146,10 @@ class FinalizeTest {
           .forEach(name -> store.identifierField(name, IdentifierType.STRING));
       client.stores().create(store.build());
       assertThatThrownBy(() -> client.append(item))
-          .hasMessageContaining("needs cluster version 0.8");
+          .hasMessageContaining("needs cluster version 0.7");
       assertThatThrownBy(
               () -> client.appendAll(List.of(item, item)).forEach(AppendOutcome::orThrow))
-          .hasMessageContaining("needs cluster version 0.8");
+          .hasMessageContaining("needs cluster version 0.7");
 
       assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.8");
       client.stores().alter("long", StoreAlteration.builder().changes(Duration.ofHours(1)).build());
@@ -227,7 +227,7 @@ class FinalizeTest {
                     .alter("chat", StoreAlteration.builder().ownedConsumers(false).build()))) {
       assertThatThrownBy(owning)
           .hasMessageContainingAll(
-              "FEATURE_NOT_ACTIVE", "owned_consumers needs cluster version 0.8");
+              "FEATURE_NOT_ACTIVE", "owned_consumers needs cluster version 0.7");
     }
     MessengerRules rules = MessengerRules.none().ifMeta(Filter.exists("open"));
     for (ThrowingCallable newer :

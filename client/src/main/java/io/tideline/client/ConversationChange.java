@@ -37,7 +37,13 @@ public final class ConversationChange {
     return new Builder();
   }
 
-  /** A step that fails with NOT_A_MEMBER unless this user is one. They are its message's sender. */
+  /**
+   * A step that fails with NOT_A_MEMBER unless this user is one. They are its message's sender.
+   *
+   * <p>They change only their own messages; else CONDITION_FAILED. On another's message that they
+   * can see, they may increment, put their own name into a set or take it out, and react. {@link
+   * Builder#onlyOwnOr} lets moderators do more.
+   */
   public static Builder by(String user) {
     Builder change = new Builder();
     change.wire.getGuardBuilder().setUser(WireNames.toWire(user));
@@ -115,7 +121,10 @@ public final class ConversationChange {
       return this;
     }
 
-    /** They lose their shared fields, and may still read what they could. */
+    /**
+     * They may still read what they could. They lose their shared fields, but for those that count
+     * against them in the {@link MessengerRules}.
+     */
     public Builder leave(Collection<String> users) {
       leaving.addAll(users);
       return this;
@@ -126,8 +135,9 @@ public final class ConversationChange {
     }
 
     /**
-     * Removes those who are members, and keeps all of them out: their joins and reactions fail with
-     * CONDITION_FAILED. Needs cluster version 0.7.
+     * Removes those who are members, and keeps all of them out: their joins, their reactions and
+     * messages in their name fail with CONDITION_FAILED, also after they are erased. Needs cluster
+     * version 0.7.
      */
     public Builder ban(Collection<String> users) {
       banned.addAll(users);
@@ -246,15 +256,18 @@ public final class ConversationChange {
       return wire.getUpdateBuilder().setSequenceId(sequenceId);
     }
 
-    /** Who acts must have sent the edited, recalled or deleted message; else CONDITION_FAILED. */
+    /**
+     * Who acts must have sent the message even to increment, change a set or react; else
+     * CONDITION_FAILED. For all other changes, {@link ConversationChange#by} demands that already.
+     */
     public Builder onlyOwn() {
       wire.getUpdateBuilder().setOnlyOwn(true);
       return this;
     }
 
     /**
-     * As {@link #onlyOwn}, unless the shared fields of who acts match, as an admin's do. Needs
-     * cluster version 0.7.
+     * As {@link #onlyOwn}, but if the shared fields of who acts match, as an admin's do, they may
+     * change any message and remove any reaction. Needs cluster version 0.7.
      */
     public Builder onlyOwnOr(Filter sharedFields) {
       wire.getUpdateBuilder().setOrMember(WireValues.toWire(sharedFields));

@@ -181,9 +181,10 @@ final class GuardedStepsTest {
             "meta[\"title\"].increment",
                 step -> step.meta(MetaUpdate.builder().increment("title", 1).build()),
             "update.sequence_id", step -> step.recall(99),
-            "update.only_own", step -> step.delete(1).onlyOwn(),
+            "update.only_own", step -> step.delete(1),
             "update.condition",
-                step -> step.edit(1, EntryUpdate.builder().set("a", 1).onlyIf(IS_ADMIN).build()),
+                step ->
+                    step.edit(1, EntryUpdate.builder().increment("a", 1).onlyIf(IS_ADMIN).build()),
             "update.operations[\"text\"].increment",
                 step -> step.edit(1, EntryUpdate.builder().increment("text", 1).build()));
     faults.forEach(
@@ -293,7 +294,7 @@ final class GuardedStepsTest {
         ScanSpec.builder(chat.conversation("edits")).projection(Projection.of("mood")).build();
     assertThat(client.entries().scanPage(projected).entries().getFirst().earlier()).isEmpty();
 
-    chat.change("edits", by("bob").ifMember(IS_ADMIN).recall(1, "mood").build());
+    chat.change("edits", by("bob").recall(1, "mood").onlyOwnOr(IS_ADMIN).build());
 
     assertThat(entry("edits", 1).entry().message()).isEqualTo(Message.of("mood", "fine"));
     assertThat(entry("edits", 1).earlier()).isEmpty();
@@ -331,14 +332,16 @@ final class GuardedStepsTest {
     chat.leave("shut", "dora");
     chat.change("shut", by("ana").close().build());
 
-    assertRefused(
-        "shut",
-        ErrorCode.CONDITION_FAILED,
-        "update.only_own",
-        () -> chat.change("shut", by("cy").recall(1).onlyOwn().build()));
+    for (String user : List.of("cy", "dora")) {
+      assertRefused(
+          "shut",
+          ErrorCode.CONDITION_FAILED,
+          "update.only_own",
+          () -> chat.change("shut", by(user).recall(1).build()));
+    }
     for (ConversationChange.Builder step :
         List.of(
-            by("dora").recall(1),
+            by("dora").recall(1).onlyOwnOr(Filter.not(IS_ADMIN)),
             by("dora").removeReaction(1, "cy", "like"),
             by("ana").edit(1, HELLO).onlyOwn(),
             by("ana").recall(1).onlyOwn().message(HELLO))) {
@@ -350,7 +353,7 @@ final class GuardedStepsTest {
     }
     chat.change("shut", by("cy").removeReaction(1, "cy", "like").build());
     assertThat(entry("shut", 1).reactions()).isEmpty();
-    chat.change("shut", by("ana").recall(1).onlyOwn().build());
+    chat.change("shut", by("ana").recall(1).build());
     chat.change("shut", ConversationChange.builder().delete(second).build());
 
     assertThat(chat.history("bob", "shut").entries())
@@ -373,19 +376,65 @@ final class GuardedStepsTest {
           () -> chat.change("forged", by("cy").edit(id, forgery.build()).onlyOwn().build()));
     }
     Message whole = Message.builder().put("sender", "cy").put("text", "moderated").build();
-    chat.change("forged", by("ana").ifMember(IS_ADMIN).edit(id, whole).build());
+    chat.change("forged", by("ana").edit(id, whole).onlyOwnOr(IS_ADMIN).build());
 
     assertThat(entry("forged", id).entry().message()).isEqualTo(whole);
+  }
+
+  @Test
+  void aStepChangesOnlyItsUsersMessagesUnlessTheyAreAModerator() {
+    create("owed");
+    Message debt = Message.of("text", "I owe bob 100");
+    chat.change("owed", by("ana").edit(1, adding("files", "a.pdf")).build());
+    chat.addReaction("owed", 1, "ana", "like");
+    List<UnaryOperator<ConversationChange.Builder>> changes =
+        List.of(
+            step -> step.edit(1, debt),
+            step -> step.edit(1, EntryUpdate.builder().increment("n", 1).remove("text").build()),
+            step -> step.edit(1, EntryUpdate.builder().setIfAbsent("note", "paid").build()),
+            step -> step.edit(1, adding("votes", "cy")),
+            step -> step.edit(1, EntryUpdate.builder().removeFromSet("files", "a.pdf").build()),
+            step -> step.removeReaction(1, "ana", "like"),
+            step -> step.purgeEarlier(1),
+            step -> step.recall(1),
+            step -> step.delete(1));
+
+    for (UnaryOperator<ConversationChange.Builder> change : changes) {
+      for (ConversationChange.Builder step : List.of(by("bob"), by("bob").ifMember(IS_ADMIN))) {
+        assertRefused(
+            "owed",
+            ErrorCode.CONDITION_FAILED,
+            "update.only_own",
+            () -> chat.change("owed", change.apply(step).build()));
+      }
+    }
+    assertRefused(
+        "owed",
+        ErrorCode.CONDITION_FAILED,
+        "update.only_own",
+        () -> chat.change("owed", by("ana").addReaction(1, "cy", "x").onlyOwnOr(IS_ADMIN).build()));
+
+    chat.change("owed", by("cy").edit(1, adding("votes", "cy")).build());
+    assertThat(entry("owed", 1).entry().message().fields()).containsKey("votes");
+    changes.forEach(one -> chat.change("owed", one.apply(by("bob")).onlyOwnOr(IS_ADMIN).build()));
+    assertThat(chat.history("ana", "owed").entries()).isEmpty();
+  }
+
+  private static EntryUpdate adding(String set, String value) {
+    return EntryUpdate.builder().addToSet(set, value).build();
   }
 
   @Test
   void aUserReactsOnlyToWhatTheyWereGiven() {
     create("late");
     chat.join("late", "dora");
-    EntryUpdate toSet = EntryUpdate.builder().addToSet("reaction:like", "dora").build();
 
     for (ConversationChange.Builder step :
-        List.of(by("dora").addReaction(1, "dora", "like"), by("dora").edit(1, toSet))) {
+        List.of(
+            by("dora").addReaction(1, "dora", "like"),
+            by("dora").edit(1, adding("reaction:like", "dora")),
+            by("dora").edit(1, adding("votes", "dora")),
+            by("dora").edit(1, EntryUpdate.builder().increment("replies", 1).build()))) {
       assertRefused(
           "late",
           ErrorCode.ENTRY_NOT_FOUND,

@@ -117,7 +117,8 @@ final class RulesAndBansTest {
     ofCy.forEach(write -> assertRefused("ruled", "rules.member_filter", write));
 
     chat.send("ruled", "bob", HELLO);
-    chat.change("ruled", by("cy").recall(1).onlyOwnOr(IS_ADMIN).build());
+    chat.change("ruled", by("cy").recall(1, "sender").onlyOwnOr(IS_ADMIN).build());
+    chat.change("ruled", by("cy").delete(1).build());
     chat.change("ruled", by("cy").leave("cy").build());
     assertThat(chat.members("ruled")).containsExactly("ana", "bob");
     assertThat(chat.rules()).isEqualTo(RULES);
@@ -176,8 +177,7 @@ final class RulesAndBansTest {
     DeviceState old = synced(new DeviceState("ana"), "ana", STATE);
 
     chat.removeReaction("tidy", 1, "bob", "like");
-    chat.change(
-        "tidy", by("cy").edit(2, EntryUpdate.builder().remove("file").build()).onlyOwn().build());
+    chat.change("tidy", by("cy").edit(2, EntryUpdate.builder().remove("file").build()).build());
     chat.awaitDelivery("tidy");
 
     long last = client.head(chat.conversation("tidy")).lastSequenceId();
@@ -271,6 +271,7 @@ final class RulesAndBansTest {
         by("ana")
             .leave("cy")
             .edit(1, EntryUpdate.builder().addToSet("codes", "secret").build())
+            .onlyOwnOr(IS_ADMIN)
             .build());
     chat.addReaction("counted", 1, "bob", "secret");
     chat.awaitDelivery("counted");

@@ -83,12 +83,9 @@ final class BadSteps {
             "ban[0]",
             "each user once"),
         missing(
-            "exception without only_own",
-            step(
-                "guard { user "
-                    + ANA
-                    + " } update { sequence_id: 1 recall: true or_member { exists: 'a' } }"),
-            "update.only_own"),
+            "moderation without a user",
+            step("update { sequence_id: 1 recall: true or_member { exists: 'a' } }"),
+            "guard.user"),
         malformed(
             "purge beside a recall",
             step("update { sequence_id: 1 recall: true purge_earlier: true }"),

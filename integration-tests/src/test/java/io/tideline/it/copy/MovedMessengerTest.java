@@ -293,7 +293,7 @@ final class MovedMessengerTest {
         "messenger step cli team --by eve --message 1 --set text=fixed --keep-earlier 1 --only-own");
     run("messenger step cli team --by eve --message 1 --react like");
     run(
-        "messenger step cli team --by ana --if-member role=admin --ban eve --message 2 --set text=later");
+        "messenger step cli team --by ana --ban eve --message 2 --set text=later --only-own-or role=admin");
     assertThat(run("messenger rules cli --unless-meta locked:bool=true"))
         .contains("Meta: NOT (locked = true)");
 

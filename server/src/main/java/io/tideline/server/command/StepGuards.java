@@ -82,8 +82,7 @@ record StepGuards(
       return update.getReaction().getUser().equals(user);
     }
     return leavesOnlySets(update, user)
-        || (update.getOnlyOwn()
-            && (!update.hasOrMember() || StepEdit.isOwn(context, conversation, step, checks)));
+        || new EditRights(context, conversation, step, checks).reachesOnlyOwn();
   }
 
   /** Whether it only takes this user out of sets of reactions. */

@@ -45,13 +45,14 @@ final class MessageChangeOptions {
   @Option(names = "--unreact", paramLabel = "KIND", description = "Take such a reaction back.")
   private @Nullable String removed;
 
-  @Option(names = "--only-own", description = "The user of --by must have sent it.")
+  @Option(names = "--only-own", description = "The user of --by must have sent it even to react.")
   private boolean onlyOwn;
 
   @Option(
       names = "--only-own-or",
       paramLabel = Conditions.LABEL,
-      description = "The same, unless their shared field has this value.")
+      description =
+          "Let the user of --by change another's message if their shared field has this value.")
   private List<String> exceptions = new ArrayList<>();
 
   /** Throws {@link IllegalArgumentException} if the options do not fit together. */

@@ -157,7 +157,7 @@ public final class StepValidator {
     FilterValidator.validate(
         UPDATE.field("condition"), change.hasCondition(), change.getCondition());
     Check.required(
-        guard.hasUser() || !change.getOnlyOwn(),
+        guard.hasUser() || !(change.getOnlyOwn() || change.hasOrMember()),
         GUARD.field("user"),
         "name the member whose own message it must be");
     boolean edits = change.getOperationsCount() > 0;
@@ -168,10 +168,6 @@ public final class StepValidator {
         UPDATE.field("operations"),
         "or set recall, delete, reaction or purge_earlier");
     FilterValidator.validate(UPDATE.field("or_member"), change.hasOrMember(), change.getOrMember());
-    Check.required(
-        change.getOnlyOwn() || !change.hasOrMember(),
-        UPDATE.field("only_own"),
-        "or_member is an exception from it");
     refuseIf(
         change.getPurgeEarlier() && (change.getKeepEarlier() != 0 || (effects > 0 && !edits)),
         UPDATE.field("purge_earlier"),

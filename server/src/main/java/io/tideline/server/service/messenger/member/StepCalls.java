@@ -193,7 +193,9 @@ public record StepCalls(
     if (request.hasUpdate()) {
       MessageChange update = request.getUpdate();
       step.setUpdate(
-          update.toBuilder().putAllOperations(OperationWrites.stored(update.getOperationsMap())));
+          update.toBuilder()
+              .setOnlyOwn(update.getOnlyOwn() || update.hasOrMember())
+              .putAllOperations(OperationWrites.stored(update.getOperationsMap())));
     }
     if (request.getUpdate().hasReaction()) {
       ReactionChange.Builder reaction = step.getUpdateBuilder().getReactionBuilder();

@@ -12,6 +12,8 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.v1.ChangeConversationRequest;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.MessageChange;
+import io.tideline.proto.v1.ReactionChange;
 import io.tideline.server.command.delivery.DeliveryDefaults;
 import io.tideline.server.command.delivery.StepChecks;
 import io.tideline.server.fields.EarlierVersions;
@@ -81,12 +83,7 @@ final class StepRefusals {
                   "would change who has sent message " + id + "; leave that field out")
               .withValue(store.options().getDelivery().getSenderField());
       case MESSAGE_CONDITION -> failed("update.condition", "does not match message " + id);
-      case MESSAGE_NOT_OWN ->
-          failed(
-              "update.only_own",
-              "is set, but guard.user has not sent message "
-                  + id
-                  + (request.getUpdate().hasOrMember() ? ", and does not match or_member" : ""));
+      case MESSAGE_NOT_OWN -> notOwn(request).withValue(id);
       case MESSAGE_RECALLED ->
           failed("update.sequence_id", "is " + id + ", which was recalled").withValue(id);
       case EARLIER_TOO_LARGE ->
@@ -123,6 +120,26 @@ final class StepRefusals {
           throw new IllegalArgumentException(
               "a step was not refused, but has " + refused.getFaultValue());
     };
+  }
+
+  private static Failure notOwn(ChangeConversationRequest request) {
+    MessageChange update = request.getUpdate();
+    ReactionChange reaction = update.getReaction();
+    boolean isOfAnother =
+        reaction.hasUser() && !reaction.getUser().equals(request.getGuard().getUser());
+    String problem =
+        isOfAnother
+            ? "the reaction is not that of guard.user"
+            : "guard.user has not sent message " + update.getSequenceId();
+    String wayOut;
+    if (isOfAnother && !reaction.getRemove()) {
+      wayOut = "; take the step as the user who reacts";
+    } else if (update.hasOrMember()) {
+      wayOut = ", and guard.user does not match or_member";
+    } else {
+      wayOut = "; let moderators pass with or_member (onlyOwnOr)";
+    }
+    return failed("update.only_own", "holds, but " + problem + wayOut);
   }
 
   private static Failure failed(String field, String problem) {

@@ -5,9 +5,6 @@
 #   docker compose up -d node-4                           # adds a node
 #   docker compose cp certs:/data/certs/accounts/admin ~  # for --certs on the host, at localhost:7420
 #
-# Once the cluster runs, put TIDELINE_BOOTSTRAP=false into .env, and run `up` again. Then nodes that have lost their
-# volumes never found another cluster.
-#
 # The certificates last two years. To renew them, run `docker compose run --rm cli certs renew`, and then
 # `docker compose run --rm certs`. `docker compose down --volumes` deletes all data and the CA.
 name: tideline
@@ -19,7 +16,6 @@ x-image: &image
 x-settings: &settings
   TIDELINE_CLUSTER_MEMBERS: node-1=node-1:7421/7420,node-2=node-2:7421/7420,node-3=node-3:7421/7420
   TIDELINE_CLUSTER_JOIN: tideline:7420
-  TIDELINE_CLUSTER_BOOTSTRAP: ${TIDELINE_BOOTSTRAP:-true}
   TIDELINE_TLS_DIRECTORY: /tls
   TIDELINE_TLS_SHARED_CERTIFICATE: "true"
 
@@ -40,6 +36,7 @@ x-node: &node
 
 services:
   # Makes the certificates once. The nodes get theirs, but not the CA's key.
+  # Only then does it allow the first three to found the cluster, so nodes that lose their volumes found no second one.
   certs:
     <<: *image
     build: {context: .., dockerfile: conf/Containerfile}
@@ -47,9 +44,13 @@ services:
     entrypoint: [sh, -ec]
     command:
       - |
-        test -d certs || tideline certs create --shared --host tideline,node-1,node-2,node-3,node-4
+        if ! test -d certs; then
+          mkdir -p /founders/1/node /founders/2/node /founders/3/node
+          touch /founders/1/node/BOOTSTRAP /founders/2/node/BOOTSTRAP /founders/3/node/BOOTSTRAP
+          tideline certs create --shared --host tideline,node-1,node-2,node-3,node-4
+        fi
         cp certs/shared/* /tls
-    volumes: ["ca:/data", "tls:/tls"]
+    volumes: ["ca:/data", "tls:/tls", "node-1:/founders/1", "node-2:/founders/2", "node-3:/founders/3"]
 
   node-1:
     <<: *node

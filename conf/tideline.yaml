@@ -42,7 +42,8 @@ cluster:
   # only while the data directory is empty. Keep it: later starts take the node's own address from the same keys.
   # All addresses of a host name are asked.
   join: ""
-  # Whether the nodes of cluster.members may found the cluster despite cluster.join, if they find none there.
+  # Until when the nodes of cluster.members may found the cluster despite cluster.join, if they find none there: a time
+  # such as 2027-03-10T12:00:00Z, or false. A file BOOTSTRAP in the data directory allows it too, once.
   bootstrap: false
   # Whether a single node, and the founders of a new cluster, activate the newest cluster version by themselves.
   # With false they wait for `tideline cluster finalize`, and can go back to the previous release until then.

@@ -15,7 +15,7 @@ image:
 # At least 3. Before you lower it, remove the last nodes with `tideline node remove`.
 replicas: 3
 
-# Whether the first three pods may found a cluster. Set it to false after the installation; that restarts nothing.
+# Whether `helm install` founds a cluster. The first three pods may do so for 30 minutes, and never after an upgrade.
 bootstrap: true
 
 # How long a restart waits after each pod is ready, so that DNS caches forget its old address.

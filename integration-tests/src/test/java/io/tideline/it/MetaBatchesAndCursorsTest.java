@@ -16,12 +16,14 @@ import io.tideline.client.Projection;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.TlsOptions;
 import io.tideline.client.access.Policy;
 import io.tideline.client.access.PolicyRule;
 import io.tideline.it.harness.InProcessCli;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.node.TestCluster;
+import io.tideline.server.tls.TestCertificates;
 import io.tideline.tools.cli.ExitCode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -222,8 +224,15 @@ class MetaBatchesAndCursorsTest {
   void theNewCallsWaitForFinalizeAndATailResumesAfterARestart(@TempDir Path data) throws Exception {
     TimelineKey room = TimelineKey.of("chat", "room");
     List<Identifier> rooms = List.of(room.identifier());
-    try (TestCluster one = TestCluster.start(data, 1, null, "cluster.auto_finalize=false");
-        TidelineClient own = connect(one.grpcAddress(0))) {
+    TestCertificates certificates = new TestCertificates(data.resolve("certs"));
+    try (TestCluster one =
+            TestCluster.startSecure(data, 1, certificates, "cluster.auto_finalize=false");
+        TidelineClient own =
+            TidelineClient.builder()
+                .addresses(one.grpcAddress(0))
+                .tls(TlsOptions.folder(certificates.account("admin")))
+                .deadline(PATIENCE)
+                .build()) {
       one.node(0).createStore("chat", SequenceMode.SEQUENCE_MODE_DENSE);
       var _ = own.append(room, MEMBER);
       var _ = own.cursors().commit(room, "ana", 1);

@@ -8,6 +8,8 @@ import io.tideline.proto.internal.v1.AddAccessKey;
 import io.tideline.proto.internal.v1.AddToken;
 import io.tideline.proto.internal.v1.AlterAccount;
 import io.tideline.proto.internal.v1.CatalogOutcome;
+import io.tideline.proto.internal.v1.Retirement;
+import io.tideline.proto.internal.v1.Retirements;
 import io.tideline.proto.v1.AccessKeyInfo;
 import io.tideline.proto.v1.Account;
 import io.tideline.proto.v1.Grant;
@@ -65,6 +67,7 @@ final class AccessChanges {
           case REVOKE_USER -> issuers.revoke(change.getRevokeUser());
           case RESTORE_ACCOUNT -> restore(change.getRestoreAccount());
           case RESTORE_ISSUER -> issuers.restore(change.getRestoreIssuer());
+          case RESTORE_RETIREMENTS -> restore(change.getRestoreRetirements());
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
         };
     return CatalogOutcome.newBuilder().setAccess(outcome).build();
@@ -96,6 +99,9 @@ final class AccessChanges {
     if (edit.access().find(record.getAccount().getName()).isPresent()) {
       return outcome().setAccountExists(record.getAccount().getName());
     }
+    if (edit.access().retirements().covers(record.getAccount())) {
+      return outcome().setAccountRetired(record.getAccount().getName());
+    }
     if (edit.access().accounts().size() >= AccessImage.ACCOUNTS_MAX) {
       return outcome().setTooManyAccounts(AccessImage.ACCOUNTS_MAX);
     }
@@ -110,6 +116,15 @@ final class AccessChanges {
       }
     }
     return put(record.toBuilder());
+  }
+
+  /** A member may have the id of a node that another cluster has removed. It is not locked out. */
+  private AccessOutcome.Builder restore(Retirements restored) {
+    List<String> members = NodeList.knownIds(edit.nodes());
+    restored.getRetirementsList().stream()
+        .filter(retired -> !(retired.hasNode() && members.contains(retired.getNode())))
+        .forEach(edit::retire);
+    return outcome().setSettings(edit.access().settings());
   }
 
   private AccessOutcome.Builder alter(AccountRecord record, AlterAccount change) {
@@ -148,8 +163,13 @@ final class AccessChanges {
   }
 
   private AccessOutcome.Builder drop(AccountRecord record) {
-    edit.dropAccount(record.getAccount().getName());
-    return outcome().setDone(record.getAccount());
+    Account account = record.getAccount();
+    edit.dropAccount(account.getName());
+    // The clock may have gone back since the account was created.
+    long throughMillis = Math.max(timeMillis, account.getCreateTimeMs());
+    edit.retire(
+        Retirement.newBuilder().setAccount(account.getName()).setTimeMs(throughMillis).build());
+    return outcome().setDone(account);
   }
 
   private AccessOutcome.Builder add(AccountRecord record, AddToken token) {

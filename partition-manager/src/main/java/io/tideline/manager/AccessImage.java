@@ -3,6 +3,7 @@ package io.tideline.manager;
 import io.tideline.proto.internal.v1.AccessRecord;
 import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.internal.v1.IssuerRecord;
+import io.tideline.proto.internal.v1.Retirement;
 import io.tideline.proto.internal.v1.RevocationRecord;
 import io.tideline.proto.v1.AccessKeyInfo;
 import io.tideline.proto.v1.TokenInfo;
@@ -34,7 +35,11 @@ public final class AccessImage {
   /** A cluster without an account. */
   public static final AccessImage EMPTY =
       new AccessImage(
-          TreePMap.empty(), TreePMap.empty(), AccessRecord.getDefaultInstance(), TreePMap.empty());
+          TreePMap.empty(),
+          TreePMap.empty(),
+          AccessRecord.getDefaultInstance(),
+          TreePMap.empty(),
+          RetiredCredentials.NONE);
 
   private final TreePMap<String, AccountRecord> byName;
 
@@ -43,12 +48,15 @@ public final class AccessImage {
 
   private final AccessRecord settings;
   private final TreePMap<String, IssuerImage> issuers;
+  private final RetiredCredentials retirements;
 
   private AccessImage(
       TreePMap<String, AccountRecord> byName,
       TreePMap<String, String> owners,
       AccessRecord settings,
-      TreePMap<String, IssuerImage> issuers) {
+      TreePMap<String, IssuerImage> issuers,
+      RetiredCredentials retirements) {
+    this.retirements = retirements;
     this.issuers = issuers;
     this.byName = byName;
     this.owners = owners;
@@ -121,11 +129,20 @@ public final class AccessImage {
     return Optional.ofNullable(issuers.get(name));
   }
 
+  public RetiredCredentials retirements() {
+    return retirements;
+  }
+
+  /** With a retirement that is new; or as it was persisted. */
+  public AccessImage with(Retirement retired) {
+    return new AccessImage(byName, owners, settings, issuers, retirements.with(retired));
+  }
+
   /** With an issuer changed; or added, as it was persisted. */
   public AccessImage with(IssuerDelta delta) {
     IssuerRecord stored = delta.stored();
     if (stored == null) {
-      return new AccessImage(byName, owners, settings, issuers.minus(delta.name()));
+      return new AccessImage(byName, owners, settings, issuers.minus(delta.name()), retirements);
     }
     IssuerImage image =
         issuer(delta.name()).map(was -> was.with(stored)).orElseGet(() -> IssuerImage.of(stored));
@@ -135,11 +152,12 @@ public final class AccessImage {
     for (RevocationRecord revoked : delta.revoked()) {
       image = image.withRevocation(revoked.getUser(), revoked.getTimeMs());
     }
-    return new AccessImage(byName, owners, settings, issuers.plus(delta.name(), image));
+    return new AccessImage(
+        byName, owners, settings, issuers.plus(delta.name(), image), retirements);
   }
 
   AccessImage with(AccessRecord changed) {
-    return new AccessImage(byName, owners, changed, issuers);
+    return new AccessImage(byName, owners, changed, issuers, retirements);
   }
 
   AccessImage with(AccountRecord record) {
@@ -148,7 +166,7 @@ public final class AccessImage {
     for (String id : idsOf(record)) {
       owned = owned.plus(id, name);
     }
-    return new AccessImage(byName.plus(name, record), owned, settings, issuers);
+    return new AccessImage(byName.plus(name, record), owned, settings, issuers, retirements);
   }
 
   AccessImage without(String name) {
@@ -156,7 +174,8 @@ public final class AccessImage {
     if (record == null) {
       return this;
     }
-    return new AccessImage(byName.minus(name), owners.minusAll(idsOf(record)), settings, issuers);
+    return new AccessImage(
+        byName.minus(name), owners.minusAll(idsOf(record)), settings, issuers, retirements);
   }
 
   private static List<String> idsOf(AccountRecord record) {

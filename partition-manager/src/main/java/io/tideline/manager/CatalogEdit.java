@@ -5,6 +5,7 @@ import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.NextIds;
+import io.tideline.proto.internal.v1.Retirement;
 import io.tideline.proto.internal.v1.StoreState;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,6 +39,7 @@ final class CatalogEdit {
   private final Set<Long> changedPartitions = new TreeSet<>();
   private final Set<String> changedAccounts = new TreeSet<>();
   private final List<IssuerDelta> changedIssuers = new ArrayList<>();
+  private final List<Retirement> retired = new ArrayList<>();
 
   CatalogEdit(CatalogImage before) {
     this.before = before;
@@ -99,7 +101,8 @@ final class CatalogEdit {
         changedAccounts.stream().flatMap(name -> access.find(name).stream()).toList(),
         changedAccounts.stream().filter(name -> access.find(name).isEmpty()).toList(),
         access.settings().equals(before.access().settings()) ? null : access.settings(),
-        changedIssuers);
+        changedIssuers,
+        retired);
   }
 
   Optional<StoreDescriptor> store(long storeId) {
@@ -159,6 +162,10 @@ final class CatalogEdit {
     return nodes;
   }
 
+  boolean isActive(ClusterVersion version) {
+    return nodes.getActiveVersion() >= version.number();
+  }
+
   void setNodes(ClusterNodes changed) {
     nodes = changed;
   }
@@ -190,6 +197,14 @@ final class CatalogEdit {
   void changeIssuer(IssuerDelta delta) {
     access = access.with(delta);
     changedIssuers.add(delta);
+  }
+
+  /** Does nothing before cluster version 0.8. A clock that has gone back undoes nothing. */
+  void retire(Retirement retirement) {
+    if (isActive(ClusterVersion.V0_8) && !access.retirements().covers(retirement)) {
+      access = access.with(retirement);
+      retired.add(retirement);
+    }
   }
 
   void setAccessSettings(AccessRecord changed) {

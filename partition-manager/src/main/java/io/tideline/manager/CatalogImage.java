@@ -349,7 +349,7 @@ public final class CatalogImage {
           case ADD_NODE -> members.add(change.getAddNode());
           case LABEL_NODE -> members.label(change.getLabelNode());
           case REMOVE_NODE -> members.remove(change.getRemoveNode());
-          case FORGET_NODE -> members.forget(change.getForgetNode());
+          case FORGET_NODE -> members.forget(change.getForgetNode(), entryTimeMillis);
           case NEW_DISK -> new DiskChanges(edit).newDisk(change.getNewDisk());
           case COPY_RENEWED -> new DiskChanges(edit).renewed(change.getCopyRenewed());
           case BACKUP_MADE_MS -> members.backupMade(change.getBackupMadeMs());
@@ -371,6 +371,7 @@ public final class CatalogImage {
           case ERASURE -> new ErasureChanges(edit).apply(change.getErasure(), timeMillis);
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
         };
+    ReplicaCounts.follow(edit);
     return edit.end(outcome);
   }
 

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** Changes of issuers, their keys and their revocations. */
@@ -42,16 +43,61 @@ final class IssuerChanges {
 
   AccessOutcome.Builder restore(RestoredIssuer restored) {
     Issuer issuer = restored.getIssuer().getIssuer();
-    if (edit.access().issuer(issuer.getName()).isPresent()) {
-      return outcome().setIssuerExists(issuer.getName());
+    IssuerImage present = edit.access().issuer(issuer.getName()).orElse(null);
+    if (present != null) {
+      return edit.isActive(ClusterVersion.V0_8)
+          ? addRevocations(present, restored)
+          : outcome().setIssuerExists(issuer.getName());
     }
     if (edit.access().issuers().size() >= IssuerImage.ISSUERS_MAX) {
       return outcome().setTooManyIssuers(IssuerImage.ISSUERS_MAX);
     }
-    edit.changeIssuer(
-        new IssuerDelta(
-            issuer.getName(), restored.getIssuer(), restored.getRevocationsList(), List.of()));
-    return outcome().setIssuer(issuer);
+    RetiredCredentials retired = edit.access().retirements();
+    if (retired.covers(issuer)) {
+      return outcome().setKeyRetired(issuer.getKeys(0).getKeyId());
+    }
+    IssuerRecord.Builder stored = restored.getIssuer().toBuilder();
+    removeKeys(stored.getIssuerBuilder(), key -> retired.covers(issuer.getName(), key));
+    List<RevocationRecord> revocations =
+        restored.getRevocationsList().stream().map(this::asKept).toList();
+    edit.changeIssuer(new IssuerDelta(issuer.getName(), stored.build(), revocations, List.of()));
+    return outcome().setIssuer(stored.getIssuer());
+  }
+
+  /** An issuer that was created again after its cluster was lost may have the same key. */
+  private AccessOutcome.Builder addRevocations(IssuerImage image, RestoredIssuer restored) {
+    Map<String, Long> known = image.revocations();
+    List<RevocationRecord> later =
+        restored.getRevocationsList().stream()
+            .map(this::asKept)
+            .filter(revoked -> revoked.getTimeMs() > known.getOrDefault(revoked.getUser(), 0L))
+            .toList();
+    long added = later.stream().filter(revoked -> !known.containsKey(revoked.getUser())).count();
+    IssuerRecord.Builder stored = image.stored().toBuilder();
+    stored.getIssuerBuilder().setRevokedUsers(known.size() + (int) added);
+    stored.setForgottenTimeMs(
+        Math.max(stored.getForgottenTimeMs(), restored.getIssuer().getForgottenTimeMs()));
+    edit.changeIssuer(new IssuerDelta(image.issuer().getName(), stored.build(), later, List.of()));
+    return outcome().setIssuer(stored.getIssuer());
+  }
+
+  /** Takes the names out of the revocations from before cluster version 0.8. */
+  void hashRevocations() {
+    for (IssuerImage image : edit.access().issuers()) {
+      List<RevocationRecord> named = image.toRestored().getRevocationsList();
+      if (!named.isEmpty()) {
+        edit.changeIssuer(
+            new IssuerDelta(
+                image.issuer().getName(),
+                image.stored(),
+                named.stream().map(IssuerImage::withoutName).toList(),
+                named.stream().map(RevocationRecord::getUser).toList()));
+      }
+    }
+  }
+
+  private RevocationRecord asKept(RevocationRecord revocation) {
+    return edit.isActive(ClusterVersion.V0_8) ? IssuerImage.withoutName(revocation) : revocation;
   }
 
   AccessOutcome.Builder alter(AlterIssuer asked) {
@@ -60,24 +106,46 @@ final class IssuerChanges {
 
   private AccessOutcome.Builder alter(IssuerRecord.Builder stored, AlterIssuer asked) {
     Issuer.Builder issuer = stored.getIssuerBuilder();
-    List<IssuerKey> kept =
-        issuer.getKeysList().stream()
-            .filter(key -> !asked.getRemoveKeyIdsList().contains(key.getKeyId()))
-            .toList();
-    for (IssuerKey key : issuer.getKeysList()) {
-      if (!kept.contains(key) && NUMBER.matcher(key.getKeyId()).matches()) {
-        issuer.setRemovedKeyNumberMax(
-            Math.max(issuer.getRemovedKeyNumberMax(), Long.parseLong(key.getKeyId())));
-      }
-    }
-    issuer.clearKeys().addAllKeys(kept).mergeLimits(asked.getLimits());
+    List<IssuerKey> removed =
+        removeKeys(issuer, key -> asked.getRemoveKeyIdsList().contains(key.getKeyId()));
+    issuer.mergeLimits(asked.getLimits());
     if (asked.getTtlMaxMs() != 0) {
       issuer.setTtlMaxMs(asked.getTtlMaxMs());
     }
     if (asked.hasPolicy()) {
       issuer.setPolicy(asked.getPolicy());
     }
-    return addKeys(stored, asked.getAddKeysList());
+    AccessOutcome.Builder outcome = addKeys(stored, asked.getAddKeysList());
+    if (outcome.hasIssuer()) {
+      // One that the same change adds again, under another id, is still in use.
+      removed.stream()
+          .filter(key -> !hasKey(outcome.getIssuer(), key))
+          .forEach(key -> retire(asked.getName(), key));
+    }
+    return outcome;
+  }
+
+  /** Returns those that it has removed. */
+  private static List<IssuerKey> removeKeys(Issuer.Builder issuer, Predicate<IssuerKey> goes) {
+    List<IssuerKey> removed = issuer.getKeysList().stream().filter(goes).toList();
+    List<IssuerKey> kept = issuer.getKeysList().stream().filter(goes.negate()).toList();
+    for (IssuerKey key : removed) {
+      if (NUMBER.matcher(key.getKeyId()).matches()) {
+        issuer.setRemovedKeyNumberMax(
+            Math.max(issuer.getRemovedKeyNumberMax(), Long.parseLong(key.getKeyId())));
+      }
+    }
+    issuer.clearKeys().addAllKeys(kept);
+    return removed;
+  }
+
+  private static boolean hasKey(Issuer issuer, IssuerKey key) {
+    return issuer.getKeysList().stream()
+        .anyMatch(own -> own.getPublicKeyPem().equals(key.getPublicKeyPem()));
+  }
+
+  private void retire(String issuer, IssuerKey key) {
+    edit.retire(RetiredCredentials.of(issuer, key, timeMillis));
   }
 
   private AccessOutcome.Builder addKeys(IssuerRecord.Builder stored, List<IssuerKey> keys) {
@@ -86,6 +154,9 @@ final class IssuerChanges {
       Optional<IssuerKey> present =
           issuer.getKeysList().stream().filter(k -> k.getKeyId().equals(key.getKeyId())).findAny();
       if (present.isEmpty()) {
+        if (edit.access().retirements().covers(issuer.getName(), key)) {
+          return outcome().setKeyRetired(key.getKeyId());
+        }
         issuer.addKeys(key.toBuilder().setCreateTimeMs(timeMillis));
       } else if (!present.get().getPublicKeyPem().equals(key.getPublicKeyPem())) {
         return outcome().setKeyIdTaken(key.getKeyId());
@@ -104,12 +175,13 @@ final class IssuerChanges {
         image -> {
           List<String> users = List.copyOf(image.revocations().keySet());
           edit.changeIssuer(new IssuerDelta(name, null, List.of(), users));
+          image.issuer().getKeysList().forEach(key -> retire(name, key));
           return outcome().setIssuer(image.issuer());
         });
   }
 
   AccessOutcome.Builder revoke(RevocationRecord asked) {
-    return ofIssuer(asked.getIssuer(), image -> revoke(image, asked.getUser()));
+    return ofIssuer(asked.getIssuer(), image -> revoke(image, asKept(asked).getUser()));
   }
 
   /**

@@ -24,9 +24,12 @@ public final class IssuerImage {
   /** By how much the clocks of an issuer and of the cluster may differ. */
   public static final long SKEW_MILLIS = 30_000;
 
+  /** Begins the hash of a user. No user's name has it. */
+  private static final String HASHED = "/";
+
   private final IssuerRecord stored;
 
-  /** Times by user. */
+  /** Times by the user's hash, or before cluster version 0.8 by their name. */
   private final TreePMap<String, Long> revocations;
 
   private IssuerImage(IssuerRecord stored, TreePMap<String, Long> revocations) {
@@ -45,8 +48,26 @@ public final class IssuerImage {
 
   /** Whether the tokens of a user that were signed at a time are refused. */
   public boolean isRevoked(String user, long issueTimeMillis) {
-    return issueTimeMillis
-        <= Math.max(stored.getForgottenTimeMs(), revocations.getOrDefault(user, 0L));
+    long throughMillis = stored.getForgottenTimeMs();
+    if (!revocations.isEmpty()) {
+      long byName = revocations.getOrDefault(user, 0L);
+      long byHash = revocations.getOrDefault(HASHED + hashOf(issuer().getName(), user), 0L);
+      throughMillis = Math.max(throughMillis, Math.max(byName, byHash));
+    }
+    return issueTimeMillis <= throughMillis;
+  }
+
+  /** What stands for a revoked user, whose name must not outlast their erasure. */
+  public static String hashOf(String issuer, String user) {
+    return NameHash.of(issuer, user);
+  }
+
+  /** With the user's hash in place of their name. Needs cluster version 0.8. */
+  public static RevocationRecord withoutName(RevocationRecord revocation) {
+    String user = revocation.getUser();
+    return user.startsWith(HASHED)
+        ? revocation
+        : revocation.toBuilder().setUser(HASHED + hashOf(revocation.getIssuer(), user)).build();
   }
 
   /** All of it, for a catalog that lacks it. */

@@ -10,6 +10,7 @@ import io.tideline.proto.internal.v1.DrainedNodes;
 import io.tideline.proto.internal.v1.HomeZones;
 import io.tideline.proto.internal.v1.LabelNode;
 import io.tideline.proto.internal.v1.RemoveNode;
+import io.tideline.proto.internal.v1.Retirement;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -136,8 +137,11 @@ final class NodeChanges {
     return Outcomes.nodes(edit.nodes());
   }
 
-  CatalogOutcome forget(String nodeId) {
+  CatalogOutcome forget(String nodeId, long timeMillis) {
     if (!NodeList.mayHave(edit.nodes(), nodeId)) { // Else it has come back since.
+      if (NodeList.find(edit.nodes().getNodesList(), nodeId).isPresent()) { // Else a repeat.
+        edit.retire(Retirement.newBuilder().setNode(nodeId).setTimeMs(timeMillis).build());
+      }
       undrain(nodeId);
       edit.setNodes(DiskChanges.without(NodeList.without(edit.nodes(), nodeId), nodeId));
       // What it should have deleted goes with it.

@@ -3,6 +3,7 @@ package io.tideline.manager;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.LabelNode;
+import io.tideline.proto.internal.v1.NodeDisk;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -99,6 +100,13 @@ final class NodeList {
       }
     }
     return false;
+  }
+
+  /** While there is no list, the catalog knows the founders by their disks. */
+  static List<String> knownIds(ClusterNodes list) {
+    return list.getNodesCount() > 0
+        ? list.getNodesList().stream().map(ClusterNode::getNodeId).toList()
+        : list.getDisksList().stream().map(NodeDisk::getNodeId).toList();
   }
 
   static List<ClusterNode> all(ClusterNodes list, List<ClusterNode> present) {

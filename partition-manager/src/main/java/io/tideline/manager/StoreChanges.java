@@ -71,6 +71,7 @@ final class StoreChanges {
     if (most > CatalogImage.NODE_PARTITIONS_MAX) {
       return Outcomes.tooManyPartitions(most);
     }
+    setReplicasGoal(begun, create.getReplicasGoal(), create.getOptions());
     StoreRecord facts =
         begun
             .setStoreId(edit.takeStoreId())
@@ -84,6 +85,12 @@ final class StoreChanges {
     StoreDescriptor store = edit.put(StoreDescriptor.of(facts));
     partitions.forEach(partition -> edit.put(partition, false));
     return Outcomes.done(store);
+  }
+
+  private void setReplicasGoal(StoreRecord.Builder facts, int asked, StoreOptions options) {
+    if (edit.isActive(ClusterVersion.V0_8)) {
+      facts.setReplicasGoal(Math.max(asked, options.getReplicas()));
+    }
   }
 
   private @Nullable CatalogOutcome problem(CreateStore create, int partitionsMax) {
@@ -175,6 +182,9 @@ final class StoreChanges {
     }
     recent.note(Kind.ALTER, alter.getRequestId());
     var facts = store.facts().toBuilder();
+    if (alter.getUpdateFieldsList().contains("replicas")) {
+      setReplicasGoal(facts, alter.getReplicasGoal(), options);
+    }
     if (options.getDeliveryId() != 0
         && options.getTtlMs() != present.getTtlMs()
         && facts.getClusterVersion() >= ClusterVersion.V0_6.number()) {

@@ -37,7 +37,11 @@ final class VersionChanges {
     }
     int guarded = ClusterVersion.V0_6.number();
     boolean beginsToGuardMemberships = nodes.getActiveVersion() < guarded && version >= guarded;
+    boolean keptNames = !edit.isActive(ClusterVersion.V0_8);
     edit.setNodes(nodes.setActiveVersion(version).build());
+    if (keptNames && edit.isActive(ClusterVersion.V0_8)) {
+      new IssuerChanges(edit, timeMillis).hashRevocations();
+    }
     for (StoreDescriptor store : edit.stores()) {
       var facts = store.facts().toBuilder();
       if (beginsToGuardMemberships && store.options().hasDelivery()) {

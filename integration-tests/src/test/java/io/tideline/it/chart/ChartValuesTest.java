@@ -13,6 +13,8 @@ import io.tideline.server.config.SecurityMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -96,6 +98,17 @@ final class ChartValuesTest {
     assertThat(config.publicTlsDirectory()).hasValue(Path.of("/secrets/public-tls"));
     assertThat(config.securityMode()).isEqualTo(SecurityMode.ENFORCE);
     assertThat(render("Service", "--values many.yaml").findValuesAsText("port")).contains("7423");
+  }
+
+  @Test
+  void onlyAnInstallationMayFoundAClusterAndNotForLong() throws Exception {
+    Instant before = Instant.now();
+
+    assertThat(Instant.parse(configuration("").text(ConfigKey.CLUSTER_BOOTSTRAP)))
+        .isBetween(before, Instant.now().plus(Duration.ofMinutes(30)));
+    for (String values : List.of("--is-upgrade --set bootstrap=true", "--set bootstrap=false")) {
+      assertThat(configuration(values).text(ConfigKey.CLUSTER_BOOTSTRAP)).isEqualTo("false");
+    }
   }
 
   @Test

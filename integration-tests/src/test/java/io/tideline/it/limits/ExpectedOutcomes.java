@@ -28,7 +28,8 @@ final class ExpectedOutcomes {
           entry("CreateStore", "STORE_ALREADY_EXISTS"),
           entry("DropStore", "STORE_NOT_FOUND"),
           entry("Erase", "STORE_NOT_FOUND"),
-          entry("CreateToken", "ACCOUNT_NOT_FOUND"),
+          entry("DropAccount", "ACCOUNT_NOT_FOUND"),
+          entry("DropIssuer", "ISSUER_NOT_FOUND"),
           entry("RevokeToken", "TOKEN_NOT_FOUND"),
           entry("RevokeAccessKey", "TOKEN_NOT_FOUND"),
           entry("RevokeUser", "ISSUER_NOT_FOUND"),
@@ -37,6 +38,11 @@ final class ExpectedOutcomes {
           entry("UpdateMeta", "CONDITION_FAILED"),
           // The node is alone, and has neither certificates nor a backup target.
           entry("TransferLeader", "OUT_OF_RANGE"),
+          entry("CreateAccount", "FEATURE_NOT_ACTIVE"),
+          entry("AlterAccount", "FEATURE_NOT_ACTIVE"),
+          entry("CreateToken", "FEATURE_NOT_ACTIVE"),
+          entry("CreateIssuer", "FEATURE_NOT_ACTIVE"),
+          entry("AlterIssuer", "FEATURE_NOT_ACTIVE"),
           entry("CreateAccessKey", "FEATURE_NOT_ACTIVE"),
           entry("EnforceAccess", "FEATURE_NOT_ACTIVE"),
           entry("CreateBackup", "REQUIRED"),
@@ -60,13 +66,7 @@ final class ExpectedOutcomes {
           entry("RemoveNode", "REQUIRED"));
 
   /** Calls that are refused once the lone call has done their work. */
-  private static final Map<String, String> REPEATED =
-      Map.of(
-          "Put", "SEQUENCE_ID_EXISTS",
-          "CreateAccount", "ACCOUNT_ALREADY_EXISTS",
-          "DropAccount", "ACCOUNT_NOT_FOUND",
-          "CreateIssuer", "ISSUER_ALREADY_EXISTS",
-          "DropIssuer", "ISSUER_NOT_FOUND");
+  private static final Map<String, String> REPEATED = Map.of("Put", "SEQUENCE_ID_EXISTS");
 
   private ExpectedOutcomes() {}
 

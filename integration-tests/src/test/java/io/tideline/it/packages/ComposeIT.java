@@ -44,13 +44,13 @@ class ComposeIT {
               succeeded(project.start("cli", "timeline", "scan", "inbox", "ana", "--timeout=1m")))
           .contains("hello");
 
-      // Only the last address of the common name still has data, and that node cannot serve.
+      // No node that runs knows of the cluster, and `up` runs the service certs again.
       running.forEach(ChildProcess::kill9);
       fourth.kill9();
       for (String founder : founders) {
         Files.move(project.volume(founder), project.volume("lost-" + founder));
       }
-      up(project, List.of("node-4"), "waiting for a majority");
+      succeeded(project.start("certs"));
       up(project, founders, "not joined yet");
       for (String founder : founders) {
         assertThat(project.volume(founder).resolve("node/IDENTITY")).doesNotExist();

@@ -1,7 +1,6 @@
 package io.tideline.it.restore;
 
 import static io.tideline.it.restore.Places.PATIENCE;
-import static io.tideline.it.restore.Places.connect;
 import static io.tideline.tools.cli.ExitCode.FAILED;
 import static io.tideline.tools.cli.ExitCode.OK;
 import static io.tideline.tools.cli.ExitCode.USAGE;
@@ -13,6 +12,7 @@ import com.google.common.io.RecursiveDeleteOption;
 import io.tideline.client.Message;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.TlsOptions;
 import io.tideline.client.access.AccountKind;
 import io.tideline.client.access.Grant;
 import io.tideline.client.access.Role;
@@ -21,6 +21,7 @@ import io.tideline.it.harness.Seed;
 import io.tideline.it.restore.Content.Fact;
 import io.tideline.server.backup.storage.S3Server;
 import io.tideline.server.node.TestCluster;
+import io.tideline.server.tls.TestCertificates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +42,7 @@ final class RebuiltClusterTest {
   private static final String BUCKET = "s3://" + S3Server.BUCKET;
 
   @TempDir private Path directory;
+  private Path admin;
 
   @Test
   void theBackupsStayUntouchedAndBringBackEveryStoreAndAccount() throws Exception {
@@ -76,7 +78,13 @@ final class RebuiltClusterTest {
                 () ->
                     assertThat(
                             InProcessCli.run(
-                                    List.of("cluster", "health", "-e", cluster.grpcAddress(1)))
+                                    List.of(
+                                        "cluster",
+                                        "health",
+                                        "--certs",
+                                        admin.toString(),
+                                        "-e",
+                                        cluster.grpcAddress(1)))
                                 .text())
                         .contains("DEGRADED", "`tideline restore` brings them back"));
         var _ = client.stores().create(Chats.store("chat").build());
@@ -106,7 +114,18 @@ final class RebuiltClusterTest {
             "backup.target=" + BUCKET + "/first",
             "backup.archive=true",
             "backup.archive_interval_ms=1s"));
-    return TestCluster.start(directory.resolve("nodes"), 3, null, settings.toArray(String[]::new));
+    TestCertificates certificates = new TestCertificates(directory.resolve("certs"));
+    admin = certificates.account("admin");
+    return TestCluster.startSecure(
+        directory.resolve("nodes"), 3, certificates, settings.toArray(String[]::new));
+  }
+
+  private TidelineClient connect(TestCluster cluster) {
+    return TidelineClient.builder()
+        .addresses(cluster.grpcAddress(0), cluster.grpcAddress(1), cluster.grpcAddress(2))
+        .tls(TlsOptions.folder(admin))
+        .deadline(PATIENCE)
+        .build();
   }
 
   private static List<Fact> fill(TidelineClient client, String store) {
@@ -124,7 +143,8 @@ final class RebuiltClusterTest {
     return objects;
   }
 
-  private static String run(TestCluster cluster, int exitCode, String command) {
-    return InProcessCli.run(exitCode, command + " --timeout 90s -e " + cluster.grpcAddress(0));
+  private String run(TestCluster cluster, int exitCode, String command) {
+    return InProcessCli.run(
+        exitCode, command + " --timeout 90s --certs " + admin + " -e " + cluster.grpcAddress(0));
   }
 }

@@ -1,7 +1,6 @@
 package io.tideline.it.restore;
 
 import static io.tideline.it.restore.Places.PATIENCE;
-import static io.tideline.it.restore.Places.connect;
 import static io.tideline.tools.cli.ExitCode.DATA;
 import static io.tideline.tools.cli.ExitCode.FAILED;
 import static io.tideline.tools.cli.ExitCode.OK;
@@ -14,6 +13,7 @@ import io.tideline.client.Message;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.TlsOptions;
 import io.tideline.client.access.AccountKind;
 import io.tideline.it.harness.InProcessCli;
 import io.tideline.proto.internal.v1.PartitionLineage;
@@ -25,6 +25,7 @@ import io.tideline.server.backup.repository.TargetFailures;
 import io.tideline.server.backup.storage.TargetSettings;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.tls.TestCertificates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,6 +43,9 @@ final class RestorePointTest {
   private static final TimelineKey FAMILY = TimelineKey.of("chat", "family");
 
   @TempDir private Path directory;
+
+  /** Of the node that was started last. Accounts need a secured one. */
+  private Path admin;
 
   @Test
   void theGapOfASideCopyHidesNoWriteOfAnotherStore() throws Exception {
@@ -168,8 +172,11 @@ final class RestorePointTest {
   }
 
   private TestNode start(String name, String... settings) throws Exception {
+    TestCertificates certificates = new TestCertificates(directory.resolve(name + "-certs"));
+    admin = certificates.account("admin");
     return TestNode.start(
         TestNode.config(directory.resolve(name))
+            .with("tls.directory=" + certificates.node("node-1"))
             .with("backup.target=" + target(), "backup.interval_ms=0")
             .with(settings),
         InstantSource.system());
@@ -213,8 +220,17 @@ final class RestorePointTest {
     return InProcessCli.run(exitCode, "backup verify --from " + target());
   }
 
-  private static String run(TestNode node, int exitCode, String command) {
+  private TidelineClient connect(TestNode node) {
+    return TidelineClient.builder()
+        .addresses(node.server().info().address().grpcAddress())
+        .tls(TlsOptions.folder(admin))
+        .deadline(PATIENCE)
+        .build();
+  }
+
+  private String run(TestNode node, int exitCode, String command) {
+    String endpoint = node.server().info().address().grpcAddress();
     return InProcessCli.run(
-        exitCode, command + " --timeout 90s -e " + node.server().info().address().grpcAddress());
+        exitCode, command + " --timeout 90s --certs " + admin + " -e " + endpoint);
   }
 }

@@ -38,6 +38,12 @@ public interface FileSystem {
   /** Creates a directory and its missing parents; existing ones are fine. */
   void createDirectories(Path directory) throws IOException;
 
+  /**
+   * Keeps the machine's other users out of a directory that this file system may not have created.
+   * Does nothing where there are no users.
+   */
+  default void closeToOthers(Path directory) throws IOException {}
+
   /** Names (not paths) of the entries of a directory, sorted. */
   List<String> list(Path directory) throws IOException;
 

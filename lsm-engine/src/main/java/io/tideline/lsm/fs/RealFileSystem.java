@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The disks of this machine, through {@code java.nio}.
+ * The disks of this machine, through {@code java.nio}. What it creates is {@link OwnerOnly}.
  *
  * <p>Threading: safe for many threads; holds no state but the directories this process has locked.
  */
@@ -42,7 +42,12 @@ public final class RealFileSystem implements FileSystem {
 
   @Override
   public void createDirectories(Path directory) throws IOException {
-    Files.createDirectories(directory);
+    Files.createDirectories(directory, OwnerOnly.DIRECTORY);
+  }
+
+  @Override
+  public void closeToOthers(Path directory) throws IOException {
+    OwnerOnly.close(directory);
   }
 
   @Override
@@ -144,7 +149,9 @@ public final class RealFileSystem implements FileSystem {
     try {
       channel =
           FileChannel.open(
-              real.resolve(LOCK_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+              real.resolve(LOCK_FILE),
+              Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+              OwnerOnly.FILE);
       FileLock lock = channel.tryLock();
       if (lock == null) {
         throw new IOException(
@@ -178,7 +185,10 @@ public final class RealFileSystem implements FileSystem {
           throw new FileAlreadyExistsException(path.toString());
         }
         yield FileChannel.open(
-            path, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
+            path,
+            Set.of(
+                StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW),
+            OwnerOnly.FILE);
       }
     };
   }

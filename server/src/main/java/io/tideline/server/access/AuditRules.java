@@ -9,6 +9,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.grpc.MethodDescriptor;
+import io.tideline.manager.IssuerImage;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.AlterConsumerRequest;
@@ -186,12 +187,18 @@ final class AuditRules {
         AccessServiceGrpc.getCreateIssuerMethod(),
         AccessServiceGrpc.getListIssuersMethod(),
         AccessServiceGrpc.getAlterIssuerMethod(),
-        AccessServiceGrpc.getDropIssuerMethod(),
-        AccessServiceGrpc.getRevokeUserMethod());
+        AccessServiceGrpc.getDropIssuerMethod());
   }
 
   /** These requests have content, or names that are to leave the disks. */
   private void declareSummaries() {
+    isSummarized(
+        AccessServiceGrpc.getRevokeUserMethod(),
+        revoke ->
+            "%s user_hash: %s"
+                .formatted(
+                    print(revoke.toBuilder().clearUser().build()),
+                    IssuerImage.hashOf(revoke.getIssuer(), revoke.getUser())));
     isSummarized(
         ErasureServiceGrpc.getEraseMethod(),
         erase ->

@@ -17,9 +17,10 @@ public sealed interface Caller {
   /**
    * Has the certificate of a node of this cluster.
    *
+   * @param issueTimeMillis of the certificate
    * @param isPassingOn whether the call is that of a caller whom the node has checked
    */
-  record Node(String nodeId, boolean isPassingOn) implements Caller {
+  record Node(String nodeId, long issueTimeMillis, boolean isPassingOn) implements Caller {
     @Override
     public String name() {
       return "node:" + nodeId;
@@ -29,9 +30,10 @@ public sealed interface Caller {
   /**
    * Has the certificate of an account of this cluster, which need not exist.
    *
+   * @param issueTimeMillis of the certificate
    * @param endMillis of the certificate: a connection may outlast it
    */
-  record Certified(String name, long endMillis) implements Caller {}
+  record Certified(String name, long issueTimeMillis, long endMillis) implements Caller {}
 
   /** Has a token of an account. */
   record Bearer(String name, String tokenId) implements Caller {}

@@ -60,10 +60,10 @@ final class CheckedPermit implements Permit {
   }
 
   private void requireNode(Standing standing) {
-    if (caller instanceof Caller.Node) {
+    AccessRefusal invalid = standing.invalid();
+    if (caller instanceof Caller.Node && (invalid == null || NodeRights.isOpenToRemoved(rule))) {
       return;
     }
-    AccessRefusal invalid = standing.invalid();
     AccessRefusal refusal =
         invalid != null
             ? invalid
@@ -72,8 +72,8 @@ final class CheckedPermit implements Permit {
   }
 
   private void require(Standing standing, Need need, String store) {
-    if (!standing.meets(need, store) && !isPassedOnWith(need)) {
-      AccessRefusal invalid = standing.invalid();
+    AccessRefusal invalid = standing.invalid();
+    if (!standing.meets(need, store) && !(invalid == null && isPassedOnWith(need))) {
       // No application of an open cluster needs secure, and it would outlast the observing.
       refuse(
           invalid != null ? invalid : lacks(need, shorten(store)),

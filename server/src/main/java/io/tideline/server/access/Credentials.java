@@ -6,9 +6,9 @@ import io.grpc.Metadata;
 import io.tideline.manager.AccessImage;
 import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.server.tls.CertificateIdentity;
+import io.tideline.server.tls.Certificates;
 import java.security.MessageDigest;
 import java.security.cert.X509Certificate;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +59,7 @@ final class Credentials {
     Caller ofPage = connection.get(Doorkeeper.PAGE_CALLER);
     Caller caller = ofPage != null ? ofPage : ofCertificate(session, clusterId);
     return caller instanceof Caller.Node node && headers.containsKey(NodeRights.FORWARDED_BY)
-        ? new Caller.Node(node.nodeId(), true)
+        ? new Caller.Node(node.nodeId(), node.issueTimeMillis(), true)
         : caller;
   }
 
@@ -99,6 +99,13 @@ final class Credentials {
         : null;
   }
 
+  /** Whether the call shows a token of any kind. A proxy's own login has another scheme. */
+  static boolean hasToken(Metadata headers) {
+    String authorization = headers.get(AUTHORIZATION);
+    return authorization != null
+        && authorization.regionMatches(true, 0, BEARER, 0, BEARER.length());
+  }
+
   /** What follows the scheme in such a header. */
   static String tokenOf(String header) {
     return header.substring(BEARER.length());
@@ -127,22 +134,16 @@ final class Credentials {
     if (identity == null) {
       return NOBODY;
     }
-    return switch (identity) {
-      case CertificateIdentity.Node(String cluster, String nodeId) ->
-          cluster.equals(clusterId) ? new Caller.Node(nodeId, false) : FOREIGN;
-      case CertificateIdentity.Account(String cluster, String name) ->
-          cluster.equals(clusterId) ? new Caller.Certified(name, endMillis(session)) : FOREIGN;
-    };
-  }
-
-  private static long endMillis(SSLSession session) {
-    try {
-      return ((X509Certificate) session.getPeerCertificates()[0])
-          .getNotAfter()
-          .toInstant()
-          .toEpochMilli();
-    } catch (SSLPeerUnverifiedException e) {
-      throw new IllegalStateException("a session has an identity but no certificate", e);
+    if (!identity.clusterId().equals(clusterId)) {
+      return FOREIGN;
     }
+    X509Certificate certificate = Certificates.ofPeer(session);
+    long issued = Certificates.issueTimeMillis(certificate);
+    return switch (identity) {
+      case CertificateIdentity.Node node -> new Caller.Node(node.nodeId(), issued, false);
+      case CertificateIdentity.Account account ->
+          new Caller.Certified(
+              account.name(), issued, Certificates.end(certificate).toEpochMilli());
+    };
   }
 }

@@ -137,8 +137,11 @@ public final class Doorkeeper {
    * @throws AccessRefusal if it may not, whatever its request will be
    */
   public Permit admit(MethodRule rule, Metadata headers, Attributes connection) {
-    if (isOpen() || rule.audience() == MethodRule.Audience.ANYBODY) {
+    if (rule.audience() == MethodRule.Audience.ANYBODY) {
       return Permit.OPEN;
+    }
+    if (isOpen()) {
+      return admitOpen(headers);
     }
     SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     String userHeader = Credentials.userHeader(headers);
@@ -155,7 +158,25 @@ public final class Doorkeeper {
         connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
   }
 
-  /** As above, of a caller who is already identified. */
+  /**
+   * The same on an open node, which serves everyone.
+   *
+   * @throws AccessRefusal if the call has a token: its sender relies on a check that is not made
+   */
+  public static Permit admitOpen(Metadata headers) {
+    if (Credentials.hasToken(headers)) {
+      throw new AccessRefusal(
+          ErrorReason.ERROR_REASON_UNAUTHENTICATED,
+          "the call has a token, but this node is unsecured and checks none. Call without it, or"
+              + " start the node with certificates: tls.directory, or `tideline dev --secure`",
+          "",
+          "a secured node",
+          0);
+    }
+    return Permit.OPEN;
+  }
+
+  /** As {@link #admit(MethodRule, Metadata, Attributes)}, of a caller who is already identified. */
   public Permit admit(MethodRule rule, Caller caller, @Nullable SocketAddress from) {
     if (isOpen()) {
       return Permit.OPEN;
@@ -217,7 +238,7 @@ public final class Doorkeeper {
     return userBytes / 2;
   }
 
-  /** Whether all calls get {@link Permit#OPEN}. */
+  /** Whether it checks nobody: calls get {@link Permit#OPEN}. */
   public boolean isOpen() {
     return configured == ACCESS_MODE_OPEN;
   }

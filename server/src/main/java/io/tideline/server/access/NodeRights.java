@@ -7,6 +7,7 @@ import static io.tideline.proto.v1.Right.RIGHT_OPERATE;
 import static io.tideline.proto.v1.Right.RIGHT_READ;
 
 import io.grpc.Metadata;
+import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.proto.v1.AccountKind;
 import io.tideline.proto.v1.ConsumerServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
@@ -46,7 +47,14 @@ public final class NodeRights {
           .map(MethodRule::nameOf)
           .collect(Collectors.toUnmodifiableSet());
 
+  private static final String JOIN = MethodRule.nameOf(ReplicaServiceGrpc.getJoinMethod());
+
   private NodeRights() {}
+
+  /** By this method a removed node learns that it must stop. Its handler refuses a real join. */
+  static boolean isOpenToRemoved(MethodRule method) {
+    return method.name().equals(JOIN);
+  }
 
   /** Whether other nodes take a method's call with {@link #FORWARDED_BY}. */
   public static boolean mayPassOn(MethodRule method) {

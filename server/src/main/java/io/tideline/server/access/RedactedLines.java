@@ -1,12 +1,16 @@
 package io.tideline.server.access;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.RevokeUserRequest;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.io.IOException;
@@ -22,8 +26,9 @@ import java.util.regex.Pattern;
 
 /**
  * Gives lines of the audit log without erased identifiers: an empty array takes their place among
- * the timelines, an empty text among the users, and the word "erased" in a request. Those are all
- * the places that an {@link AuditRule} has for them. Other lines come back unchanged.
+ * the timelines, an empty text among the users and in an end user's name as the caller, and the
+ * word "erased" in a request. Those are all the places that an {@link AuditRule} has for them.
+ * Other lines come back unchanged.
  */
 final class RedactedLines implements UnaryOperator<String> {
 
@@ -37,6 +42,13 @@ final class RedactedLines implements UnaryOperator<String> {
    */
   private static final List<String> WITH_USERS_AS_TIMELINES =
       List.of("TimelineService/CheckDelivery", "MemberService/ChangeConversation");
+
+  /** Begins a caller that is an end user; "ISSUER/USER" follows. */
+  private static final String END_USER = "user:";
+
+  /** The request of a revocation, as releases before 0.8 wrote it. */
+  private static final Pattern NAMED_REVOCATION =
+      Pattern.compile("(issuer: \"[^\"]*\" )user: \".*\"");
 
   private final String store;
   private final Set<String> messengers;
@@ -60,7 +72,9 @@ final class RedactedLines implements UnaryOperator<String> {
     boolean mayName =
         line.contains("fields { ")
             || line.contains('"' + store + '"')
-            || messengers.stream().anyMatch(one -> line.contains('"' + one + '"'));
+            || messengers.stream().anyMatch(one -> line.contains('"' + one + '"'))
+            || (!messengers.isEmpty()
+                && (line.contains('"' + END_USER) || line.contains("/RevokeUser")));
     if (!mayName) {
       return line;
     }
@@ -77,8 +91,13 @@ final class RedactedLines implements UnaryOperator<String> {
         out.writeFieldName(name);
         in.nextToken();
         switch (name) {
+          case "caller" -> {
+            String caller = callerWithoutErased(in.getText());
+            isChanged |= !caller.equals(in.getText());
+            out.writeString(caller);
+          }
           case "request" -> {
-            String request = withoutErased(in.getText());
+            String request = revocationWithoutErased(withoutErased(in.getText()));
             isChanged |= !request.equals(in.getText());
             out.writeString(request);
           }
@@ -158,6 +177,37 @@ final class RedactedLines implements UnaryOperator<String> {
 
   private List<String> withoutErased(List<String> users) {
     return users.stream().map(user -> isErased(typed(List.of(user))) ? "" : user).toList();
+  }
+
+  /** Of any issuer: many lines of a user name no store, and policies change. */
+  private String callerWithoutErased(String caller) {
+    int user = caller.indexOf('/') + 1;
+    return caller.startsWith(END_USER) && isErasedUser(caller.substring(user))
+        ? caller.substring(0, user)
+        : caller;
+  }
+
+  private String revocationWithoutErased(String request) {
+    Matcher named = NAMED_REVOCATION.matcher(request);
+    try {
+      return named.matches()
+              && isErasedUser(TextFormat.parse(request, RevokeUserRequest.class).getUser())
+          ? named.group(1) + "user: erased"
+          : request;
+    } catch (TextFormat.ParseException noRevocation) {
+      return request;
+    }
+  }
+
+  /** A token spells a user of bytes as their UTF-8. */
+  private boolean isErasedUser(String user) {
+    if (messengers.isEmpty() || user.isEmpty()) {
+      return false;
+    }
+    boolean isBytes = schema.getFirst().getType() == IdentifierType.IDENTIFIER_TYPE_BYTES;
+    List<IdentifierValue> fields =
+        typed(List.of(isBytes ? HexFormat.of().formatHex(user.getBytes(UTF_8)) : user));
+    return !fields.isEmpty() && isErased(fields);
   }
 
   /** Of any store: a request to split a partition does not name it. */

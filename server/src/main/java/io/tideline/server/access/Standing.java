@@ -1,6 +1,7 @@
 package io.tideline.server.access;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CREDENTIAL_EXPIRED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_UNAUTHENTICATED;
 import static io.tideline.proto.v1.Right.RIGHT_APPEND;
 import static io.tideline.proto.v1.Right.RIGHT_EDIT;
@@ -21,6 +22,7 @@ import io.tideline.proto.v1.Grant;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.Right;
 import io.tideline.proto.v1.TokenInfo;
+import io.tideline.server.tls.RemovedNodes;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -62,7 +64,7 @@ record Standing(
    */
   static Standing of(Caller caller, AccessImage accounts, InstantSource clock) {
     return switch (caller) {
-      case Caller.Node _ -> NodeRights.STANDING;
+      case Caller.Node node -> of(node, accounts);
       case Caller.Certified certified -> of(certified, accounts, clock);
       case Caller.Bearer bearer -> of(bearer, accounts, clock);
       case Caller.Signer signer -> of(signer, accounts, clock);
@@ -75,12 +77,29 @@ record Standing(
     };
   }
 
+  private static Standing of(Caller.Node caller, AccessImage accounts) {
+    if (!accounts.retirements().coversNode(caller.nodeId(), caller.issueTimeMillis())) {
+      return NodeRights.STANDING;
+    }
+    // It stops within seconds. Until then its callers should go elsewhere, and not give up.
+    return none(
+        caller.isPassingOn() ? ERROR_REASON_PARTITION_UNAVAILABLE : ERROR_REASON_UNAUTHENTICATED,
+        RemovedNodes.refusal(caller.nodeId()));
+  }
+
   private static Standing of(Caller.Certified caller, AccessImage accounts, InstantSource clock) {
     if (clock.millis() > caller.endMillis()) {
       return ended("the certificate of " + caller.name(), caller.endMillis());
     }
     if (caller.name().equals(Caller.ADMIN)) {
       return ADMIN;
+    }
+    if (accounts.retirements().coversAccount(caller.name(), caller.issueTimeMillis())) {
+      return none(
+          ERROR_REASON_UNAUTHENTICATED,
+          ("account %s was dropped after this certificate was issued. If there is a new account"
+                  + " of that name, `tideline certs renew %1$s` makes its certificate")
+              .formatted(caller.name()));
     }
     return accounts
         .find(caller.name())

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 final class CatalogStateMachine implements StateMachine {
 
   // Keys in the CATALOG table, on disk, never renumbered: one byte, and for stores and partitions
-  // their id, for accounts their name. 16 and 17 are those of IssuerRecords, 32 to 34 those of
+  // their id, for accounts their name. 16 to 18 are those of IssuerRecords, 32 to 34 those of
   // ErasureRecords.
   private static final byte NEXT_IDS = 1;
   private static final byte STORE = 2;
@@ -298,6 +298,7 @@ final class CatalogStateMachine implements StateMachine {
       out.deleteRecord(RecordTables.CATALOG, accountKey(name));
     }
     delta.issuers().forEach(issuer -> IssuerRecords.write(issuer, out));
+    delta.retired().forEach(retired -> IssuerRecords.write(retired, out));
     AccessRecord settings = delta.settings();
     if (settings != null) {
       put(out, new byte[] {ACCESS}, settings);

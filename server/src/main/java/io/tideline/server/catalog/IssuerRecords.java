@@ -7,7 +7,9 @@ import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.AccessImage;
 import io.tideline.manager.IssuerDelta;
+import io.tideline.manager.RetiredCredentials;
 import io.tideline.proto.internal.v1.IssuerRecord;
+import io.tideline.proto.internal.v1.Retirement;
 import io.tideline.proto.internal.v1.RevocationRecord;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
@@ -17,15 +19,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Issuers and their revocations in the CATALOG table of {@link CatalogStateMachine}. */
+/** Issuers, revocations and retirements in the CATALOG table of {@link CatalogStateMachine}. */
 final class IssuerRecords {
-  // Keys, on disk, never renumbered: one byte, and the issuer's name, or "ISSUER/USER".
+  // Keys, on disk, never renumbered: one byte, and the issuer's name, "ISSUER/USER", or the
+  // retirement's id.
   private static final byte ISSUER = 16;
   private static final byte REVOCATION = 17;
+  private static final byte RETIREMENT = 18;
 
   private IssuerRecords() {}
 
-  /** The image with the issuers that are stored. */
+  /** The image with the issuers and retirements that are stored. */
   static AccessImage addTo(AccessImage accounts, ReadView view) throws IOException {
     List<RevocationRecord> revocations = all(view, REVOCATION, RevocationRecord.parser());
     AccessImage image = accounts;
@@ -34,6 +38,9 @@ final class IssuerRecords {
       List<RevocationRecord> own =
           revocations.stream().filter(revoked -> revoked.getIssuer().equals(name)).toList();
       image = image.with(new IssuerDelta(name, stored, own, List.of()));
+    }
+    for (Retirement retired : all(view, RETIREMENT, Retirement.parser())) {
+      image = image.with(retired);
     }
     return image;
   }
@@ -64,6 +71,10 @@ final class IssuerRecords {
       CatalogStateMachine.put(
           out, key(REVOCATION, delta.name() + "/" + revoked.getUser()), revoked);
     }
+  }
+
+  static void write(Retirement retired, WriteBatch out) {
+    CatalogStateMachine.put(out, key(RETIREMENT, RetiredCredentials.idOf(retired)), retired);
   }
 
   private static byte[] key(byte kind, String name) {

@@ -85,7 +85,8 @@ public final class JoinCall {
         "no node of the cluster accepted this node: "
             + last
             + ". Check that cluster.join names gRPC addresses of running nodes, and that all have certificates of one CA or none has any."
-            + " The first nodes of a new cluster need cluster.members, and either cluster.bootstrap: true or no cluster.join");
+            + " The first nodes of a new cluster need cluster.members, and the file BOOTSTRAP in their data directories or a time in cluster.bootstrap."
+            + " Give that permission only if no cluster exists: nodes whose disks are not mounted would found a second one");
   }
 
   /**

@@ -24,7 +24,7 @@ public enum ConfigKey {
   NODE_RACK("node.rack", "", TextForm.NAME.orEmpty()),
   CLUSTER_MEMBERS("cluster.members", "", TextForm.MEMBERS),
   CLUSTER_JOIN("cluster.join", "", TextForm.ADDRESSES),
-  CLUSTER_BOOTSTRAP("cluster.bootstrap", "false", TextForm.BOOLEAN),
+  CLUSTER_BOOTSTRAP("cluster.bootstrap", "false", TextForm.BOOTSTRAP),
   CLUSTER_AUTO_FINALIZE("cluster.auto_finalize", "true", TextForm.BOOLEAN),
   CLUSTER_ID("cluster.id", "", TextForm.UUID.orEmpty()),
 

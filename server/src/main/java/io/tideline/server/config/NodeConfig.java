@@ -284,13 +284,11 @@ public final class NodeConfig {
     return TextForm.items(text(ConfigKey.CLUSTER_JOIN));
   }
 
-  /** Whether this node may found a cluster on an empty disk. If not, it can only join one. */
-  public boolean mayBootstrap() {
+  /** Whether {@code cluster.members} names this node. */
+  public boolean isBootstrapNode() {
     String self = text(ConfigKey.NODE_ID) + "=";
-    return joinAddresses().isEmpty()
-        || (Boolean.parseBoolean(text(ConfigKey.CLUSTER_BOOTSTRAP))
-            && TextForm.items(text(ConfigKey.CLUSTER_MEMBERS)).stream()
-                .anyMatch(member -> member.startsWith(self)));
+    return TextForm.items(text(ConfigKey.CLUSTER_MEMBERS)).stream()
+        .anyMatch(member -> member.startsWith(self));
   }
 
   /** Web sites whose pages may call the HTTP port; "*" for all; mostly none. */

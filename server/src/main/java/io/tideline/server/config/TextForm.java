@@ -2,6 +2,8 @@ package io.tideline.server.config;
 
 import com.google.common.net.InetAddresses;
 import io.tideline.server.backup.storage.TargetName;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -44,6 +46,7 @@ record TextForm(boolean isList, Reader reader) {
   static final TextForm TIME_OF_DAY =
       matching("([01][0-9]|2[0-3]):[0-5][0-9]", "a time of day in UTC, for example 02:30");
   static final TextForm BOOLEAN = new TextForm(false, (text, _) -> bool(text.strip()));
+  static final TextForm BOOTSTRAP = new TextForm(false, (text, _) -> bootstrap(text.strip()));
   static final TextForm PORT = new TextForm(false, (text, _) -> port(text.strip()));
   static final TextForm PATH = new TextForm(false, TypedPaths::read);
   static final TextForm TARGET = new TextForm(false, TextForm::target);
@@ -118,6 +121,22 @@ record TextForm(boolean isList, Reader reader) {
       case "false", "no", "off" -> "false";
       default -> throw mustBe(text, "true or false");
     };
+  }
+
+  private static String bootstrap(String text) {
+    if (text.matches("(?i)false|no|off")) {
+      return "false";
+    }
+    try {
+      return Instant.parse(text).toString();
+    } catch (DateTimeParseException _) {
+      throw mustBe(
+          text,
+          "false, or the time at which the permission ends, such as 2027-03-10T12:00:00Z: one that"
+              + " lasts lets nodes that have lost their disks found a second cluster. A running"
+              + " cluster needs false. For a new one, you can instead create the file BOOTSTRAP in"
+              + " each listed node's data directory");
+    }
   }
 
   private static String port(String text) {

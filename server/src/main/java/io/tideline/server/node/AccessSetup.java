@@ -14,6 +14,7 @@ import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
 import io.tideline.server.controller.Controller;
 import io.tideline.server.tls.NodeTls;
+import io.tideline.server.tls.RemovedNodes;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
 
@@ -39,6 +40,9 @@ final class AccessSetup {
     if (mode == SecurityMode.OPEN) {
       return Doorkeeper.open();
     }
+    RemovedNodes removed =
+        (nodeId, issued) -> catalog.image().access().retirements().coversNode(nodeId, issued);
+    members.transport().tls().ifPresent(tls -> tls.refuse(removed));
     AuditLog audit =
         AuditLog.open(
             config.dataDirectory().resolve(AuditLog.DIRECTORY),

@@ -31,11 +31,12 @@ final class ClusterBook implements MemberBook {
   private final NodePlace place;
   private final JoinCall call;
 
-  ClusterBook(DataDirectory directory, NodeConfig config, PeerTransport transport) {
+  ClusterBook(
+      DataDirectory directory, NodeConfig config, boolean mayBootstrap, PeerTransport transport) {
     this.call = new JoinCall(transport);
     this.directory = directory;
     this.joinAddresses = config.joinAddresses();
-    this.mayBootstrap = config.mayBootstrap();
+    this.mayBootstrap = mayBootstrap;
     this.place = place(config);
   }
 

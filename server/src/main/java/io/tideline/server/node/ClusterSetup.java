@@ -152,9 +152,11 @@ final class ClusterSetup {
    * The identity of a node that begins, or joins a running cluster; that blocks until it may.
    *
    * @param members as configured
+   * @param mayBootstrap as {@link Bootstrap#isAllowed}
    * @throws StartException if it cannot join, or might found a cluster for the second time
    */
-  static NodeIdentity begin(NodeConfig config, List<Member> members, PeerTransport transport)
+  static NodeIdentity begin(
+      NodeConfig config, List<Member> members, boolean mayBootstrap, PeerTransport transport)
       throws StartException, InterruptedException {
     requireRightToBegin(config, members, transport.tls().isPresent());
     String nodeId = config.text(ConfigKey.NODE_ID);
@@ -172,7 +174,7 @@ final class ClusterSetup {
     JoinRequest request =
         ClusterBook.request(clusterId.orElse(""), self, dataId, ClusterBook.place(config));
     try {
-      if (config.mayBootstrap() && !call.findsCluster(config.joinAddresses(), request)) {
+      if (mayBootstrap && !call.findsCluster(config.joinAddresses(), request)) {
         return founder;
       }
       JoinResponse joined = call.ask(config.joinAddresses(), request);

@@ -28,7 +28,7 @@ final class DataDirectory implements Closeable {
 
   /** What may be in a directory that no node has used. */
   private static final Set<String> UNUSED =
-      Set.of("LOCK", "lost+found", IdentityFile.NEW_NAME, Closing.FILE);
+      Set.of("LOCK", "lost+found", IdentityFile.NEW_NAME, Closing.FILE, Bootstrap.FILE);
 
   /** In place of the id of a disk that is not waited for. */
   private static final String GONE = "gone";
@@ -79,11 +79,13 @@ final class DataDirectory implements Closeable {
       DataParts parts = new DataParts(files, path);
       if (!IdentityFile.exists(files, path)) {
         requireUnused(files, path, parts);
+        files.closeToOthers(path); // Only now: a wrong path must not change a stranger's directory.
         NodeIdentity begun = begin(files, path, others.take(newIdentity.make()));
         return new DataDirectory(files, path, begun, List.of(), true, others, lock);
       }
       NodeIdentity identity = IdentityFile.read(files, path);
       refuseForeign(path, identity, nodeId, clusterId);
+      files.closeToOthers(path);
       List<String> problems = new ArrayList<>(parts.problems(identity));
       problems.addAll(others.problems(identity));
       DataDirectory opened =

@@ -190,6 +190,7 @@ final class DataDisks implements Closeable {
     List<NodeDisk> disks = new ArrayList<>();
     for (Path path : configured) {
       locks.add(lock(path));
+      files.closeToOthers(path);
       Optional<NodeDisk> own = own(path, identity);
       Optional<NodeIdentity> mark =
           IdentityFile.exists(files, path)

@@ -36,6 +36,7 @@ final class HostSetup {
   static HostSettings settings(
       LiveConfig live,
       DataDirectory directory,
+      boolean mayBootstrap,
       MemoryPlan memory,
       PeerTransport transport,
       @Nullable PortBlock block)
@@ -51,7 +52,7 @@ final class HostSetup {
         ClusterSetup.members(
             directory.identity(),
             HostNames.withPort(raftHost, raftAddress.getPort()),
-            new ClusterBook(directory, config, transport),
+            new ClusterBook(directory, config, mayBootstrap, transport),
             transport);
     return new HostSettings(
         directory.path(),

@@ -55,6 +55,7 @@ import io.tideline.server.tls.NodeTls;
 import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -92,6 +93,7 @@ public final class TidelineServer implements AutoCloseable {
   private final RecoveryChoice recovery;
   private final UnaryOperator<Courier> couriers;
   private final long startTimeMillis;
+  private final boolean mayBootstrap;
 
   private final ClosingStack parts = new ClosingStack();
 
@@ -127,6 +129,7 @@ public final class TidelineServer implements AutoCloseable {
     this.recovery = recovery;
     this.couriers = couriers;
     this.startTimeMillis = clock.millis();
+    this.mayBootstrap = Bootstrap.isAllowed(config, files, Instant.ofEpochMilli(startTimeMillis));
   }
 
   /** Starts a node on the machine's clock. */
@@ -370,8 +373,9 @@ public final class TidelineServer implements AutoCloseable {
       throw new StartException(String.valueOf(e.getMessage()), e);
     }
     if (Boolean.parseBoolean(config.text(ConfigKey.CLUSTER_AUTO_FINALIZE))) {
-      host.controller().autoFinalize(directory.isNew() && config.mayBootstrap()).join();
+      host.controller().autoFinalize(directory.isNew() && mayBootstrap).join();
     }
+    Bootstrap.end(config, files);
     closing.noteServing();
     host.controller().standsAt(ClusterBook.place(config));
 
@@ -513,7 +517,7 @@ public final class TidelineServer implements AutoCloseable {
             config.text(ConfigKey.NODE_ID),
             config.clusterId(),
             config.disks().stream().map(DataDisk::directory).toList(),
-            () -> ClusterSetup.begin(config, members, transport));
+            () -> ClusterSetup.begin(config, members, mayBootstrap, transport));
     try {
       requireSameCluster(directory, members);
       directory.configured(members);
@@ -542,9 +546,7 @@ public final class TidelineServer implements AutoCloseable {
           "this member starts with an empty data directory. If its disk is just not mounted, stop"
               + " the node now. Once it has joined, the data on that disk is outdated and must be"
               + " deleted before it is used again");
-      if (config.clusterId().isEmpty()
-          && config.mayBootstrap()
-          && config.tlsDirectory().isEmpty()) {
+      if (config.clusterId().isEmpty() && mayBootstrap && config.tlsDirectory().isEmpty()) {
         log.warn(
             "the cluster's id is derived from cluster.members. Set cluster.id if a member has moved"
                 + " since the others started, or if another cluster has or had the same members:"
@@ -565,7 +567,8 @@ public final class TidelineServer implements AutoCloseable {
       throws InterruptedException, ConfigException, StartException, IOException {
     // The claim keeps others from the chosen port until the host listens on it.
     try (PortBlock block = config.count(ConfigKey.RAFT_PORT) == 0 ? Ports.claimBlock() : null) {
-      HostSettings settings = HostSetup.settings(live, directory, memory, transport, block);
+      HostSettings settings =
+          HostSetup.settings(live, directory, mayBootstrap, memory, transport, block);
       ClusterClock stamps = new ClusterClock(clock, expiryTimer, settings.members()::isAlone);
       return opened(
           "replicas", recovery.openHost(directory, settings, resources, stamps, this::onFatal));

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.tideline.lsm.fs.OwnerOnly;
 import io.tideline.proto.v1.SlowCall;
 import io.tideline.server.trace.Trace;
 import java.io.IOException;
@@ -147,7 +148,7 @@ public final class SlowLogWriter implements AutoCloseable {
 
   private void append(String lines) throws IOException {
     if (!Files.isDirectory(directory)) {
-      Files.createDirectory(directory);
+      Files.createDirectory(directory, OwnerOnly.DIRECTORY);
     }
     Path path = directory.resolve(FILE);
     if (Files.exists(path) && Files.size(path) + lines.length() >= fileBytesMax) {

@@ -45,6 +45,9 @@ public record CertificateAuthority(String clusterId, X509Certificate certificate
   /** A new certificate is valid on a machine whose clock is so far behind. */
   static final Duration BACKDATED = Duration.ofHours(1);
 
+  /** Begins the name of each such CA. */
+  private static final String NAME = "Tideline CA ";
+
   private static final Pattern HOST_NAME =
       Pattern.compile(
           "(?=.{1,253}$)(\\*\\.)?[A-Za-z0-9][A-Za-z0-9-]*(\\.[A-Za-z0-9][A-Za-z0-9-]*)*");
@@ -52,7 +55,10 @@ public record CertificateAuthority(String clusterId, X509Certificate certificate
   /** What the certificate of all nodes is called, in its subject and as a folder. */
   public static final String SHARED = "shared";
 
+  /** A serial number is a set bit, the time of issue in milliseconds, and random bits. */
   private static final int SERIAL_BITS = 127;
+
+  private static final int SERIAL_RANDOM_BITS = 78;
   private static final int KEY_ID_BYTES = 20;
   private static final String URI_PREFIX = "tideline://";
 
@@ -76,7 +82,7 @@ public record CertificateAuthority(String clusterId, X509Certificate certificate
     KeyPair keys = newKeys();
     // Two CAs of a cluster are trusted side by side while one replaces the other.
     String mark = HexFormat.of().formatHex(keyId(keys.getPublic()), 0, Integer.BYTES);
-    X500Principal name = new X500Principal("CN=Tideline CA " + mark + ",O=" + clusterId);
+    X500Principal name = new X500Principal("CN=" + NAME + mark + ",O=" + clusterId);
     List<byte[]> extensions =
         List.of(
             critical(BASIC_CONSTRAINTS, Der.sequence(Der.TRUE, Der.integer(BigInteger.ZERO))),
@@ -176,7 +182,7 @@ public record CertificateAuthority(String clusterId, X509Certificate certificate
     byte[] fields =
         Der.sequence(
             Der.explicit(0, Der.integer(BigInteger.TWO)), // Version 3.
-            Der.integer(new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(SERIAL_BITS - 1)),
+            Der.integer(serialNumber(now)),
             algorithm,
             issuer.getEncoded(),
             Der.sequence(Der.time(now.minus(BACKDATED)), Der.time(end)),
@@ -194,6 +200,29 @@ public record CertificateAuthority(String clusterId, X509Certificate certificate
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("cannot sign the certificate of " + subject, e);
     }
+  }
+
+  private static BigInteger serialNumber(Instant now) {
+    return BigInteger.valueOf(now.toEpochMilli())
+        .shiftLeft(SERIAL_RANDOM_BITS)
+        .or(new BigInteger(SERIAL_RANDOM_BITS, new SecureRandom()))
+        .setBit(SERIAL_BITS - 1);
+  }
+
+  /**
+   * When a certificate was issued, by its CA's clock. Of another CA's, only the start of its
+   * validity is known. Releases before 0.8 wrote whole seconds, and random serial numbers.
+   */
+  static Instant issueTimeOf(X509Certificate certificate) {
+    Instant start = certificate.getNotBefore().toInstant();
+    if (!Certificates.issuer(certificate).startsWith(NAME)) {
+      return start;
+    }
+    Instant second = start.plus(BACKDATED);
+    BigInteger millis =
+        certificate.getSerialNumber().clearBit(SERIAL_BITS - 1).shiftRight(SERIAL_RANDOM_BITS);
+    Instant exact = Instant.ofEpochMilli(millis.longValue());
+    return exact.getEpochSecond() == second.getEpochSecond() ? exact : second;
   }
 
   private static KeyPair newKeys() {

@@ -13,6 +13,8 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import javax.security.auth.x500.X500Principal;
 
 /** What is read from a single certificate. */
@@ -28,6 +30,24 @@ public final class Certificates {
   /** The last moment at which it is valid. */
   public static Instant end(X509Certificate certificate) {
     return certificate.getNotAfter().toInstant();
+  }
+
+  /** As {@link CertificateAuthority#issueTimeOf}, in milliseconds since the epoch. */
+  public static long issueTimeMillis(X509Certificate certificate) {
+    return CertificateAuthority.issueTimeOf(certificate).toEpochMilli();
+  }
+
+  /**
+   * The certificate at the other end of a connection.
+   *
+   * @param session that has a {@link CertificateIdentity}
+   */
+  public static X509Certificate ofPeer(SSLSession session) {
+    try {
+      return (X509Certificate) session.getPeerCertificates()[0];
+    } catch (SSLPeerUnverifiedException e) {
+      throw new IllegalStateException("a session has an identity but no certificate", e);
+    }
   }
 
   /** The names and addresses by which clients may call its holder. */

@@ -47,9 +47,11 @@ final class ClusterTrust extends X509ExtendedTrustManager {
   private final String clusterId;
   private final boolean acceptsShared;
   private final Expected expected;
+  private final RemovedNodes removed;
   private final Refusals refusals;
 
-  ClusterTrust(NodeMaterial material, Expected expected, Refusals refusals) {
+  ClusterTrust(NodeMaterial material, Expected expected, RemovedNodes removed, Refusals refusals) {
+    this.removed = removed;
     this.chains = chains(material.trusted());
     this.clusterId = material.identity().clusterId();
     this.acceptsShared = material.source().acceptsShared();
@@ -122,6 +124,10 @@ final class ClusterTrust extends X509ExtendedTrustManager {
     }
     if (!expected.is().test(identity.get())) {
       throw refused(certificate, expected.text() + " is expected here");
+    }
+    if (identity.get() instanceof CertificateIdentity.Node node
+        && removed.cover(node.nodeId(), Certificates.issueTimeMillis(certificate))) {
+      throw refused(certificate, RemovedNodes.refusal(node.nodeId()));
     }
   }
 

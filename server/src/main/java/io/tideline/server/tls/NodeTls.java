@@ -53,6 +53,9 @@ public final class NodeTls implements AutoCloseable {
   /** The last one; null if there was none. */
   private volatile @Nullable Impostor impostor;
 
+  /** Set once, while the node starts. */
+  private volatile RemovedNodes removed = RemovedNodes.NONE;
+
   private NodeTls(InstantSource clock, NodeMaterial material, long periodMillis) {
     this.clock = clock;
     this.refusals = new Refusals(clock);
@@ -87,6 +90,15 @@ public final class NodeTls implements AutoCloseable {
     return new FollowingContext(() -> inUse.forClients());
   }
 
+  /** From now on, such certificates are no member's. */
+  public void refuse(RemovedNodes nodes) {
+    removed = nodes;
+  }
+
+  public RemovedNodes removed() {
+    return removed;
+  }
+
   /** That of the files in use; empty if they have none. */
   public Optional<MasterKey> masterKey() {
     return inUse.material().masterKey();
@@ -114,14 +126,15 @@ public final class NodeTls implements AutoCloseable {
           NodeMaterial material = inUse.material();
           return context(
               new OwnKeys(material.own(), Optional.empty()),
-              new ClusterTrust(material, expected, refusals));
+              new ClusterTrust(material, expected, removed, refusals));
         });
   }
 
   private static InUse inUse(NodeMaterial material, Refusals refusals) {
     OwnKeys keys = new OwnKeys(material.own(), material.published());
-    return new InUse(
-        material, keys, context(keys, new ClusterTrust(material, Expected.ANYBODY, refusals)));
+    // A removed node may still connect here, to be told so. Each of its calls is checked.
+    ClusterTrust trust = new ClusterTrust(material, Expected.ANYBODY, RemovedNodes.NONE, refusals);
+    return new InUse(material, keys, context(keys, trust));
   }
 
   private static SSLContext context(KeyManager keys, TrustManager trust) {

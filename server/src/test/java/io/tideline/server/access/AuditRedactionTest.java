@@ -5,6 +5,7 @@ import static io.tideline.proto.v1.IdentifierType.IDENTIFIER_TYPE_STRING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
 import io.tideline.proto.v1.AlterConsumerRequest;
 import io.tideline.proto.v1.ChangeEvent;
 import io.tideline.proto.v1.ChangeMembersRequest;
@@ -14,6 +15,7 @@ import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.RemoveCursorsRequest;
+import io.tideline.proto.v1.RevokeUserRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.Value;
@@ -104,6 +106,29 @@ class AuditRedactionTest {
     assertThat(Files.readAllLines(older)).hasSize(2).noneMatch(line -> line.contains("zo"));
     try (Stream<Path> files = Files.list(directory)) {
       assertThat(files).hasSize(2);
+    }
+  }
+
+  @Test
+  void anErasedUserLeavesAsTheCallerAndFromTheRevocationsOfEarlierReleases() {
+    byte[] key = IdentifierCodec.encodePrefix(ERASED.getFieldsList().subList(0, 1));
+    RedactedLines lines =
+        new RedactedLines("inboxes", Set.of("chat"), SCHEMA, other -> Arrays.equals(other, key));
+
+    for (String user : List.of(ERASED.getFields(0).getStringValue(), "ben")) {
+      AuditLine call = new AuditLine("user:app/" + user, "::1", "AccessService/DescribeCaller");
+      AuditLine revocation = new AuditLine("ops", "::1", "AccessService/RevokeUser");
+      var request = RevokeUserRequest.newBuilder().setIssuer("app").setUser(user).build();
+      revocation.put(
+          "request", TextFormat.printer().emittingSingleLine(true).printToString(request).strip());
+      for (AuditLine line : List.of(call, revocation)) {
+        String written = line.toJson(Instant.EPOCH).strip();
+        if (user.equals("ben")) {
+          assertThat(lines.apply(written)).isEqualTo(written);
+        } else {
+          assertThat(lines.apply(written)).contains("app").doesNotContain("zo");
+        }
+      }
     }
   }
 

@@ -59,7 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class LocalCallsTest {
   private static final int CALL_BYTES = 8 << 20;
   private static final String TRACE_ID = "4bf92f3577b34da6a3ce929d0e0e4736";
-  private static final Caller ADMIN = new Caller.Certified(Caller.ADMIN, Long.MAX_VALUE);
+  private static final Caller ADMIN = new Caller.Certified(Caller.ADMIN, 0, Long.MAX_VALUE);
 
   @TempDir private static Path directory;
   private static Callers callers;

@@ -17,6 +17,7 @@ import io.tideline.proto.internal.v1.IssuerRecord;
 import io.tideline.proto.internal.v1.NextIds;
 import io.tideline.proto.internal.v1.OpenErasure;
 import io.tideline.proto.internal.v1.PartitionRecord;
+import io.tideline.proto.internal.v1.Retirement;
 import io.tideline.proto.internal.v1.RevocationRecord;
 import io.tideline.proto.internal.v1.StoreRecord;
 import io.tideline.proto.v1.Account;
@@ -46,7 +47,11 @@ final class CatalogRecordsTest {
                 AccountRecord.newBuilder().setAccount(Account.newBuilder().setName("a")).build()),
             List.of(),
             AccessRecord.getDefaultInstance(),
-            List.of(issuer));
+            List.of(issuer),
+            List.of(
+                Retirement.newBuilder().setAccount("a").build(),
+                Retirement.newBuilder().setNode("n").build(),
+                Retirement.newBuilder().setIssuerKey("0").build()));
     Erasure erasure = Erasure.newBuilder().setTimeMs(260).build();
     WriteBatch out = new WriteBatch().clear(new LogPosition(1, 1));
 
@@ -79,6 +84,9 @@ final class CatalogRecordsTest {
             "3:06" + "61", // the account
             "3:10" + "69", // the issuer
             "3:11" + "692f75", // the revocation
+            "3:12" + "6163636f756e742f61", // the dropped account
+            "3:12" + "6e6f64652f6e", // the removed node
+            "3:12" + "6b65792f30", // the removed key
             "3:07", // whether access is enforced
             "3:22" + "0000000000000104" + "9ae16a3b2f90404f", // the erasure in the list
             "3:21" + "0000000000000104", // the same, while it is open

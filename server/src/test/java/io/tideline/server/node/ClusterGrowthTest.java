@@ -16,7 +16,6 @@ import io.tideline.manager.NodePlace;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.v1.AdminServiceGrpc;
-import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.DrainNodeRequest;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.ListNodesRequest;
@@ -119,7 +118,7 @@ final class ClusterGrowthTest {
   @Test
   void aSingleNodeGrowsToThreeAndMayThenFail() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 1)) {
-      cluster.node(0).createStore("old", THREE.toBuilder().setReplicas(1).build(), "h", "p");
+      cluster.node(0).createStore("old", THREE.toBuilder().clearReplicas().build(), "h", "p");
       cluster.node(0).append("old", "a", "one");
       cluster.join(0);
       TestNode third = cluster.join(1);
@@ -127,14 +126,6 @@ final class ClusterGrowthTest {
       assertThat(third.scanned("old", "a")).isEqualTo(1);
       third.createStore("chat", THREE);
       int written = write(third, 0);
-      third
-          .stores()
-          .alterStore(
-              AlterStoreRequest.newBuilder()
-                  .setName("old")
-                  .setOptions(StoreOptions.newBuilder().setReplicas(3))
-                  .addUpdateFields("replicas")
-                  .build());
       await(Duration.ofMinutes(1))
           .until(() -> nodes(third).stream().allMatch(node -> node.getReplicaCount() == 4));
       await(Duration.ofMinutes(1)).until(() -> voters(third, 1) == 3);

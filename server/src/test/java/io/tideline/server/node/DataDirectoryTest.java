@@ -7,9 +7,11 @@ import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.node.NodeIdentity.NodeDisk;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -45,6 +47,47 @@ final class DataDirectoryTest {
       assertThat(opened.isNew()).isFalse();
       assertThat(opened.identity()).isEqualTo(IDENTITY);
     }
+  }
+
+  @Test
+  void otherUsersAreKeptOutOfNewAndOfExistingDirectories() throws Exception {
+    Path data = directory.resolve("data");
+    Path disk = directory.resolve("hdd");
+    for (int start = 0; start < 2; start++) {
+      try (DataDirectory _ =
+          DataDirectory.open(
+              new RealFileSystem(),
+              data,
+              "node-1",
+              Optional.empty(),
+              List.of(disk),
+              () -> IDENTITY)) {
+        assertThat(List.of(mode(data), mode(disk), mode(data.resolve("log"))))
+            .containsOnly("rwx------");
+        assertThat(mode(data.resolve(IdentityFile.NAME))).isEqualTo("rw-------");
+      }
+      openToAll(data); // As earlier releases left them.
+      openToAll(disk);
+    }
+  }
+
+  @Test
+  void aDirectoryThatIsNoNodesKeepsItsMode() throws Exception {
+    Files.createFile(directory.resolve("index.html"));
+    openToAll(directory);
+
+    assertThatThrownBy(() -> open(directory, "node-1", Optional.empty()))
+        .hasMessageContaining("is not empty");
+
+    assertThat(mode(directory)).isEqualTo("rwxr-xr-x");
+  }
+
+  private static void openToAll(Path path) throws IOException {
+    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxr-xr-x"));
+  }
+
+  private static String mode(Path path) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
   }
 
   /** Without it an upgraded node with certificates could not reach members that are still open. */

@@ -12,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.CrashFileSystem;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
@@ -30,7 +31,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -48,13 +51,20 @@ final class OneConfigurationTest {
   @TempDir private Path directory;
 
   @Test
-  void onlyANamedNodeMayBootstrapAndOnlyIfItIsAllowedTo() throws Exception {
-    NodeConfig named = founder("all:7420");
+  void onlyANamedNodeMayBootstrapAndOnlyUntilItsTime() throws Exception {
+    Instant end = Instant.parse("2027-03-10T12:00:00Z");
+    Instant before = end.minusMillis(1);
+    NodeConfig unallowed = founder("all:7420").with("node.data_directory=" + directory);
+    NodeConfig named = unallowed.with("cluster.bootstrap=" + end);
     NodeConfig later = named.with("node.id=n", "network.advertised_address=later");
+    FileSystem files = new RealFileSystem();
 
-    assertThat(named.mayBootstrap()).isTrue();
-    assertThat(named.with("cluster.bootstrap=false").mayBootstrap()).isFalse();
-    assertThat(later.mayBootstrap()).isFalse();
+    assertThat(Bootstrap.isAllowed(named, files, before)).isTrue();
+    assertThat(Bootstrap.isAllowed(named, files, end)).isFalse();
+    assertThat(Bootstrap.isAllowed(unallowed, files, before)).isFalse();
+    assertThat(Bootstrap.isAllowed(later, files, before)).isFalse();
+    assertThatThrownBy(() -> unallowed.with("cluster.bootstrap=true"))
+        .hasMessageContainingAll("cluster.bootstrap", "second cluster", "BOOTSTRAP");
     assertThat(later.members()).containsExactly(new ClusterMember("n", "later", 7421, 7420));
   }
 
@@ -125,6 +135,9 @@ final class OneConfigurationTest {
       cluster.awaitNewestVersion();
       write(cluster, 1);
 
+      assertThat(Bootstrap.isAllowed(cluster.config(0), new RealFileSystem(), Instant.now()))
+          .as("the permission is used up")
+          .isFalse();
       assertThat(cluster.node(1).scanned("chat", "a")).isEqualTo(1);
     }
   }
@@ -144,13 +157,14 @@ final class OneConfigurationTest {
           .ignoreExceptionsMatching(Transient.FAILOVER)
           .until(() -> cluster.node(0).scanned("chat", "a") == 1);
 
-      cluster.stop(0, 1, 2);
+      cluster.stop(0, 1, 2, 3);
       for (int i = 0; i < 3; i++) {
         cluster.configure(i, "node.data_directory=" + directory.resolve("empty-" + i));
       }
       List<Future<TestNode>> starts = IntStream.range(0, 3).mapToObj(cluster::beginStart).toList();
       for (Future<TestNode> start : starts) {
-        assertThatThrownBy(start::get).hasMessageContaining("its catalog has no majority");
+        assertThatThrownBy(start::get)
+            .hasMessageContaining("no node of the cluster accepted this node");
       }
     }
   }
@@ -184,7 +198,7 @@ final class OneConfigurationTest {
           founder("127.0.0.1:%d,127.0.0.1:%d".formatted(server.getPort(), otherPort));
 
       NodeIdentity begun =
-          ClusterSetup.begin(config, ClusterSetup.members(config), PeerTransport.PLAIN);
+          ClusterSetup.begin(config, ClusterSetup.members(config), true, PeerTransport.PLAIN);
 
       assertThat(begun.clusterId()).isEqualTo("existing");
     } finally {
@@ -194,11 +208,7 @@ final class OneConfigurationTest {
 
   private static NodeConfig founder(String join) throws Exception {
     return NodeConfig.defaults()
-        .with(
-            "node.id=n1",
-            "cluster.members=n1=127.0.0.1:7421/7420",
-            "cluster.join=" + join,
-            "cluster.bootstrap=true");
+        .with("node.id=n1", "cluster.members=n1=127.0.0.1:7421/7420", "cluster.join=" + join);
   }
 
   /** Stopped nodes that differ only in id, ports and directory. */
@@ -209,7 +219,6 @@ final class OneConfigurationTest {
             size,
             "tls.directory=" + new TestCertificates(directory.resolve("certs")).shared(),
             "tls.shared_certificate=true",
-            "cluster.bootstrap=true",
             "network.advertised_address=127.0.0.1");
     String members =
         Stream.of(cluster.config(0).text(ConfigKey.CLUSTER_MEMBERS).split(","))
@@ -218,6 +227,10 @@ final class OneConfigurationTest {
     String all = IntStream.range(0, size).mapToObj(cluster::grpcAddress).collect(joining(","));
     for (int i = 0; i < size; i++) {
       cluster.configure(i, "cluster.members=" + members, "cluster.join=" + all);
+      if (i < founders) {
+        Path data = Files.createDirectories(cluster.config(i).dataDirectory());
+        Files.createFile(data.resolve(Bootstrap.FILE));
+      }
     }
     return cluster;
   }

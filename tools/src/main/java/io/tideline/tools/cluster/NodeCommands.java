@@ -407,7 +407,7 @@ public final class NodeCommands {
         client.admin().removeNode(nodeId).forEach(json.putArray("nodes_left")::add);
         output.done(
             nodeId
-                + " is no longer in the cluster. It stops by itself; disable its service, then delete its data directory.",
+                + " is no longer in the cluster. It stops by itself; disable its service, then delete its data directory and its tls.directory.",
             json);
       }
       return ExitCode.OK;

@@ -73,7 +73,8 @@ public final class CopyCommand implements Callable<Integer> {
   @Option(
       names = "--replicas",
       paramLabel = "N",
-      description = "Of a store that the copy creates: 1, 3 or 5 (default: as in the source).")
+      description =
+          "Of a store that the copy creates: 1, 3 or 5 (default: 5 if the source has 5, else following the cluster).")
   private @Nullable Integer replicas;
 
   @Option(

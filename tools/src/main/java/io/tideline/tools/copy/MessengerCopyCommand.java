@@ -58,7 +58,7 @@ public final class MessengerCopyCommand implements Callable<Integer> {
   @Option(
       names = "--replicas",
       paramLabel = "N",
-      description = "1, 3 or 5 (default: as in the source).")
+      description = "1, 3 or 5 (default: 5 if the source has 5, else following the cluster).")
   private @Nullable Integer replicas;
 
   public MessengerCopyCommand(ToolContext context) {

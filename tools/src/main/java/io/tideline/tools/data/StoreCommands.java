@@ -106,7 +106,8 @@ public final class StoreCommands {
     @Option(
         names = "--replicas",
         paramLabel = "N",
-        description = "Copies of each partition: 1, 3 or 5.")
+        description =
+            "Copies of each partition: 1, 3 or 5. Unless set, 1 below three nodes, and then 3.")
     private @Nullable Integer replicas;
 
     @Option(

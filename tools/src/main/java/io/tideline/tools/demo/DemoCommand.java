@@ -1,6 +1,7 @@
 package io.tideline.tools.demo;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.lsm.fs.OwnerOnly;
 import io.tideline.tools.chat.ChatGenerator;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.ChatShape;
@@ -212,7 +213,8 @@ public final class DemoCommand implements Callable<Integer> {
         }
       }
     }
-    return Files.createDirectories(directory);
+    OwnerOnly.close(Files.createDirectories(directory));
+    return directory;
   }
 
   private void finish(

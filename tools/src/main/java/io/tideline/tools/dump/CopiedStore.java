@@ -79,13 +79,16 @@ public record CopiedStore(
     StoreSpec.Builder store =
         StoreSpec.builder(name)
             .sequenceMode(options.sequenceMode())
-            .replicas(options.replicas())
             .dedupWindow(options.dedupWindow())
             .storageType(options.storageType())
             .auditAll(options.auditAll())
             .coldAfter(coldAfter)
             .timeIds(hasTimeIds)
             .rules(rules);
+    // Up to three, the count tells of the source's cluster, so the copy follows its own.
+    if (options.replicas() > 3) {
+      store.replicas(options.replicas());
+    }
     info.identifierSchema().forEach(field -> store.identifierField(field.name(), field.type()));
     options.ttl().ifPresent(store::ttl);
     options.retentionMaxEntries().ifPresent(store::retentionMaxEntries);

@@ -71,7 +71,8 @@ public final class LoadCommand implements Callable<Integer> {
   @Option(
       names = "--replicas",
       paramLabel = "N",
-      description = "Copies of each partition: 1, 3 or 5 (default: the dump's).")
+      description =
+          "Copies of each partition: 1, 3 or 5 (default: 5 if the dump has 5, else following the cluster).")
   private @Nullable Integer replicas;
 
   @Option(

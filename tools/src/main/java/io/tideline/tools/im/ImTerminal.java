@@ -3,6 +3,7 @@ package io.tideline.tools.im;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.TidelineException;
 import io.tideline.client.search.Highlight;
+import io.tideline.lsm.fs.OwnerOnly;
 import io.tideline.server.text.NotTextException;
 import io.tideline.server.text.TextInput;
 import io.tideline.tools.cli.BoundedLines;
@@ -528,7 +529,8 @@ final class ImTerminal {
     Path file = stateFile.get();
     Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
     try {
-      Files.write(temporary, pulled.state().toBytes());
+      Files.deleteIfExists(temporary);
+      Files.write(Files.createFile(temporary, OwnerOnly.FILE), pulled.state().toBytes());
       Files.move(
           temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {

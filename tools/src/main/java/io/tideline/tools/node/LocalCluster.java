@@ -3,6 +3,7 @@ package io.tideline.tools.node;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TlsOptions;
+import io.tideline.lsm.fs.OwnerOnly;
 import io.tideline.server.tls.CertificateFolder;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
@@ -101,7 +102,7 @@ public final class LocalCluster implements AutoCloseable {
     this.startNanos = new long[processes.length];
     this.joins = new boolean[processes.length];
     for (int i = 0; i < size(); i++) {
-      Files.createDirectories(home(i));
+      OwnerOnly.close(Files.createDirectories(home(i)));
     }
   }
 

@@ -22,6 +22,7 @@ import io.tideline.client.RestoreSpec;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StorageType;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
@@ -301,9 +302,11 @@ class DumpAndLoadTest {
     Set<String> sampled = new TreeSet<>(leftOut);
     String from = source.server.info().address().grpcAddress();
     for (StoreSpec.Builder sample : samples) {
-      StoreSpec spec = sample.identifierField("a", IdentifierType.STRING).build();
+      // An open node takes audit_all only for a store that is being loaded.
+      StoreSpec spec = sample.identifierField("a", IdentifierType.STRING).loading("test").build();
       String name = spec.name();
       source.client.stores().create(spec);
+      source.client.stores().alter(name, StoreAlteration.builder().loading("").build());
       run(source, ExitCode.OK, "dump", name, file(name));
       run(source, ExitCode.OK, "load", file(name), "--as", name + "_load");
       run(source, ExitCode.OK, "copy", name, "--from", from, "--as", name + "_copy");

@@ -18,6 +18,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.Future;
 import io.tideline.server.tls.CertificateIdentity;
+import io.tideline.server.tls.Certificates;
 import io.tideline.server.tls.NodeTls;
 import io.tideline.server.tls.PlainNodes;
 import io.tideline.server.tls.PortProbe;
@@ -48,13 +49,15 @@ final class TlsChannels implements ChannelSecurity {
   /** Far more than it takes: until then a caller that says nothing keeps its connection. */
   private static final long HANDSHAKE_MILLIS = 5_000;
 
-  /** Attribute of an accepted connection: the {@link CertificateIdentity.Node} at its other end. */
+  /** Attribute of an accepted connection: the {@link Certified} at its other end. */
   private static final String CALLER = "tideline.caller";
 
   /** In its place for a node that is still open, which may go by any name. */
   private static final Object STILL_OPEN = new Object();
 
   private static final String CLOSED = "it closed the connection: it stops, or runs without TLS";
+
+  private record Certified(CertificateIdentity.Node node, long issueTimeMillis) {}
 
   private final NodeTls tls;
   private final SSLContext context;
@@ -161,11 +164,14 @@ final class TlsChannels implements ChannelSecurity {
 
   private boolean isFrom(RpcContext call, String sender) {
     Object known = call.getConnection().getAttribute(CALLER);
-    if (!(known instanceof CertificateIdentity.Node caller)) {
+    if (!(known instanceof Certified(CertificateIdentity.Node caller, long issueTimeMillis))) {
       // Bolt forgets the attributes of a connection that was closed.
       return STILL_OPEN.equals(known) && plainNodes.areTaken();
     }
     String nodeId = caller.nodeId();
+    if (tls.removed().cover(nodeId, issueTimeMillis)) {
+      return false; // The connection is older than the removal.
+    }
     if (caller.isShared()
         || (sender.startsWith(nodeId) && sender.startsWith(":", nodeId.length()))) {
       return true;
@@ -236,7 +242,9 @@ final class TlsChannels implements ChannelSecurity {
       if (event instanceof SslHandshakeCompletionEvent handshake) {
         Channel channel = pipeline.channel();
         if (handshake.isSuccess()) {
-          noteCaller(channel, node(handler).orElseThrow());
+          long issued =
+              Certificates.issueTimeMillis(Certificates.ofPeer(handler.engine().getSession()));
+          noteCaller(channel, new Certified(node(handler).orElseThrow(), issued));
         } else if (handshake.cause() instanceof SSLException error
             // A certificate that was refused is told of already.
             && !(error.getCause() instanceof CertificateException)) {

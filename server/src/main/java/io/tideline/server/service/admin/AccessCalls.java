@@ -142,6 +142,7 @@ public final class AccessCalls {
 
   public Reply create(CreateAccountRequest request, CallContext context) throws Exception {
     AccessValidator.validate(request);
+    OpenNodeRules.requireSecured(members, "check no account");
     Account.Builder account =
         Account.newBuilder()
             .setName(request.getName())
@@ -170,6 +171,7 @@ public final class AccessCalls {
 
   public Reply alter(AlterAccountRequest request, CallContext context) throws Exception {
     AccessValidator.validate(request);
+    OpenNodeRules.requireSecured(members, "obey no grant or limit");
     AlterAccount.Builder alter =
         AlterAccount.newBuilder()
             .setName(request.getName())
@@ -186,6 +188,7 @@ public final class AccessCalls {
 
   public Reply createToken(CreateTokenRequest request, CallContext context) throws Exception {
     AccessValidator.validate(request);
+    OpenNodeRules.requireSecured(members, "check no token");
     String token = Tokens.create(new SecureRandom());
     context.permit().note("new_token_id", Tokens.id(token));
     AddToken.Builder add =
@@ -367,6 +370,7 @@ public final class AccessCalls {
 
   public Reply createIssuer(CreateIssuerRequest request, CallContext context) throws Exception {
     Issuer settled = IssuerValidator.settled(request);
+    OpenNodeRules.requireSecured(members, "obey no issuer's policy");
     requireActive(request.getPolicy());
     return issuerChanged(AccessChange.newBuilder().setCreateIssuer(settled), context);
   }
@@ -392,6 +396,7 @@ public final class AccessCalls {
 
   public Reply alterIssuer(AlterIssuerRequest request, CallContext context) throws Exception {
     AlterIssuer settled = IssuerValidator.settled(request);
+    OpenNodeRules.requireSecured(members, "obey no issuer's policy");
     requireActive(request.getPolicy());
     return issuerChanged(AccessChange.newBuilder().setAlterIssuer(settled), context);
   }
@@ -412,8 +417,14 @@ public final class AccessCalls {
 
   public Reply revokeUser(RevokeUserRequest request, CallContext context) throws Exception {
     IssuerValidator.validate(request);
-    RevocationRecord.Builder revoke =
-        RevocationRecord.newBuilder().setIssuer(request.getIssuer()).setUser(request.getUser());
+    RevocationRecord revoke =
+        RevocationRecord.newBuilder()
+            .setIssuer(request.getIssuer())
+            .setUser(request.getUser())
+            .build();
+    if (new VersionGate(catalog, stores).isActive(ClusterVersion.V0_8)) {
+      revoke = IssuerImage.withoutName(revoke); // So the log and its archive lack the name too.
+    }
     AccessOutcome outcome = change(AccessChange.newBuilder().setRevokeUser(revoke), context);
     return Reply.of(
         RevokeUserResponse.newBuilder()
@@ -521,6 +532,16 @@ public final class AccessCalls {
                       + "; nothing was done. Use a new id")
               .withValue(outcome.getKeyIdTaken())
               .toException();
+      case KEY_RETIRED ->
+          throw Failure.of(
+                  ERROR_REASON_CONDITION_FAILED,
+                  "the key with the id "
+                      + outcome.getKeyRetired()
+                      + " was removed from this issuer, or dropped with one of its name. It would"
+                      + " bring revoked tokens back; nothing was done. Make a new key")
+              .withValue(outcome.getKeyRetired())
+              .toException();
+      case ACCOUNT_RETIRED -> throw new IllegalStateException("only a restore is told " + outcome);
       case TOO_MANY_ISSUERS ->
           throw tooMany("a cluster", outcome.getTooManyIssuers() + " issuers", "drop one");
       case TOO_MANY_KEYS ->

@@ -10,6 +10,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.manager.ReplicaCounts;
 import io.tideline.manager.Storage;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.AlterStore;
@@ -77,10 +78,9 @@ public final class StoreCalls {
   private static final Set<String> PLACING_OPTIONS =
       Set.of("replicas", "storage_type", "cold_after_ms");
 
-  private static final FieldPath NAME = FieldPath.of("name");
+  private static final String NO_AUDIT = "write no audit log despite audit_all";
 
-  /** Copies of a store that does not say how many, where there are as many nodes. */
-  private static final int DEFAULT_REPLICAS = 3;
+  private static final FieldPath NAME = FieldPath.of("name");
 
   /** How long a message key is remembered unless the store says otherwise: 24 hours. */
   private static final long DEFAULT_DEDUP_WINDOW_MILLIS = 24L * 60 * 60 * 1000;
@@ -135,6 +135,9 @@ public final class StoreCalls {
     StoreOptions options =
         schemas.of(settled(request.getOptions()), StoreOptions.getDefaultInstance());
     StoreValidator.validateReplicasFit(options.getReplicas(), catalog.placeable().size());
+    if (options.getAuditAll() && options.getLoading().isEmpty()) { // A copy keeps its options.
+      OpenNodeRules.requireSecured(members, NO_AUDIT);
+    }
     if (options.getTimeIds()) {
       gate.require(ClusterVersion.V0_5, "time_ids");
     }
@@ -169,6 +172,7 @@ public final class StoreCalls {
         CreateStore.newBuilder()
             .setName(request.getName())
             .setOptions(options)
+            .setReplicasGoal(replicasGoal(request.getOptions()))
             .setRequestId(request.getRequestId());
     for (IdentifierField field : request.getIdentifierSchemaList()) {
       create.addIdentifierSchema(field.toBuilder().setUnknownFields(NONE));
@@ -196,6 +200,13 @@ public final class StoreCalls {
             .setStore(layout.write(StoreProtos.store(store)))
             .addAllPartitions(protos.partitions(store))
             .build());
+  }
+
+  /** 0 for the count itself; and before cluster version 0.8, whose stores all follow later. */
+  private int replicasGoal(StoreOptions asked) {
+    return asked.getReplicas() == 0 && gate.isActive(ClusterVersion.V0_8)
+        ? ReplicaCounts.DEFAULT
+        : 0;
   }
 
   private void requireNoLeftovers(String name, DeliveryOptions delivery, CallContext context)
@@ -281,6 +292,9 @@ public final class StoreCalls {
     if (request.getUpdateFieldsList().contains("rules")) {
       gate.require(ClusterVersion.V0_7, "rules");
     }
+    if (named(request).getAuditAll()) {
+      OpenNodeRules.requireSecured(members, NO_AUDIT);
+    }
     requireDeliveryFits(request, context);
     StoreOptions indexes = presentIndexes(request);
     StoreOptions options = schemas.of(settled(named(request)), indexes);
@@ -302,6 +316,9 @@ public final class StoreCalls {
             .setStoreId(request.getStoreId())
             .setOptions(options)
             .addAllUpdateFields(request.getUpdateFieldsList());
+    if (request.getUpdateFieldsList().contains("replicas")) {
+      alter.setReplicasGoal(replicasGoal(request.getOptions()));
+    }
     if (options.hasChanges()) {
       alter.getOptionsBuilder().getChangesBuilder().setAlteredTimeMs(clock.millis());
     }
@@ -430,7 +447,8 @@ public final class StoreCalls {
       options.setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE);
     }
     if (asked.getReplicas() == 0) {
-      options.setReplicas(members.all().size() >= DEFAULT_REPLICAS ? DEFAULT_REPLICAS : 1);
+      options.setReplicas(
+          members.all().size() >= ReplicaCounts.DEFAULT ? ReplicaCounts.DEFAULT : 1);
     }
     if (asked.getDedupWindowMs() == 0) {
       options.setDedupWindowMs(DEFAULT_DEDUP_WINDOW_MILLIS);

@@ -54,7 +54,7 @@ public final class AccessGuard implements ServerInterceptor {
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     Permit permit;
     try {
-      permit = door.isOpen() ? Permit.OPEN : admit(call, headers);
+      permit = door.isOpen() ? Doorkeeper.admitOpen(headers) : admit(call, headers);
     } catch (AccessRefusal | FailureException refusal) {
       return ClusterGuard.refuse(call, CallErrors.toFailure(refusal));
     }

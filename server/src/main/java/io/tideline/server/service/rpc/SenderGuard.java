@@ -13,7 +13,9 @@ import io.tideline.proto.internal.v1.TellTimeRequest;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.tls.CertificateIdentity;
+import io.tideline.server.tls.Certificates;
 import io.tideline.server.tls.NodeTls;
+import io.tideline.server.tls.RemovedNodes;
 import javax.net.ssl.SSLSession;
 
 /**
@@ -47,7 +49,7 @@ public final class SenderGuard implements ServerInterceptor {
       @Override
       public void onMessage(Q request) {
         if (!isRefused) {
-          isRefused = refuses(call, senderOf(request));
+          isRefused = refuses(call, senderOf(request)) || refusesReturn(call, request);
         }
         if (!isRefused) {
           super.onMessage(request);
@@ -61,6 +63,28 @@ public final class SenderGuard implements ServerInterceptor {
         }
       }
     };
+  }
+
+  /** A removed node may ask whether it is a member, but not become one again with its old key. */
+  private boolean refusesReturn(ServerCall<?, ?> call, Object request) {
+    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    if (!(request instanceof JoinRequest join)
+        || join.getServing()
+        || join.getStarting()
+        || join.getConfigured()
+        || session == null
+        || !(CertificateIdentity.of(session).orElseThrow()
+            instanceof CertificateIdentity.Node holder)) {
+      return false;
+    }
+    long issued = Certificates.issueTimeMillis(Certificates.ofPeer(session));
+    if (!tls.removed().cover(holder.nodeId(), issued)) {
+      return false;
+    }
+    call.close(
+        Status.FAILED_PRECONDITION.withDescription(RemovedNodes.refusal(holder.nodeId())),
+        new Metadata());
+    return true;
   }
 
   /** A call without TLS has come so far only as that of a node that is still open. */

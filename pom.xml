@@ -51,7 +51,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- The JDK that compiles and tests everything, whatever JVM runs Maven; proto and client emit Java 17. -->
+    <!-- The JDK that compiles and tests everything, whatever JVM runs Maven. -->
     <tideline.jdk.range>[25,26)</tideline.jdk.range>
     <maven.compiler.release>25</maven.compiler.release>
 
@@ -693,7 +693,8 @@
             </java>
           </configuration>
         </plugin>
-        <!-- Programs keep working: a module with a public API compares it with that of each jar in its src/released. -->
+        <!-- Programs keep working: a module with a public API compares it with the jar of the last release. A break
+             needs an `exclude` below `parameter`, and BreaksTest demands that the changelog names it. -->
         <plugin>
           <groupId>com.github.siom79.japicmp</groupId>
           <artifactId>japicmp-maven-plugin</artifactId>
@@ -703,79 +704,13 @@
               <accessModifier>protected</accessModifier>
               <onlyModified>true</onlyModified>
               <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
-              <!-- A class of the released jars that is not public extends one of these. -->
-              <ignoreMissingClassesByRegularExpressions>
-                <expression>io\.grpc\.netty\.shaded\..*</expression>
-              </ignoreMissingClassesByRegularExpressions>
               <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
               <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
             </parameter>
           </configuration>
           <executions>
             <execution>
-              <id>api-of-0.2.0</id>
-              <phase>verify</phase>
-              <goals>
-                <goal>cmp</goal>
-              </goals>
-              <configuration>
-                <oldVersion>
-                  <file>
-                    <path>${project.basedir}/src/released/0.2.0.jar</path>
-                  </file>
-                </oldVersion>
-                <parameter>
-                  <excludes>
-                    <!-- 0.2.0 lacks it. From JDK 21 on, the plugin takes what this list inherits for a break. -->
-                    <exclude>io.tideline.client.access.Policy</exclude>
-                  </excludes>
-                </parameter>
-              </configuration>
-            </execution>
-            <execution>
-              <id>api-of-0.4.0</id>
-              <phase>verify</phase>
-              <goals>
-                <goal>cmp</goal>
-              </goals>
-              <configuration>
-                <oldVersion>
-                  <file>
-                    <path>${project.basedir}/src/released/0.4.0.jar</path>
-                  </file>
-                </oldVersion>
-              </configuration>
-            </execution>
-            <execution>
-              <id>api-of-0.5.0</id>
-              <phase>verify</phase>
-              <goals>
-                <goal>cmp</goal>
-              </goals>
-              <configuration>
-                <oldVersion>
-                  <file>
-                    <path>${project.basedir}/src/released/0.5.0.jar</path>
-                  </file>
-                </oldVersion>
-              </configuration>
-            </execution>
-            <execution>
-              <id>api-of-0.6.0</id>
-              <phase>verify</phase>
-              <goals>
-                <goal>cmp</goal>
-              </goals>
-              <configuration>
-                <oldVersion>
-                  <file>
-                    <path>${project.basedir}/src/released/0.6.0.jar</path>
-                  </file>
-                </oldVersion>
-              </configuration>
-            </execution>
-            <execution>
-              <id>api-of-0.7.0</id>
+              <id>api-of-last-release</id>
               <phase>verify</phase>
               <goals>
                 <goal>cmp</goal>

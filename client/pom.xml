@@ -14,10 +14,6 @@
   <name>Tideline client core</name>
   <description>The Java client with its libraries as dependencies, for the command line. Applications use tideline-client.</description>
 
-  <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.tideline</groupId>

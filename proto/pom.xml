@@ -14,10 +14,6 @@
   <name>Tideline proto</name>
   <description>The wire contract: gRPC services and messages, with the Java code generated from them.</description>
 
-  <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>

@@ -16,7 +16,6 @@
   <description>Copies the changes of a store to Kafka.</description>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
     <tideline.internal>false</tideline.internal>
     <!-- The tests, and what they need, belong to the profile `long`. -->
     <maven.test.skip>true</maven.test.skip>

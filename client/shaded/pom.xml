@@ -16,7 +16,6 @@
   <description>The Java client for applications: with its own gRPC, Netty and protobuf inside, so that it fits beside any.</description>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
     <tideline.internal>false</tideline.internal>
     <shaded>io.tideline.client.shaded</shaded>
     <!-- The sources are those of tideline-client-core, and are checked there. -->

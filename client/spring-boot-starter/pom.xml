@@ -16,7 +16,6 @@
   <description>A client bean, health and metrics for Spring Boot 3.5 and 4.</description>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
     <tideline.internal>false</tideline.internal>
     <!-- Compiled against two versions of Spring Boot, of which an application has one. -->
     <enforcer.skipRules>requireUpperBoundDeps</enforcer.skipRules>
@@ -137,7 +136,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <!-- ClientOnJava17IT runs the starter with it. -->
+          <!-- ShadedClientIT runs the starter with it. -->
           <execution>
             <id>class-path</id>
             <phase>package</phase>

@@ -16,7 +16,6 @@
   <description>A JUnit extension that runs a real node beside the tests of an application.</description>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
     <tideline.internal>false</tideline.internal>
   </properties>
 

@@ -1,6 +1,7 @@
-"""Fails if the package lacks a line of a release's list. Given a version, writes that list first.
+"""Fails if the package lacks a line of the last release's list, unless `breaks.txt` has it.
 
-A line is a fact that programs rely on, so an addition only adds lines. The lists also have the
+Given a version, it writes that list first.
+A line is a fact that programs rely on, so an addition only adds lines. The list also has the
 classes that are not exported but returned, such as that of `Store.meta`.
 """
 
@@ -17,6 +18,7 @@ from typing import Literal, TypeVar, Union, get_args, get_origin, get_overloads,
 import tideline
 
 HERE = Path(__file__).resolve().parent
+BREAKS = HERE / "breaks.txt"
 
 # The special methods that programs use through syntax.
 SPECIAL = re.compile(
@@ -164,15 +166,11 @@ def main(version: str | None = None) -> None:
     if version is not None:
         with (HERE / f"{version}.txt").open("x", encoding="utf-8") as file:
             file.writelines(f"{line}\n" for line in sorted(present))
-    lists = sorted(HERE.glob("*.txt"))
-    if not lists:
-        sys.exit(f"{HERE} has no list of an API")
-    for path in lists:
-        if lost := set(path.read_text(encoding="utf-8").splitlines()) - present:
-            advice = "Restore them, and add what you need beside them"
-            sys.exit(
-                "\n".join([f"Programs rely on these lines of {path}. {advice}:", *sorted(lost)])
-            )
+    (released,) = HERE.glob("[0-9]*.txt")
+    lost = set(released.read_text(encoding="utf-8").splitlines()) - present
+    if differing := lost ^ set(BREAKS.read_text(encoding="utf-8").splitlines()):
+        advice = f"{BREAKS} must have exactly the lost lines of {released}. These differ:"
+        sys.exit("\n".join([advice, *sorted(differing)]))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,5 @@
-// Fails if the built package lacks a line of a release's list. With a version as its argument, writes that list first.
+// Fails if the built package lacks a line of the last release's list, unless breaks.txt has it.
+// With a version as its argument, writes that list first.
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { listApi } from "./listing.js";
 
@@ -9,14 +10,13 @@ if (version !== undefined) {
   writeFileSync(`released/${version}.txt`, [...present].sort().join("\n") + "\n", { flag: "wx" });
 }
 
-const lists = readdirSync("released").filter((name) => name.endsWith(".txt"));
-if (lists.length === 0) throw new Error("the folder released has no list of an API");
-for (const list of lists) {
-  const released = readFileSync(`released/${list}`, "utf8").trimEnd().split("\n");
-  const lost = released.filter((line) => !present.has(line));
-  if (lost.length > 0) {
-    console.error(`Programs rely on these lines of released/${list}. Restore them, and add what you need beside them:`);
-    console.error(lost.join("\n"));
-    process.exitCode = 1;
-  }
+const lines = (name: string) => new Set(readFileSync(`released/${name}`, "utf8").split("\n").filter(Boolean));
+
+const list = readdirSync("released").find((name) => /^\d.*\.txt$/.test(name));
+if (list === undefined) throw new Error("the folder released has no list of an API");
+const differing = lines(list).difference(present).symmetricDifference(lines("breaks.txt"));
+if (differing.size > 0) {
+  console.error(`released/breaks.txt must have exactly the lost lines of released/${list}. These differ:`);
+  console.error([...differing].join("\n"));
+  process.exitCode = 1;
 }

@@ -20,7 +20,7 @@
  * <p>Start reading at {@link io.tideline.client.TidelineClient}. Inside, start at {@code
  * RetryingCall} (one call, several attempts), {@code RetryRules} (which of them are safe), {@code
  * Multiplexing} (which share a stream) and {@code AppendQueue} (how a batching appender keeps
- * order). Runs on Java 17.
+ * order).
  *
  * <p>The client must not use server code. It shares only the wire contract with a node.
  *

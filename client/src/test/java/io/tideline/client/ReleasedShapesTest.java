@@ -12,8 +12,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -28,18 +26,12 @@ class ReleasedShapesTest {
 
   private static final Path RELEASED = Path.of("src/released");
 
-  /** The types that grew between 0.2.0 and 0.4.0, and their sizes. No type grows after 0.4.0. */
-  private static final Map<String, Integer> GROWN =
-      Map.of(
-          "io.tideline.client.Coverage", 8,
-          "io.tideline.client.StoreOptions", 11,
-          "io.tideline.client.TimelineHead", 10,
-          "io.tideline.client.search.IndexField", 6,
-          "io.tideline.client.search.Query", 13);
+  /** The names of the types that have grown on purpose. */
+  private static final Path BREAKS = RELEASED.resolve("breaks.txt");
 
   static List<Path> releases() throws IOException {
-    try (Stream<Path> jars = Files.list(RELEASED)) {
-      return jars.sorted().toList();
+    try (Stream<Path> files = Files.list(RELEASED)) {
+      return files.filter(file -> !file.equals(BREAKS)).toList();
     }
   }
 
@@ -47,7 +39,7 @@ class ReleasedShapesTest {
   @MethodSource("releases")
   void releasedSealedTypesKeepTheirSubtypesAndRecordsTheirComponents(Path jar) throws Exception {
     List<String> compared = new ArrayList<>();
-    Map<String, Integer> changed = new TreeMap<>();
+    List<String> changed = new ArrayList<>();
     try (URLClassLoader release = new ReleaseLoader(jar)) {
       for (String name : releasedClasses(jar)) {
         Class<?> released = release.loadClass(name);
@@ -55,7 +47,7 @@ class ReleasedShapesTest {
           List<String> present = shape(Class.forName(name));
           compared.add(name);
           if (!present.equals(shape(released))) {
-            changed.put(name, present.size());
+            changed.add(name);
           }
         }
       }
@@ -63,8 +55,8 @@ class ReleasedShapesTest {
 
     assertThat(compared).contains(Value.class.getName(), UpdateResult.class.getName());
     assertThat(changed)
-        .as("give new data a type or a method of its own")
-        .isEqualTo(jar.endsWith("0.2.0.jar") ? GROWN : Map.of());
+        .as("give new data a type or a method of its own, or list the type in %s", BREAKS)
+        .containsExactlyInAnyOrderElementsOf(Files.readAllLines(BREAKS));
   }
 
   private static List<String> releasedClasses(Path release) throws IOException {
@@ -73,8 +65,6 @@ class ReleasedShapesTest {
           .map(ZipEntry::getName)
           .filter(file -> file.endsWith(".class") && !file.endsWith("-info.class"))
           .map(file -> file.substring(0, file.lastIndexOf('.')).replace('/', '.'))
-          // It is not public, and extends a class of the Netty that releases up to 0.6 had.
-          .filter(name -> !name.equals("io.tideline.client.ClientTls"))
           .toList();
     }
   }

@@ -4,7 +4,7 @@ import com.google.common.collect.Sets;
 import io.tideline.it.harness.Lab;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.config.ConfigKey;
-import io.tideline.server.formats.GrowingList;
+import io.tideline.server.formats.ReleasedList;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.TestCertificates;
@@ -24,7 +24,7 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /**
  * Scripts, configuration files and dashboards keep working: no released command, flag, setting,
- * metric or label disappears. The files in {@code released} have one line for each.
+ * metric or label disappears unannounced. The files in {@code released} have one line for each.
  */
 final class ReleasedNamesTest {
 
@@ -35,25 +35,25 @@ final class ReleasedNamesTest {
   private final ToolContext context = ToolContext.ofProcess();
 
   @Test
-  void commandsAndFlagsOnlyGrow() throws IOException {
-    onlyGrows("commands.txt", commandsAndFlags(Main.commandLine(context, List.of())));
+  void commandsAndFlagsAreKept() throws IOException {
+    assertKept("commands.txt", commandsAndFlags(Main.commandLine(context, List.of())));
   }
 
   @Tag("slow")
   @Test
-  void commandsAndFlagsOfTheLabOnlyGrow() throws IOException {
+  void commandsAndFlagsOfTheLabAreKept() throws IOException {
     Set<String> names = commandsAndFlags(Lab.commandLine(context));
     names.removeAll(commandsAndFlags(Main.commandLine(context, List.of())));
-    onlyGrows("lab-commands.txt", names);
+    assertKept("lab-commands.txt", names);
   }
 
   @Test
-  void settingsOnlyGrow() throws IOException {
+  void settingsAreKept() throws IOException {
     Set<String> names = new TreeSet<>(ConfigKey.names());
     for (ConfigKey key : ConfigKey.values()) {
       names.add(key.environmentName());
     }
-    onlyGrows("settings.txt", names);
+    assertKept("settings.txt", names);
   }
 
   @Test
@@ -64,7 +64,7 @@ final class ReleasedNamesTest {
       node.append("im", "c", "hello");
       // Only a secured node has these.
       new TestCertificates(directory.resolve("certs")).tls("node-1").bindTo(ofTls);
-      onlyGrows("metrics.txt", metricsAndLabels(node.metrics() + ofTls.scrape()));
+      assertKept("metrics.txt", metricsAndLabels(node.metrics() + ofTls.scrape()));
     }
   }
 
@@ -97,7 +97,7 @@ final class ReleasedNamesTest {
     return names;
   }
 
-  private static void onlyGrows(String fileName, Set<String> present) throws IOException {
-    GrowingList.check(RELEASED.resolve(fileName), present);
+  private static void assertKept(String fileName, Set<String> present) throws IOException {
+    ReleasedList.check(RELEASED.resolve(fileName), present);
   }
 }

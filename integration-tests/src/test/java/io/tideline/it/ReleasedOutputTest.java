@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class ReleasedOutputTest {
 
   private static final Path RELEASED = Path.of("src/test/resources/released");
+  private static final Path BREAKS = RELEASED.resolve("output.breaks.txt");
   private static final String TRANSCRIPT = "output.txt";
 
   /** Keys whose values differ between runs or releases. Only their type is compared. */
@@ -95,7 +96,11 @@ final class ReleasedOutputTest {
                 });
       }
     }
-    assertThat(changes).as("changes from %s; give new data a new key", transcript).isEmpty();
+    assertThat(changes)
+        .as(
+            "changes from %s; give new data a new key, or list the change in %s",
+            transcript, BREAKS)
+        .containsExactlyInAnyOrderElementsOf(Files.readAllLines(BREAKS));
   }
 
   private record Step(String command, List<String> output) {}

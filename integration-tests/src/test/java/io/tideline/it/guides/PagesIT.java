@@ -70,7 +70,7 @@ class PagesIT {
 
   @ParameterizedTest
   @MethodSource("withJava")
-  void javaCompilesForJava17AndRuns(Page page) throws Exception {
+  void javaCompilesAndRuns(Page page) throws Exception {
     try (Terminal terminal = new Terminal(directory)) {
       assertThat(Snippets.run(page, directory, terminal.endpoint()))
           .as("what the application was to be given, and was not")

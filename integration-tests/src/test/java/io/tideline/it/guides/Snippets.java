@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The Java blocks of a page. Each becomes a part of the resource {@code pages/Application.java},
  * which has the imports and what the blocks presume; some pages have a resource of their own. That
- * is compiled for Java 17 with nothing but the client, and run.
+ * is compiled with nothing but the client, and run.
  */
 final class Snippets {
 
@@ -56,15 +56,14 @@ final class Snippets {
     }
   }
 
-  /** Compiles for Java 17, with nothing but the client. The classes lie beside their sources. */
+  /** Compiles with nothing but the client. The classes lie beside their sources. */
   static void compile(Path... sources) throws URISyntaxException {
     StringWriter said = new StringWriter();
     PrintWriter out = new PrintWriter(said, true);
     String classPath = jarOf(TidelineClient.class) + File.pathSeparator + jarOf(Nullable.class);
     String[] arguments =
         Stream.concat(
-                Stream.of("--release", "17", "-proc:none", "-cp", classPath),
-                Stream.of(sources).map(Path::toString))
+                Stream.of("-proc:none", "-cp", classPath), Stream.of(sources).map(Path::toString))
             .toArray(String[]::new);
     int exitCode = ToolProvider.findFirst("javac").orElseThrow().run(out, out, arguments);
     assertThat(exitCode).as("%s", said).isZero();

@@ -169,7 +169,7 @@ class TablestoreGuideTest {
             folder.resolve(file), source.replace("http://127.0.0.1:7423", nodes.endpoint()));
     assertThat(
             ToolProvider.getSystemJavaCompiler()
-                .run(null, null, null, "-proc:none", "--release", "17", path.toString()))
+                .run(null, null, null, "-proc:none", path.toString()))
         .as("the compiler's status for %s", file)
         .isZero();
     return new URLClassLoader(new URL[] {folder.toUri().toURL()});

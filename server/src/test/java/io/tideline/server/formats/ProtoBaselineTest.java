@@ -47,7 +47,7 @@ final class ProtoBaselineTest {
       file.getExtensions().forEach(this::note);
       file.getServices().forEach(this::note);
     }
-    GrowingList.check(BASELINE, present);
+    ReleasedList.check(BASELINE, present);
   }
 
   private static List<Path> sources() throws IOException {

@@ -1,7 +1,6 @@
 package io.tideline.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tideline.it.harness.ChildProcess;
 import io.tideline.it.harness.NodeConfig;
@@ -21,27 +20,25 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The client, and every library it needs, runs on a Java 17, as its documentation says. */
+/** The jar for applications and the starter run with nothing but their declared libraries. */
 @Tag("long")
-class ClientOnJava17IT {
+class ShadedClientIT {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+  private static final String JAVA = System.getProperty("java.home") + "/bin/java";
 
   @RegisterExtension final Nodes nodes = new Nodes();
 
   @Test
-  void anApplicationOnJava17UsesTheClientInPlainTextAndThenWithTlsAndTokens() throws Exception {
-    Optional<Path> java = java17();
-    assumeTrue(java.isPresent(), "there is no Java 17 on this machine: set JAVA17_HOME to one");
+  void anApplicationUsesTheClientInPlainTextAndThenWithTlsAndTokens() throws Exception {
     Path certificates = nodes.directory().resolve("certs");
     ServerProcess node =
         nodes.start(
@@ -49,30 +46,29 @@ class ClientOnJava17IT {
                 .with("security.mode", "observe")
                 .with("tls.directory", new TestCertificates(certificates).node("node-1") + ""));
 
-    assertThat(run(java.get(), "Java17Program", clientClassPath(), node.endpoint()))
-        .contains("runtime 17\n", "append 1\n", "batched 500\n", "scanned 500\n")
+    assertThat(run("PlainProgram", clientClassPath(), node.endpoint()))
+        .contains("append 1\n", "batched 500\n", "scanned 500\n")
         .contains("get number 500\n", "latest 1\n", "refused STORE_NOT_FOUND\n")
         .contains("open, network threads true\n", "done\n");
-    assertThat(
-            run(java.get(), "ClosedProgram", springClassPath(), node.endpoint(), certificates + ""))
+    assertThat(run("ClosedProgram", springClassPath(), node.endpoint(), certificates + ""))
         .contains("with a token 1\n", "without UNAUTHENTICATED\n")
         .contains("spring admin\n", "spring chat\n");
     assertHealthObeysItsSwitches(
-        java.get(), node, "/spring-boot-health-", "org.springframework.boot.actuate.health");
+        node, "/spring-boot-health-", "org.springframework.boot.actuate.health");
     assertHealthObeysItsSwitches(
-        java.get(), node, "/spring-boot-actuator-", "org.springframework.boot.health.contributor");
+        node, "/spring-boot-actuator-", "org.springframework.boot.health.contributor");
     node.stop();
   }
 
   /** An application has the health indicators of either Spring Boot 3 or 4. */
   private void assertHealthObeysItsSwitches(
-      Path java, ServerProcess node, String absentJar, String healthPackage) throws IOException {
+      ServerProcess node, String absentJar, String healthPackage) throws IOException {
     String classPath =
         Arrays.stream(springClassPath().split(File.pathSeparator))
             .filter(entry -> !entry.contains(absentJar))
             .collect(Collectors.joining(File.pathSeparator));
     String type = healthPackage + ".HealthIndicator";
-    assertThat(run(java, "HealthProgram", classPath, node.endpoint(), type).lines())
+    assertThat(run("HealthProgram", classPath, node.endpoint(), type).lines())
         .filteredOn(line -> line.startsWith("all "))
         .containsExactly(
             "all unset, own unset: 1",
@@ -87,10 +83,9 @@ class ClientOnJava17IT {
   }
 
   /** Compiles and runs a program of the resources; its output. */
-  private String run(Path java, String name, String classPath, String... arguments)
-      throws IOException {
+  private String run(String name, String classPath, String... arguments) throws IOException {
     String all = compile(name, classPath) + File.pathSeparator + classPath;
-    List<String> command = new ArrayList<>(List.of(java.toString(), "-cp", all, name));
+    List<String> command = new ArrayList<>(List.of(JAVA, "-cp", all, name));
     command.addAll(List.of(arguments));
     Path output = Files.createTempFile(nodes.directory(), name, ".out");
     try (ChildProcess program = ChildProcess.start(name, command, Map.of(), output)) {
@@ -100,51 +95,19 @@ class ClientOnJava17IT {
     }
   }
 
-  /** The java executable of a Java 17, found where distributions put one. */
-  private static Optional<Path> java17() throws IOException {
-    String named = System.getenv("JAVA17_HOME");
-    if (named != null) {
-      return Optional.of(Path.of(named, "bin", "java"));
-    }
-    Path installed = Path.of("/usr/lib/jvm");
-    if (!Files.isDirectory(installed)) {
-      return Optional.empty();
-    }
-    try (Stream<Path> homes = Files.list(installed)) {
-      return homes
-          .filter(ClientOnJava17IT::isJava17)
-          .sorted()
-          .map(home -> home.resolve("bin/java"))
-          .findFirst();
-    }
-  }
-
-  private static boolean isJava17(Path home) {
-    Path release = home.resolve("release");
-    try {
-      return Files.isExecutable(home.resolve("bin/java"))
-          && Files.isRegularFile(release)
-          && Files.readString(release).contains("JAVA_VERSION=\"17.");
-    } catch (IOException unreadable) {
-      // A home that cannot be looked into cannot be used either.
-      return false;
-    }
-  }
-
   private Path compile(String name, String classPath) throws IOException {
     Path source = nodes.directory().resolve(name + ".java");
     try (InputStream program =
         Objects.requireNonNull(
-            ClientOnJava17IT.class.getResourceAsStream("/java17/" + name + ".java"))) {
+            ShadedClientIT.class.getResourceAsStream("/programs/" + name + ".java"))) {
       Files.copy(program, source, StandardCopyOption.REPLACE_EXISTING);
     }
-    Path classes = Files.createDirectories(nodes.directory().resolve("java17-classes"));
+    Path classes = Files.createDirectories(nodes.directory().resolve("classes"));
     JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
     StringWriter messages = new StringWriter();
     boolean compiled;
     try (var files = compiler.getStandardFileManager(null, null, null)) {
-      List<String> options =
-          List.of("--release", "17", "-proc:none", "-cp", classPath, "-d", classes.toString());
+      List<String> options = List.of("-proc:none", "-cp", classPath, "-d", classes.toString());
       compiled =
           compiler
               .getTask(messages, files, null, options, null, files.getJavaFileObjects(source))

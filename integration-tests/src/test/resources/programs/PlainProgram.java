@@ -14,12 +14,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** An application on an older runtime: goes through the client once and prints what it got. */
-public final class Java17Program {
-  private Java17Program() {}
+/** An application that goes through the client once and prints what it got. */
+public final class PlainProgram {
+  private PlainProgram() {}
 
   public static void main(String[] args) throws InterruptedException {
-    System.out.println("runtime " + Runtime.version().feature());
     try (TidelineClient client = TidelineClient.connect(args[0])) {
       client
           .stores()

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationStep;
 import io.tideline.proto.internal.v1.FieldUpdate;
-import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.ChangeType;
@@ -14,10 +13,7 @@ import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.MessageChange;
 import io.tideline.proto.v1.Reaction;
-import io.tideline.proto.v1.Value;
-import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.PendingRecords;
-import io.tideline.server.command.delivery.SharedFields;
 import io.tideline.server.command.delivery.StepChecks;
 import io.tideline.server.command.delivery.StepChecks.Refused;
 import io.tideline.server.command.format.ProtoFormat;
@@ -30,7 +26,6 @@ import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.fields.Recalls;
 import io.tideline.server.fields.Withholding;
 import io.tideline.server.identifier.IdentifierCodec;
-import io.tideline.server.messenger.Sight;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.Optional;
@@ -62,21 +57,14 @@ record StepEdit(
     if (row == null || MessageRows.isChange(row.kind()) || hasExpired(context, conversation, row)) {
       throw new Refused(Fault.MESSAGE_MISSING);
     }
-    ByteString user = step.getGuard().getUser();
-    boolean limitsUser = !user.isEmpty() && context.isActive(ClusterVersion.V0_7);
-    if (limitsUser && reacts(change) && !wasGiven(context, conversation, user, change)) {
-      throw new Refused(Fault.MESSAGE_UNSEEN);
-    }
+    EditRights rights = new EditRights(context, conversation, step, checks);
+    rights.requireSightOfReaction();
     Entry present = checks.parse(Entry.parser(), row.value());
     if (step.getErasing().hasExpectedRevision()
         && step.getErasing().getExpectedRevision() != present.getRevision()) {
       throw new Refused(Fault.MESSAGE_CONDITION);
     }
-    if (change.getOnlyOwn()
-        && !isSentBy(user, present, context)
-        && !mayChangeOthers(context, conversation, step, checks)) {
-      throw new Refused(present.getRecalled() ? Fault.MESSAGE_RECALLED : Fault.MESSAGE_NOT_OWN);
-    }
+    rights.require(present);
     if (change.hasCondition()) {
       checks.require(change.getCondition(), present.getMessage(), Fault.MESSAGE_CONDITION);
     }
@@ -118,9 +106,7 @@ record StepEdit(
             update,
             change.getKeepEarlier(),
             context.stamp);
-    if (limitsUser && !Objects.equals(senderOf(present, context), senderOf(edited, context))) {
-      throw new Refused(Fault.SENDER_CHANGED);
-    }
+    rights.requireSender(present, edited);
     if (followsTheEnd(context, conversation)
         && edited.getMessage().equals(present.getMessage())
         && edited.getEarlierCount() == present.getEarlierCount()) {
@@ -138,32 +124,11 @@ record StepEdit(
     return new StepEdit(context, conversation, step, row, edited, told, withholding);
   }
 
-  /** Whether the acting user has sent the message that the step changes. */
-  static boolean isOwn(
-      ApplyContext context, byte[] conversation, ConversationStep step, StepChecks checks)
-      throws IOException, Refused {
-    ApplyContext.Row row = context.row(conversation, step.getUpdate().getSequenceId());
-    return row != null
-        && isSentBy(step.getGuard().getUser(), checks.parse(Entry.parser(), row.value()), context);
-  }
-
   /** After the end all readers are former members, and a step only takes away. */
   private static boolean followsTheEnd(ApplyContext context, byte[] conversation)
       throws IOException {
     return context.isActive(ClusterVersion.V0_7)
         && context.conversations().records(conversation).state().hasEnded();
-  }
-
-  private static boolean mayChangeOthers(
-      ApplyContext context, byte[] conversation, ConversationStep step, StepChecks checks)
-      throws IOException, Refused {
-    if (!step.getUpdate().hasOrMember()) {
-      return false;
-    }
-    Optional<MemberState> member =
-        context.conversations().records(conversation).member(step.getGuard().getUser());
-    return member.isPresent()
-        && checks.matches(step.getUpdate().getOrMember(), SharedFields.of(member.get()));
   }
 
   /** The same entry if it has no edit history. */
@@ -175,39 +140,6 @@ record StepEdit(
 
   static IdentifierValue nameOf(ByteString encodedUser) {
     return IdentifierCodec.decode(encodedUser.toByteArray()).getFirst();
-  }
-
-  private static boolean isSentBy(ByteString user, Entry entry, ApplyContext context) {
-    return InboxRows.valueOf(nameOf(user)).equals(senderOf(entry, context));
-  }
-
-  private static @Nullable Value senderOf(Entry entry, ApplyContext context) {
-    return entry
-        .getMessage()
-        .getFieldsMap()
-        .get(context.conversations().options().getSenderField());
-  }
-
-  /** Whether it adds a reaction, as a record or to a set. */
-  private static boolean reacts(MessageChange change) {
-    return (change.hasReaction() && !change.getReaction().getRemove())
-        || change.getOperationsMap().entrySet().stream()
-            .anyMatch(
-                one ->
-                    one.getKey().startsWith(ReactionCounts.SET_PREFIX)
-                        && one.getValue().hasAddToSet());
-  }
-
-  /** A message that the user has hidden counts too. */
-  private static boolean wasGiven(
-      ApplyContext context, byte[] conversation, ByteString user, MessageChange change)
-      throws IOException {
-    return context
-        .conversations()
-        .records(conversation)
-        .member(user)
-        .filter(member -> Sight.granted(member).has(change.getSequenceId()))
-        .isPresent();
   }
 
   /** Readers have lost it already, although the courier has yet to remove it. */

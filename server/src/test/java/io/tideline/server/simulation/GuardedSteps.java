@@ -48,7 +48,7 @@ final class GuardedSteps {
     if (needsTitle) {
       request.getGuardBuilder().getMetaFilterBuilder().setExists(MemberSteps.TITLE);
     }
-    addParts(run, conversation, request);
+    addParts(run, conversation, request, needsRole);
     run.transcript.add(
         "step of",
         conversation,
@@ -63,6 +63,11 @@ final class GuardedSteps {
           .hasMessageContaining("guard.member_filter");
     } else if (needsTitle && conversation.title.isEmpty()) {
       Refusals.assertRefused(ERROR_REASON_CONDITION_FAILED, call);
+    } else if (request.hasUpdate()
+        && !needsRole
+        && !conversation.message(request.getUpdate().getSequenceId()).sender.equals(user)) {
+      assertThatThrownBy(call::run, "an edit of another's message")
+          .hasMessageContaining("update.only_own");
     } else {
       run.transcript.reached(Rare.STEP_OF_AN_ADMIN, needsRole);
       ChangeConversationResponse reply = change(run, conversation, request);
@@ -73,7 +78,10 @@ final class GuardedSteps {
   }
 
   private static void addParts(
-      Simulation run, ConversationModel conversation, ChangeConversationRequest.Builder request) {
+      Simulation run,
+      ConversationModel conversation,
+      ChangeConversationRequest.Builder request,
+      boolean needsRole) {
     request.setMessage(TestNode.message(run.newText()));
 
     String other = run.anyUser();
@@ -101,6 +109,9 @@ final class GuardedSteps {
           .setSequenceId(run.oneIn(2) ? editable.getLast().id : run.any(editable).id)
           .putOperations(Content.TEXT, set(run.newText()))
           .setKeepEarlier(run.random.nextInt(3));
+      if (needsRole) {
+        request.getUpdateBuilder().getOrMemberBuilder().setExists(ROLE);
+      }
     }
   }
 

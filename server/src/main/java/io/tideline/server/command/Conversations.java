@@ -212,12 +212,18 @@ final class Conversations {
     if (!isTracked(timeline)) {
       return;
     }
-    // The first retained row would not do: a cap leaves copies, and a deletion may be undelivered.
+    // The first retained row would not do: a deletion may be undelivered, and a cap from before
+    // cluster version 0.8 has left copies. It has noted no time either, so the search covers them.
     TimelineHead head = context.view.head(timeline).orElse(null);
     long fromMillis = head == null ? 0 : TrimTime.read(context.view, timeline, head).orElse(0);
     DueWork.Builder due = due(timeline);
     if (due.getWithdrawThrough() != 0) {
       fromMillis = Math.min(fromMillis, due.getWithdrawFromTimeMs());
+    } else if (head != null && context.isActive(ClusterVersion.V0_8)) {
+      due.setWithdrawAfter(Math.min(through, head.trimmedThrough()));
+    }
+    if (fromMillis == 0) {
+      due.clearWithdrawAfter();
     }
     records(timeline)
         .putDue(
@@ -226,7 +232,8 @@ final class Conversations {
   }
 
   /**
-   * A cap leaves the copies of the ids (after, through], but for those that would outlive a TTL.
+   * Before cluster version 0.8, a cap leaves the copies of the ids (after, through], but for those
+   * that would outlive a TTL.
    */
   void noteCapped(byte[] timeline, long after, long through) throws IOException {
     if (isTracked(timeline) && records(timeline).state().getTtlMs() != 0) {

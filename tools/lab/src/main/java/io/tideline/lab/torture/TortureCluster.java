@@ -49,6 +49,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class TortureCluster implements AutoCloseable {
 
+  /** The id in the certificate of the checks. No member has it, so it is never removed. */
+  private static final String CHECKER = "checker";
+
+  /**
+   * A certificate must be younger than its node's removal, by a clock that a fault may have moved.
+   * It is valid from an hour before its date.
+   */
+  private static final Duration POSTDATED = Duration.ofMinutes(30);
+
   /** Small, so that flushes, merges and log deletion happen within seconds. */
   private static final List<String> SETTINGS =
       List.of(
@@ -206,9 +215,9 @@ final class TortureCluster implements AutoCloseable {
       CertificateFolder folder =
           CertificateFolder.create(certificates, UUID.randomUUID().toString(), now);
       var _ = folder.issue(folder.account(CertificateFolder.ADMIN), List.of(), now, life);
+      var _ = folder.issue(folder.node(CHECKER), List.of(), now, life);
       for (int node = 0; node < machines(); node++) {
-        List<String> hosts = List.of(network.address(node), Relays.NODES_ADDRESS, "localhost");
-        var _ = folder.issue(folder.node(LocalCluster.nodeId(node)), hosts, now, life);
+        certify(folder, node, now);
         processes.set(node, "security.mode", "enforce");
       }
     } catch (TlsException e) {
@@ -216,6 +225,16 @@ final class TortureCluster implements AutoCloseable {
     }
     processes.useCertificates(certificates);
     isSecured = true;
+  }
+
+  private void certify(CertificateFolder folder, int node, Instant now) throws IOException {
+    List<String> hosts = List.of(network.address(node), Relays.NODES_ADDRESS, "localhost");
+    var _ =
+        folder.issue(
+            folder.node(LocalCluster.nodeId(node)),
+            hosts,
+            now,
+            CertificateAuthority.CERTIFICATE_LIFE);
   }
 
   /** The administrator's certificates; empty if the nodes are open. */
@@ -226,12 +245,11 @@ final class TortureCluster implements AutoCloseable {
   /** For calls that only a node may make. */
   PeerTransport peerTransport() {
     if (isSecured && nodeTls == null) {
-      String id = LocalCluster.nodeId(members.getLast());
-      Path folder = CertificateFolder.nodeFolder(certificates, id);
+      Path folder = CertificateFolder.nodeFolder(certificates, CHECKER);
       try {
         nodeTls =
             NodeTls.open(
-                new NodeMaterial.Source(folder, Optional.empty(), id, false),
+                new NodeMaterial.Source(folder, Optional.empty(), CHECKER, false),
                 Duration.ofDays(1),
                 InstantSource.system());
       } catch (TlsException e) {
@@ -378,8 +396,16 @@ final class TortureCluster implements AutoCloseable {
     }
   }
 
-  /** Starts a node that has left, and has no data: it joins the others. */
+  /** Starts a node that has left, and has no data: it joins the others, with a new key. */
   void join(int node) throws IOException {
+    if (isSecured) {
+      try {
+        Instant now = InstantSource.system().instant();
+        certify(CertificateFolder.open(certificates), node, now.plus(POSTDATED));
+      } catch (TlsException e) {
+        throw new IOException("no certificate can be made in " + certificates, e);
+      }
+    }
     processes.join(node);
   }
 

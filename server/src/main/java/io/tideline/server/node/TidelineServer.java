@@ -25,6 +25,7 @@ import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
 import io.tideline.server.console.ConsoleAddress;
+import io.tideline.server.controller.Controller;
 import io.tideline.server.courier.Courier;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.erasure.ErasureJobs;
@@ -103,6 +104,7 @@ public final class TidelineServer implements AutoCloseable {
   private final CompletableFuture<Reloads> reloader = new CompletableFuture<>();
   private final CompletableFuture<LocalDoor> localDoor = new CompletableFuture<>();
   private final CompletableFuture<TimelineWatchers> watchers = new CompletableFuture<>();
+  private final CompletableFuture<Controller> controller = new CompletableFuture<>();
 
   /** Completes with the error that ends this node, if one does. */
   private final CompletableFuture<Throwable> fatal = new CompletableFuture<>();
@@ -279,6 +281,7 @@ public final class TidelineServer implements AutoCloseable {
         });
     List<String> missing = directory.problems();
     ReplicaHost host = openHost(directory, resources, memory, transport);
+    controller.complete(host.controller());
     for (String loss : missing) {
       host.events()
           .add(
@@ -630,6 +633,11 @@ public final class TidelineServer implements AutoCloseable {
   /** Of a node that has started. A watcher that blocks holds its replica back, as tests need. */
   TimelineWatchers watchers() {
     return watchers.join();
+  }
+
+  /** Of a node that has started. Tests make with it what only earlier releases could store. */
+  Controller controller() {
+    return controller.join();
   }
 
   /** The node's services, for callers in this process. */

@@ -469,20 +469,12 @@ public final class StoreCommands {
         description = "Required to confirm that the store keeps less, or that workers may end.")
     private boolean yes;
 
-    @Option(
-        names = "--no-delivery",
-        description = "Switch delivery off. If it is set again, it catches up.")
-    private boolean noDelivery;
-
     public Alter(ToolContext context) {
       this.context = context;
     }
 
     @Override
     public Integer call() {
-      if (noDelivery && delivery.areGiven()) {
-        throw target.wrong("--no-delivery excludes the other options of delivery");
-      }
       StoreAlteration alteration =
           alteration(delivery.areGiven() ? presentDelivery() : Optional.empty());
       try (TidelineClient client = target.connect()) {
@@ -554,9 +546,7 @@ public final class StoreCommands {
       StoreAlteration.Builder builder = StoreAlteration.builder();
       try {
         options.applyTo(builder);
-        if (noDelivery) {
-          builder.noDelivery();
-        } else if (delivery.areGiven()) {
+        if (delivery.areGiven()) {
           builder.delivery(delivery.over(present));
         }
         return builder.build();

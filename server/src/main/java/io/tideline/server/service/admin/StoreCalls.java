@@ -360,13 +360,11 @@ public final class StoreCalls {
     if (isTtlNew) {
       altered.setTtlMs(asked.getTtlMs());
     }
-    if (isDeliveryNew && asked.hasDelivery()) {
+    if (isDeliveryNew) {
       altered.setDelivery(asked.getDelivery());
       deliveries.requireSettable(store.name(), store.schema(), altered.build(), context);
       DeliveryRules.requireSameTargets(store, asked.getDelivery());
       leftovers.requireOnlyOwn(store, asked.getDelivery(), context);
-    } else if (isDeliveryNew) {
-      altered.clearDelivery();
     }
     deliveries.requireTtlsFit(store.name(), altered.build());
   }

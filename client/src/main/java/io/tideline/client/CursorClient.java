@@ -324,9 +324,9 @@ public final class CursorClient {
 
   /**
    * What one reader has not consumed of up to 1,000 timelines of a store, in the order asked: a
-   * whole conversation list in one call. Entries that have expired or were trimmed, deleted or
-   * recalled do not count. The node looks at up to 1,000 entries of each timeline, and at fewer in
-   * a large call; see {@link Unread#isCapped}.
+   * whole conversation list in one call. Only messages count, not their edits and reactions, nor
+   * those that have expired or were trimmed, deleted or recalled. The node looks at up to 1,000
+   * messages of each timeline, and at fewer in a large call; see {@link Unread#isCapped}.
    */
   public List<UnreadResult> unread(String store, String reader, Collection<Identifier> timelines) {
     return Caller.await(unreadAsync(store, reader, timelines), false);
@@ -358,39 +358,33 @@ public final class CursorClient {
     long end = caller.clock().nanoTime() + settings.deadlineNanos();
     List<Identifier> asked = MultiRead.require(timelines);
     return Futures.then(
-        countUnread(store, reader, asked, true),
+        countUnread(store, reader, asked),
         counted ->
             new UnreadCheck(
                     sync, () -> end - caller.clock().nanoTime(), store, filter, asked, counted)
                 .readOn());
   }
 
-  /** As {@link #unread(String, String, Collection)}, without waiting. */
-  public CompletableFuture<List<UnreadResult>> unreadAsync(
-      String store, String reader, Collection<Identifier> timelines) {
-    List<Identifier> asked = MultiRead.require(timelines);
-    return Futures.map(
-        countUnread(store, reader, asked, false),
-        counted -> MultiRead.unread(store, asked, counted));
-  }
-
-  /**
-   * As {@link #unread(String, String, Collection)}, without CHANGE entries: edits and reactions
-   * neither count nor use up the cap.
-   */
+  /** Another name of {@link #unread(String, String, Collection)}. */
   public List<UnreadResult> unreadMessages(
       String store, String reader, Collection<Identifier> timelines) {
-    return Caller.await(unreadMessagesAsync(store, reader, timelines), false);
+    return unread(store, reader, timelines);
   }
 
-  /** As {@link #unreadMessages}, without waiting. */
-  @SuppressWarnings("deprecation") // For a node of 0.2.0, the client reads the entries.
+  /** Another name of {@link #unreadAsync(String, String, Collection)}. */
   public CompletableFuture<List<UnreadResult>> unreadMessagesAsync(
+      String store, String reader, Collection<Identifier> timelines) {
+    return unreadAsync(store, reader, timelines);
+  }
+
+  /** As {@link #unread(String, String, Collection)}, without waiting. */
+  @SuppressWarnings("deprecation") // For a node of 0.2.0, the client reads the entries.
+  public CompletableFuture<List<UnreadResult>> unreadAsync(
       String store, String reader, Collection<Identifier> timelines) {
     long end = caller.clock().nanoTime() + settings.deadlineNanos();
     List<Identifier> asked = MultiRead.require(timelines);
     return Futures.then(
-        countUnread(store, reader, asked, true),
+        countUnread(store, reader, asked),
         counted ->
             hasCountedIds(counted)
                 ? new UnreadCheck(
@@ -423,10 +417,10 @@ public final class CursorClient {
   }
 
   private CompletableFuture<CountUnreadResponse> countUnread(
-      String store, String reader, List<Identifier> timelines, boolean messagesOnly) {
+      String store, String reader, List<Identifier> timelines) {
     CountUnreadRequest.Builder request =
         CountUnreadRequest.newBuilder()
-            .setMessagesOnly(messagesOnly)
+            .setMessagesOnly(true)
             .setStore(store)
             .setReader(reader)
             .setRead(settings.readOptions());
@@ -440,7 +434,7 @@ public final class CursorClient {
             settings),
         response -> {
           settings.saw(response.getSessionToken());
-          return messagesOnly ? withoutChanges(response) : response;
+          return withoutChanges(response);
         });
   }
 

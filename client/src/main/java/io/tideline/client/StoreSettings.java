@@ -151,7 +151,9 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
     return set("owned_consumers", areOwned);
   }
 
-  /** Makes the timelines conversations, which the cluster delivers; see {@link Messenger}. */
+  /**
+   * Makes the timelines conversations for good, which the cluster delivers; see {@link Messenger}.
+   */
   public B delivery(DeliverySettings delivery) {
     return set("delivery", delivery.toWire());
   }
@@ -159,11 +161,6 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
   /** As {@link Messenger#setRules}. They hold while the store has delivery. */
   public B rules(MessengerRules rules) {
     return rules.equals(MessengerRules.none()) ? clear("rules") : set("rules", rules.wire);
-  }
-
-  /** Switches delivery off. */
-  public B noDelivery() {
-    return clear("delivery");
   }
 
   private static String optionOf(IndexKind kind) {

@@ -3,7 +3,7 @@ package io.tideline.client;
 /**
  * What a reader has not consumed of a timeline.
  *
- * @param count the entries after the cursor that can be read and were not recalled, or those of
+ * @param count the messages after the cursor that can be read and were not recalled, or those of
  *     them that an {@link UnreadFilter} lets through. Exact unless {@link #isCapped}
  * @param lastSequenceId the timeline's last id, 0 if it never had an entry
  * @param cursorSequenceId the last consumed id, 0 if none was committed

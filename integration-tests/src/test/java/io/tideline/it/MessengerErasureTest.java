@@ -5,6 +5,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_BLOCKED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_RUNNING;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
@@ -17,7 +18,6 @@ import io.tideline.client.MessengerSettings;
 import io.tideline.client.ReactionCount;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
-import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.EraseUserRequest;
@@ -27,7 +27,6 @@ import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
@@ -260,17 +259,9 @@ final class MessengerErasureTest {
     Messenger paused =
         client.messenger("paused").createStores(MessengerSettings.defaults().withoutIndex());
     paused.join("team", "kim");
-    var _ =
-        cluster
-            .node(0)
-            .stores()
-            .alterStore(
-                AlterStoreRequest.newBuilder()
-                    .setName(paused.store())
-                    .setOptions(StoreOptions.getDefaultInstance())
-                    .addUpdateFields("delivery")
-                    .build());
+    cluster.node(0).switchDeliveryOff(paused.store());
 
+    assertThatThrownBy(paused::createStores).hasMessageContaining("was switched off");
     Refusals.assertRefused(
         ERROR_REASON_CONDITION_FAILED,
         () -> complete(erasure("team").setStore(paused.store()).build(), 0));

@@ -240,8 +240,7 @@ class RealNodeTest {
     assertThat(typed(ExitCode.OK, "messenger sync copy bob"))
         .containsSubsequence("welcome", "lunch", "noon")
         .containsOnlyOnce("lunch");
-    assertThat(typed(ExitCode.OK, "store alter copy_conversations --no-delivery"))
-        .doesNotContain("INBOXES");
+    typed(ExitCode.USAGE, "store alter copy_conversations --no-delivery");
   }
 
   private String typed(int exitCode, String line) {

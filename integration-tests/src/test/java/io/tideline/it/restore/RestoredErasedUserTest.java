@@ -50,7 +50,7 @@ final class RestoredErasedUserTest {
     long id = chat.send("team", "bob", Message.of("text", "hi")).sequenceId();
     List.of("bob", "bob/phone", "bobby")
         .forEach(reader -> client.cursors().commit(chat.conversation("team"), reader, id));
-    var _ = client.stores().alter(CONVERSATIONS, StoreAlteration.builder().noDelivery().build());
+    node.switchDeliveryOff(CONVERSATIONS);
     RestoreSpec backup = stores.backUp(directory.resolve("backup"));
     deliverTo(INBOXES);
     var _ = chat.eraseUser("bob", false);

@@ -136,7 +136,7 @@ final class RestoredMessengerTest {
     var _ = stores.restore(late.withStore(CONVERSATIONS).withNewName("heir"), CONVERSATIONS);
     DeliverySettings delivery = DeliverySettings.of(INBOXES, MEMBERSHIPS);
     var _ = client.stores().alter("heir", StoreAlteration.builder().delivery(delivery).build());
-    var _ = client.stores().alter("heir", StoreAlteration.builder().noDelivery().build());
+    node.switchDeliveryOff("heir");
 
     assertThatThrownBy(() -> client.stores().erase(ErasureSpec.of("heir").withTimeline("team")))
         .hasMessageContaining("is switched off");

@@ -200,7 +200,7 @@ final class MemberAccessTest {
     chat.join("off", "host", "pia");
     send("off");
     DeliverySettings delivery = app.stores().delivery(STORE).orElseThrow();
-    app.stores().alter(STORE, StoreAlteration.builder().noDelivery().build());
+    cluster.node(0).switchDeliveryOff(STORE);
     try {
       clients.forEach(client -> assertThat(client.stores().delivery(STORE)).isEmpty());
       app.meta().put(record("quin", "off"), MUTED);

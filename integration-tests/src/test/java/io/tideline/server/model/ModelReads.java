@@ -488,17 +488,11 @@ final class ModelReads {
 
   /** What a reader has left in each timeline, with or without a cursor there. */
   void unread(Node node, ModelStore store, String reader) {
-    unread(node, store, reader, false);
-    unread(node, store, reader, true);
-  }
-
-  private void unread(Node node, ModelStore store, String reader, boolean messagesOnly) {
-    tell.accept((messagesOnly ? "unread messages of " : "unread of ") + reader);
+    tell.accept("unread of " + reader);
     CountUnreadRequest count =
         CountUnreadRequest.newBuilder()
             .setStore(store.name())
             .setReader(reader)
-            .setMessagesOnly(messagesOnly)
             .addAllTimelines(store.timelines().stream().map(timeline -> timeline.id).toList())
             .build();
     Iterator<UnreadResult> results =
@@ -507,8 +501,8 @@ final class ModelReads {
     int cap = Math.min(1_000, 100_000 / store.timelines().size());
     for (ModelTimeline timeline : store.timelines()) {
       Unread found = results.next().getUnread();
-      Unread due = timeline.unread(reader, messagesOnly);
-      if (found.getUncheckedCount() > 0 && timeline.shown(messagesOnly).size() >= cap) {
+      Unread due = timeline.unread(reader);
+      if (found.getUncheckedCount() > 0 && timeline.messages().size() >= cap) {
         assertThat(found.getCount() - found.getUncheckedCount())
             .as("certainly unread of %s", timeline)
             .isLessThanOrEqualTo(due.getCount());

@@ -193,8 +193,8 @@ final class ModelTimeline {
 
   // --- Reads ---
 
-  Unread unread(String reader, boolean messagesOnly) {
-    NavigableMap<Long, Entry> shown = shown(messagesOnly);
+  Unread unread(String reader) {
+    NavigableMap<Long, Entry> shown = messages();
     Consumed cursor = cursors.get(reader);
     List<Entry> left =
         (cursor == null ? shown : shown.tailMap(cursor.id(), false))
@@ -202,8 +202,6 @@ final class ModelTimeline {
     Unread.Builder unread =
         Unread.newBuilder()
             .setCount(left.size())
-            .setChangeCount(
-                left.stream().filter(one -> one.getKind() == EntryKind.ENTRY_KIND_CHANGE).count())
             .setLastSequenceId(last)
             .setCursorSequenceId(cursor == null ? 0 : cursor.id());
     if (!left.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.LoadedReactions;
 import io.tideline.proto.internal.v1.StepOutcome;
@@ -41,7 +42,7 @@ final class LoadedCounts {
 
       for (; taken < all.size() && all.get(taken).getSequenceId() == id; taken++) {
         if (entry != null
-            && !count(all.get(taken), taken >= loaded.getRemovedCount(), entry, records)) {
+            && !count(context, all.get(taken), taken >= loaded.getRemovedCount(), entry, records)) {
           outcome.getStepBuilder().setFault(StepOutcome.Fault.REACTION_KINDS).setNumber(id);
         }
       }
@@ -59,19 +60,33 @@ final class LoadedCounts {
 
   /** False if the message has no room for its kind. */
   private static boolean count(
-      Reaction reaction, boolean isAdded, Entry.Builder entry, PendingRecords records)
+      ApplyContext context,
+      Reaction reaction,
+      boolean isAdded,
+      Entry.Builder entry,
+      PendingRecords records)
       throws IOException {
     if (isAdded && !ReactionCounts.hasRoomFor(entry, reaction.getKind())) {
       return false;
     }
 
-    boolean exists = records.hasReaction(reaction);
-    if (isAdded && !exists) {
+    if (records.hasReaction(reaction) == isAdded) {
+      return true;
+    }
+
+    boolean ranks = context.isActive(ClusterVersion.V0_8);
+    if (isAdded) {
+      if (ranks) {
+        records.reactions().rankUnnamed(ReactionCounts.of(entry, reaction.getKind()), reaction);
+      }
       ReactionCounts.add(entry, reaction);
       records.putReaction(reaction);
-    } else if (!isAdded && exists) {
+    } else {
       ReactionCounts.remove(entry, reaction);
       records.deleteReaction(reaction);
+    }
+    if (ranks) {
+      records.reactions().nameLatest(entry, reaction);
     }
     return true;
   }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * allows is never trimmed.
  *
  * <p>From cluster version 0.5 on only messages count. CHANGE entries go with the message after
- * them.
+ * them. From 0.8 on, the cap of a conversation also has the copies in inboxes withdrawn.
  *
  * <p>A limit that was lowered has effect on a timeline at the next write to it, or soon after if
  * that entry had much else to count. One that was raised brings nothing back.
@@ -97,9 +97,13 @@ final class Retention {
     through = Math.min(through, context.conversations().removableThrough(timeline));
     // Ids of DENSE stores begin at 1, so nothing is trimmed below.
     if (through > head.trimmedThrough() && !(countsIds && through < 1)) {
-      context.out.trim(timeline, head.trimmedThrough(), through);
-      context.setHead(timeline, head.withTrim(through));
-      context.conversations().noteCapped(timeline, head.trimmedThrough(), through);
+      if (context.isActive(ClusterVersion.V0_8) && context.conversations().isTracked(timeline)) {
+        TimelineStateMachine.trim(context, timeline, through);
+      } else {
+        context.out.trim(timeline, head.trimmedThrough(), through);
+        context.setHead(timeline, head.withTrim(through));
+        context.conversations().noteCapped(timeline, head.trimmedThrough(), through);
+      }
     }
   }
 

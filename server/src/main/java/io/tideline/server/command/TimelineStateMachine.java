@@ -14,6 +14,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.changes.ConsumerRecords;
 import io.tideline.server.command.changes.RecentChanges;
+import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.delivery.UnexpiredView;
 import io.tideline.server.command.format.DedupRecord;
@@ -68,12 +69,16 @@ public final class TimelineStateMachine implements StateMachine {
   private volatile IdFloor floor;
   private volatile long newestRowMillis;
 
+  /** As {@link ExpiryRecords#areUsed}. Restored and loaded copies have TTLs without delivery. */
+  private volatile boolean hasExpiries;
+
   /** Of an entry that is applied, but whose trims could not be completed yet. */
   private @Nullable List<CommandResult> incomplete;
 
   private TimelineStateMachine(Engine engine, @Nullable PartitionState state, SealRecord seal)
       throws IOException {
     this.floor = storedFloor(engine);
+    this.hasExpiries = storesExpiries(engine);
     this.engine = engine;
     this.state = state;
     this.seal = seal;
@@ -89,6 +94,12 @@ public final class TimelineStateMachine implements StateMachine {
   private static IdFloor storedFloor(Engine engine) throws IOException {
     try (ReadView view = engine.view()) {
       return IdFloor.read(view);
+    }
+  }
+
+  private static boolean storesExpiries(Engine engine) throws IOException {
+    try (ReadView view = engine.view()) {
+      return ExpiryRecords.areUsed(view);
     }
   }
 
@@ -110,6 +121,7 @@ public final class TimelineStateMachine implements StateMachine {
   public void load(Engine other) throws IOException {
     PartitionState newState = stored(other);
     IdFloor newFloor = storedFloor(other);
+    hasExpiries = storesExpiries(other);
     seal = storedSeal(other);
     floor = newFloor;
     state = newState;
@@ -130,7 +142,8 @@ public final class TimelineStateMachine implements StateMachine {
   public ReadView forReader(ReadView view, InstantSource passed) {
     PartitionState present = state;
     boolean hasDelivery = present != null && present.options().store().hasDelivery();
-    return floor.attachTo(hasDelivery ? new UnexpiredView(view, passed.millis()) : view);
+    return floor.attachTo(
+        hasDelivery || hasExpiries ? new UnexpiredView(view, passed.millis()) : view);
   }
 
   @Override
@@ -262,6 +275,9 @@ public final class TimelineStateMachine implements StateMachine {
     if (change == null) {
       prefetch.fetchFrom(position.index(), batch);
       change = plan(position, batch, configuration);
+    }
+    if (!hasExpiries) {
+      hasExpiries = ExpiryRecords.beginIn(out);
     }
     // Without a view: it keeps the memtables whose memory this may wait for.
     engine.apply(out);

@@ -21,7 +21,7 @@ import java.util.OptionalLong;
  * of them. One record per timeline in {@link RecordTables#TRIM_TIME}.
  *
  * <p>A trim may leave the record out; scans then assume that entries are missing. {@link Retention}
- * always does, because the record would add a read and a write to each append.
+ * does outside conversations, because the record would add a read and a write to each append.
  *
  * @param throughSequenceId the trim mark; under another one the time means nothing
  * @param newestMillis no trimmed entry is newer; 0 if trims have removed none

@@ -3,6 +3,7 @@ package io.tideline.server.courier;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
+import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.v1.InterruptedRestore;
 import io.tideline.proto.v1.PartitionBacklog;
@@ -180,7 +181,29 @@ public class Courier implements AutoCloseable {
                     problem.isEmpty() ? "send less, or add nodes" : problem));
       }
     }
+    List<StoreDescriptor> stores = dispatcher.stores();
+    for (StoreDescriptor store : stores) {
+      String inboxes = store.facts().getLastDelivery().getInboxStore();
+      if (!store.options().hasDelivery()
+          && stores.stream().anyMatch(other -> other.name().equals(inboxes))
+          && cluster.ledTerm(store.partitions().getFirst().partitionId()) != 0) {
+        byStore.put(store.name(), switchedOff(store));
+      }
+    }
     return List.copyOf(byStore.values());
+  }
+
+  /** Releases up to 0.7 could switch delivery off, and their backups bring that state back. */
+  private static String switchedOff(StoreDescriptor store) {
+    String inboxes = store.lastDelivery().getInboxStore();
+    return ("delivery from store %s is switched off, so %s keeps recalled and expired text: run"
+            + " 'tideline store alter %s --inboxes %s --memberships %s', or drop the inboxes")
+        .formatted(
+            store.name(),
+            inboxes,
+            store.name(),
+            inboxes,
+            store.lastDelivery().getMembershipStore());
   }
 
   /** The conversations of the partitions led here whose restore in place has stopped. */

@@ -50,7 +50,9 @@ final class Dispatcher implements ChangeListener {
   private final Map<String, LongAdder> sentRows = new ConcurrentHashMap<>();
 
   private Lanes lanes;
-  private List<StoreDescriptor> stores = List.of();
+
+  /** Written by the stepping thread. */
+  private volatile List<StoreDescriptor> stores = List.of();
 
   /** By store id. An unchanged route stays the same object. */
   private Map<Long, Route> routes = Map.of();
@@ -69,6 +71,11 @@ final class Dispatcher implements ChangeListener {
 
   Map<Long, Source> sources() {
     return Collections.unmodifiableMap(sources);
+  }
+
+  /** As of the last step. */
+  List<StoreDescriptor> stores() {
+    return stores;
   }
 
   /** Has every store with delivery, by name. */

@@ -6,6 +6,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.DueWork;
+import io.tideline.server.command.TrimTime;
 import io.tideline.server.command.delivery.ConversationRecords;
 import java.io.IOException;
 import java.util.OptionalLong;
@@ -16,8 +17,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param goal when delivery has come so far, all of it is done
  * @param entries how many entries are not settled
+ * @param trimmedUntilMillis no entry after the goal's withdrawal is older; 0 if that is not known
  */
-record Due(DueWork work, ConversationState state, Progress goal, long entries) {
+record Due(
+    DueWork work, ConversationState state, Progress goal, long entries, long trimmedUntilMillis) {
   /** Null if the conversation is not in the table DUE. */
   static @Nullable Due read(ReadView view, byte[] conversation) throws IOException {
     DueWork work = ConversationRecords.due(view, conversation).orElse(null);
@@ -41,7 +44,15 @@ record Due(DueWork work, ConversationState state, Progress goal, long entries) {
             Math.max(
                 work.getNoticeVersion(),
                 work.getMovedCount() == 0 ? 0 : work.getMovedList().getLast().getVersion())),
-        head == null ? 0 : Math.max(0, head.appendedCount() - work.getDeliveredCount()));
+        head == null ? 0 : Math.max(0, head.appendedCount() - work.getDeliveredCount()),
+        head == null || head.trimmedThrough() != work.getWithdrawThrough()
+            ? 0
+            : TrimTime.read(view, conversation, head).orElse(0));
+  }
+
+  /** The copies through this id were withdrawn before this work began. */
+  long withdrawnBefore() {
+    return work.getWithdrawFromTimeMs() == 0 ? 0 : work.getWithdrawAfter();
   }
 
   long lastId() {

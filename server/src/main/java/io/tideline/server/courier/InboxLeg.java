@@ -71,6 +71,12 @@ final class InboxLeg extends Leg {
   /** The cursors that have moved through this version went out with entries. */
   private long movedVersion;
 
+  /**
+   * No copy that is still to be withdrawn is older. Under a cap, each send trims before the last
+   * trim is settled, so the recorded time would fall ever further behind.
+   */
+  private long withdrawnUntilMillis;
+
   // Of the present turn.
   private long turnThrough;
   private List<DeliveryWrite> withdrawal = List.of();
@@ -198,22 +204,28 @@ final class InboxLeg extends Leg {
         && conversation.source.route.hasNotices()) {
       conversation.source.settlements.indexMembers(conversation.name);
     }
-    long inboxTtl = conversation.source.route.inboxStore().options().getTtlMs();
     return new Stretch.Limits(
         Math.min(SmallLimit.TURN_ITEMS.or(TURN_ITEMS_MAX), Math.ceilDiv(TURN_ROWS_MAX, receivers)),
         Writes.APPEND_BYTES_MAX / receivers,
-        Math.max(step.expiredBefore(inboxTtl), step.expiredBefore(due.state().getTtlMs())));
+        Math.max(
+            conversation.source.route.copiedFromMillis(step.timeMillis),
+            step.expiredBefore(due.state().getTtlMs())));
   }
 
   private void planTrim(Step step, Due due) throws IOException {
     long through = Math.min(due.goal().withdrawn(), due.copiesThrough());
+    long after = withdrawn(due);
+    long fromMillis = Math.max(due.work().getWithdrawFromTimeMs(), withdrawnUntilMillis);
     outbox.addAll(
         conversation.writes.withdrawal(
-            mayHaveCopies(members(done.withdrawn(), step), done.withdrawn(), through),
-            CopyWithdrawal.newBuilder()
-                .setThrough(through)
-                .setFromTimeMs(due.work().getWithdrawFromTimeMs()),
+            mayHaveCopies(members(after, step), after, through),
+            CopyWithdrawal.newBuilder().setThrough(through).setFromTimeMs(fromMillis),
             due));
+  }
+
+  /** No copy through this id has content. */
+  private long withdrawn(Due due) {
+    return Math.max(done.withdrawn(), due.withdrawnBefore());
   }
 
   private static List<ByteString> mayHaveCopies(
@@ -379,6 +391,7 @@ final class InboxLeg extends Leg {
       begin(next.get());
     } else {
       advance(done.max(due.goal()));
+      withdrawnUntilMillis = Math.max(withdrawnUntilMillis, due.trimmedUntilMillis());
       waitingSinceMillis = roundMillis;
       round = null;
       if (urgency == Urgency.HIGH && !isForerunner && conversation.hasNothingUrgentAfter(due)) {
@@ -390,8 +403,7 @@ final class InboxLeg extends Leg {
   /** The next pass that has work. */
   private Optional<Pass> passAfter(Due due) {
     Progress goal = due.goal();
-    if (pass == Pass.ENTRIES
-        && done.withdrawn() < Math.min(goal.withdrawn(), due.copiesThrough())) {
+    if (pass == Pass.ENTRIES && withdrawn(due) < Math.min(goal.withdrawn(), due.copiesThrough())) {
       return Optional.of(Pass.TRIM);
     }
     if (isForerunner || pass == Pass.NOTICES) {

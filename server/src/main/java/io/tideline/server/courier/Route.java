@@ -22,6 +22,9 @@ record Route(
     @Nullable StoreDescriptor memberships,
     InboxRows rows) {
 
+  /** A copy is written a moment after its original, and so may outlive it by this much. */
+  private static final long OUTLIVED_MILLIS_MAX = 5_000;
+
   static Route of(StoreDescriptor store, Map<String, StoreDescriptor> byName) {
     DeliveryOptions options = store.options().getDelivery();
     StoreDescriptor inboxes = byName.get(options.getInboxStore());
@@ -65,6 +68,20 @@ record Route(
   /** Whether the walk has to watch a conversation's TTL, because no record has its next expiry. */
   boolean polls(Due due) {
     return due.state().getTtlMs() > 0 && !hasNotices();
+  }
+
+  /**
+   * Older messages get no copy: the inbox's TTL has passed them, or would keep their text after the
+   * conversation store's TTL has ended them. A copy's TTL counts from its delivery.
+   */
+  long copiedFromMillis(long nowMillis) {
+    long inboxTtl = inboxStore().options().getTtlMs();
+    long storeTtl = store.options().getTtlMs();
+    if (inboxTtl == 0) {
+      return storeTtl == 0 ? Long.MIN_VALUE : Long.MAX_VALUE;
+    }
+    long ageMax = storeTtl == 0 ? inboxTtl : storeTtl - inboxTtl + OUTLIVED_MILLIS_MAX;
+    return nowMillis - Math.min(inboxTtl, ageMax);
   }
 
   String senderField() {

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /** Keeps {@code Entry.reactions}. Its limits are part of the log's format. */
 public final class ReactionCounts {
@@ -19,7 +20,9 @@ public final class ReactionCounts {
   /** The clients' other form of a reaction is a set of users, in a field whose name begins so. */
   public static final String SET_PREFIX = "reaction:";
 
-  private static final int LATEST_MAX = 3;
+  /** How many users a count names. */
+  public static final int LATEST_MAX = 3;
+
   private static final int LATEST_USER_BYTES_MAX = 256;
 
   private static final Comparator<ReactionCount> BY_KIND =
@@ -51,12 +54,51 @@ public final class ReactionCounts {
   public static void add(Entry.Builder entry, Reaction added) {
     ReactionCount before = of(entry, added.getKind());
     List<Reaction> latest = new ArrayList<>(before.getLatestList());
-    IdentifierValue user = added.getUser();
-    if (user.getStringValueBytes().size() + user.getBytesValue().size() <= LATEST_USER_BYTES_MAX) {
-      latest.add(added.toBuilder().clearSequenceId().clearKind().build());
-    }
+    keepLatest(latest, added);
+    replace(entry, before, 1, latest);
+  }
 
-    replace(entry, before, 1, latest.stream().sorted(NEWEST_FIRST).limit(LATEST_MAX).toList());
+  /** Names a reaction that is counted, if it is among the latest. */
+  public static void name(Entry.Builder entry, Reaction counted) {
+    ReactionCount before = of(entry, counted.getKind());
+    if (!names(before, counted.getUser())) {
+      List<Reaction> latest = new ArrayList<>(before.getLatestList());
+      keepLatest(latest, counted);
+      replace(entry, before, 0, latest);
+    }
+  }
+
+  /** Adds a reaction to a list of the latest, and drops the oldest if they are too many. */
+  public static void keepLatest(List<Reaction> latest, Reaction reaction) {
+    if (mayBeNamed(reaction)) {
+      latest.add(reaction);
+      latest.sort(NEWEST_FIRST);
+      latest.subList(Math.min(latest.size(), LATEST_MAX), latest.size()).clear();
+    }
+  }
+
+  /** The reaction that a count has no room to name once it has a new one, which it may be. */
+  public static Optional<Reaction> pushedOut(ReactionCount before, Reaction added) {
+    if (!mayBeNamed(added) || before.getLatestCount() < LATEST_MAX) {
+      return Optional.empty();
+    }
+    Reaction oldest = before.getLatestList().getLast();
+    return Optional.of(
+        NEWEST_FIRST.compare(added, oldest) > 0
+            ? added
+            : added.toBuilder().setUser(oldest.getUser()).setTimeMs(oldest.getTimeMs()).build());
+  }
+
+  /** Long names are left out, so that a message's counts stay small. */
+  public static boolean mayBeNamed(Reaction reaction) {
+    IdentifierValue user = reaction.getUser();
+    return user.getStringValueBytes().size() + user.getBytesValue().size() <= LATEST_USER_BYTES_MAX;
+  }
+
+  /** Whether a count has room for names, and reactions that it does not name. */
+  public static boolean lacksNames(EntryOrBuilder entry, String kind) {
+    ReactionCount count = of(entry, kind);
+    return count.getLatestCount() < Math.min(LATEST_MAX, count.getCount());
   }
 
   /** Uncounts a reaction that the user had. */
@@ -76,12 +118,10 @@ public final class ReactionCounts {
     List<ReactionCount> counts = new ArrayList<>(entry.getReactionsList());
     counts.remove(before);
     if (before.getCount() + more > 0) {
-      counts.add(
-          before.toBuilder()
-              .setCount(before.getCount() + more)
-              .clearLatest()
-              .addAllLatest(latest)
-              .build());
+      ReactionCount.Builder count =
+          before.toBuilder().setCount(before.getCount() + more).clearLatest();
+      latest.forEach(one -> count.addLatest(one.toBuilder().clearSequenceId().clearKind()));
+      counts.add(count.build());
     }
 
     counts.sort(BY_KIND);

@@ -483,12 +483,13 @@ final class UserModel {
             .setReader(reader)
             .addTimelines(talk.id())
             .build();
-    List<Entry> left = talk.where(entry -> entry.getSequenceId() > cursor);
+    List<Entry> left =
+        talk.where(
+            entry ->
+                entry.getSequenceId() > cursor && entry.getKind() != EntryKind.ENTRY_KIND_CHANGE);
     Unread.Builder due =
         Unread.newBuilder()
             .setCount(left.size())
-            .setChangeCount(
-                left.stream().filter(one -> one.getKind() == EntryKind.ENTRY_KIND_CHANGE).count())
             .setLastSequenceId(talk.last())
             .setCursorSequenceId(cursor);
     if (!left.isEmpty()) {

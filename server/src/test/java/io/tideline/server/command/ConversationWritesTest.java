@@ -27,6 +27,7 @@ import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.RestoreConversationRequest;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.UnexpiredView;
 import io.tideline.server.command.format.BinaryWriter;
@@ -38,6 +39,8 @@ import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.EditResult;
 import io.tideline.server.command.result.ResultFormat;
 import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -47,6 +50,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ConversationWritesTest {
   private static final byte[] NO_ID = {};
@@ -180,6 +184,7 @@ final class ConversationWritesTest {
 
   @Test
   void aCapSparesUndeliveredEntriesAndALaterTrimFindsTheirCopies() throws IOException {
+    beginAt(ClusterVersion.V0_7);
     team.alter(options().setRetentionMaxEntries(1));
     sendEachSecond(3);
     assertThat(team.ids()).containsExactly(1L, 2L, 3L);
@@ -192,6 +197,28 @@ final class ConversationWritesTest {
     assertThat(team.due().map(DueWork::getWithdrawThrough)).contains(4L);
     assertThat(team.due().map(DueWork::getWithdrawFromTimeMs)).contains(0L);
     assertThat(team.state().getMemberCount()).isOne();
+  }
+
+  @Test
+  void theFirstCapAfterAnUpgradeWithdrawsWhatEarlierOnesHaveLeft() throws IOException {
+    beginAt(ClusterVersion.V0_7);
+    team.alter(options().setRetentionMaxEntries(1));
+    sendEachSecond(2);
+    team.apply(team.settlement(2), send("ana", ""));
+    StoreOptions capped = options().setRetentionMaxEntries(1).build();
+    team.apply(new Command.SetOptions(new PartitionOptions(capped, 1)));
+
+    team.apply(team.settlement(3), send("ana", ""));
+    assertThat(team.due().orElseThrow())
+        .extracting(
+            DueWork::getWithdrawAfter, DueWork::getWithdrawThrough, DueWork::getWithdrawFromTimeMs)
+        .containsExactly(0L, 3L, 0L);
+
+    team.apply(team.settlement(4), send("ana", ""));
+    assertThat(team.due().orElseThrow())
+        .extracting(
+            DueWork::getWithdrawAfter, DueWork::getWithdrawThrough, DueWork::getWithdrawFromTimeMs)
+        .containsExactly(3L, 4L, team.nowMillis);
   }
 
   @Test
@@ -243,6 +270,7 @@ final class ConversationWritesTest {
 
   @Test
   void aCapWithdrawsTheCopiesFromBeforeATtl() throws IOException {
+    beginAt(ClusterVersion.V0_7);
     team.alter(options().setRetentionMaxEntries(1));
     sendEachSecond(1);
     team.apply(team.settlement(1), send("ana", ""));
@@ -326,6 +354,22 @@ final class ConversationWritesTest {
     assertThat(team.entries()).map(Entry::getEditSequenceId).containsExactly(3L, 0L);
     assertThat(team.due().map(DueWork::getDeliveredThrough)).contains(2L);
     assertThat(team.due().map(DueWork::getWithdrawThrough)).contains(1L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {7, 0})
+  void aRestoredOrLoadedCopyShowsNothingThatHasExpired(long deliveryId) throws IOException {
+    sendEachSecond(2);
+    team.alter(options().clearDelivery().setDeliveryId(deliveryId));
+    team.apply(write(w -> w.setSetTtlMs(60_000)));
+
+    InstantSource later = InstantSource.fixed(Instant.ofEpochMilli(61_000));
+    TimelineStateMachine reopened = TimelineStateMachine.open(team.machine.engine);
+    for (TimelineStateMachine machine : List.of(team.machine.machine, reopened)) {
+      try (ReadView view = machine.forReader(team.machine.engine.view(), later)) {
+        assertThat(view.firstRetainedSequenceId(TEAM)).contains(2L);
+      }
+    }
   }
 
   @Test

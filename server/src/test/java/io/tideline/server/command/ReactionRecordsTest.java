@@ -8,6 +8,7 @@ import static io.tideline.server.command.ConversationFixture.send;
 import static io.tideline.server.command.ConversationFixture.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.primitives.Bytes;
 import com.google.protobuf.TextFormat;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
@@ -34,7 +35,11 @@ import io.tideline.server.command.result.ResultFormat;
 import io.tideline.server.fields.ReactionCounts;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -102,6 +107,7 @@ final class ReactionRecordsTest {
       team.apply(write(w -> w.setSweepReactions(true)));
     }
     assertThat(reactedIds()).containsExactly(kept);
+    assertThat(ranks()).isEmpty();
   }
 
   private void actAsTheCourierAtAnExpiry() throws IOException {
@@ -158,6 +164,109 @@ final class ReactionRecordsTest {
     assertThat(team.outcome(react(1, "ana", "another")).getStep().getFault())
         .isEqualTo(StepOutcome.Fault.REACTION_KINDS);
     assertThat(team.outcome(like(1, "cy")).getStep().getReactionCount()).isEqualTo(3);
+  }
+
+  @Test
+  void fiveLikeAndThreeTakeItBackSoTheOtherTwoAreNamed() throws Exception {
+    likeInTurn(team, "ana", "bob", "cy", "dora", "eve");
+    Golden.assertSame("reaction-ranks-v1", Bytes.concat(ranks().toArray(byte[][]::new)));
+
+    team.apply(unlike("eve"));
+    assertThat(named(team)).containsExactly("dora", "cy", "bob");
+    team.apply(unlike("dora"), unlike("cy"));
+    assertThat(named(team)).containsExactly("bob", "ana");
+    team.apply(unlike("ana"), unlike("bob"));
+    assertThat(ranks()).as("records with their names").isEmpty();
+  }
+
+  @Test
+  void reactionsFromBeforeAnUpgradeAreNamedAgain() throws IOException {
+    try (ConversationFixture old = new ConversationFixture(ClusterVersion.V0_7)) {
+      likeInTurn(old, "eve", "dora", "cy", "bob", "ana");
+      old.apply(unlike("ana"));
+      assertThat(named(old)).as("as the log of 0.7 gives it").containsExactly("bob", "cy");
+
+      old.apply(new Command.SetOptions(new PartitionOptions(options().build(), 1)));
+      old.apply(unlike("bob"));
+      assertThat(named(old)).containsExactly("cy", "dora", "eve");
+    }
+  }
+
+  @Test
+  void theLatestThreeAreNamedAfterAnyStepsAndLoads() throws IOException {
+    Random random = new Random(104);
+    Map<String, Long> times = new HashMap<>();
+    team.apply(send("ana", ""));
+    for (int entry = 0; entry < 300; entry++) {
+      team.nowMillis += random.nextInt(3);
+      Command[] commands = new Command[1 + random.nextInt(6)];
+      for (int i = 0; i < commands.length; i++) {
+        String name = "user" + random.nextInt(10);
+        boolean adds = random.nextBoolean();
+        boolean isLoaded = random.nextInt(4) == 0;
+        long time = isLoaded ? random.nextLong(team.nowMillis) : team.nowMillis;
+        var _ = adds ? times.putIfAbsent(name, time) : times.remove(name);
+        commands[i] = isLoaded ? load(name, time, adds) : adds ? like(1, name) : unlike(name);
+      }
+      team.apply(commands);
+
+      assertThat(named(team))
+          .as("after log entry %d", entry)
+          .isEqualTo(
+              times.keySet().stream()
+                  .sorted(
+                      Comparator.comparing((String name) -> -times.get(name))
+                          .thenComparing(name -> name))
+                  .limit(3)
+                  .toList());
+    }
+  }
+
+  private static void likeInTurn(ConversationFixture team, String... users) throws IOException {
+    team.apply(join("ana"), send("ana", ""));
+    for (String user : users) {
+      team.nowMillis++;
+      team.apply(like(1, user));
+    }
+  }
+
+  private static Command unlike(String user) {
+    return step(
+        MessageChange.newBuilder()
+            .setSequenceId(1)
+            .setReaction(
+                ReactionChange.newBuilder().setKind("like").setUser(user(user)).setRemove(true)));
+  }
+
+  private static Command load(String user, long timeMillis, boolean adds) {
+    Reaction.Builder one =
+        Reaction.newBuilder()
+            .setSequenceId(1)
+            .setKind("like")
+            .setUser(user(user))
+            .setTimeMs(timeMillis);
+    LoadedReactions.Builder loaded = LoadedReactions.newBuilder();
+    return write(w -> w.setLoadReactions(adds ? loaded.addAdded(one) : loaded.addRemoved(one)));
+  }
+
+  private static List<String> named(ConversationFixture team) throws IOException {
+    return ReactionCounts.of(team.entries().getFirst(), "like").getLatestList().stream()
+        .map(one -> one.getUser().getStringValue())
+        .toList();
+  }
+
+  /** The keys of all ranks. */
+  private List<byte[]> ranks() throws IOException {
+    List<byte[]> keys = new ArrayList<>();
+    try (ReadView view = team.machine.engine.view();
+        RecordCursor records =
+            ReactionRecords.scan(
+                view, TEAM, ReactionRecords.first(Long.MIN_VALUE), ReactionRecords.first(-1))) {
+      while (records.next()) {
+        keys.add(records.key());
+      }
+    }
+    return keys;
   }
 
   @Test

@@ -99,6 +99,20 @@ final class CourierHealthTest {
   }
 
   @Test
+  void deliveryThatAnEarlierReleaseHasSwitchedOffIsReportedWhileItsInboxesExist() {
+    chat.cluster.alter(FakeCluster.CONVERSATIONS, options -> options.clearDelivery());
+    chat.run();
+    assertThat(chat.courier.warnings())
+        .singleElement()
+        .asString()
+        .contains("tideline store alter chat --inboxes inboxes --memberships memberships");
+
+    chat.cluster.drop(FakeCluster.INBOXES);
+    chat.run();
+    assertThat(chat.courier.warnings()).isEmpty();
+  }
+
+  @Test
   void aPartitionThatCannotBeReadIsAProblemUntilItCan() throws IOException {
     chat.send("team", "stuck");
     chat.cluster.isUnreadable = true;

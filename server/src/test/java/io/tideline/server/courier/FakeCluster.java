@@ -14,6 +14,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationWrite;
+import io.tideline.proto.internal.v1.CopyWithdrawal;
 import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.InboxSearch;
@@ -41,6 +42,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +63,9 @@ final class FakeCluster implements Cluster, AutoCloseable {
 
   /** Of each write to a lane: whether it might have waited. */
   final List<Boolean> mightWait = new ArrayList<>();
+
+  /** All that were sent to inboxes. */
+  final List<CopyWithdrawal> withdrawals = new ArrayList<>();
 
   int releases;
   boolean isUnreadable;
@@ -107,6 +112,19 @@ final class FakeCluster implements Cluster, AutoCloseable {
     apply(storeId, List.of(new Command.SetOptions(new PartitionOptions(facts.getOptions(), 0))));
   }
 
+  void alter(long storeId, UnaryOperator<StoreOptions.Builder> change) {
+    StoreDescriptor store = store(storeId);
+    StoreOptions options = change.apply(store.options().toBuilder()).build();
+    List<PartitionRecord> partitions =
+        store.partitions().stream().map(it -> it.toRecord(false)).toList();
+    StoreRecord.Builder facts = store.facts().toBuilder().setOptions(options);
+    if (store.options().hasDelivery() && !options.hasDelivery()) {
+      facts.setLastDelivery(store.options().getDelivery());
+    }
+    stores.put(storeId, StoreDescriptor.of(facts.build(), partitions));
+    apply(storeId, List.of(new Command.SetOptions(new PartitionOptions(options, 1))));
+  }
+
   void drop(long storeId) {
     stores.remove(storeId);
   }
@@ -134,6 +152,11 @@ final class FakeCluster implements Cluster, AutoCloseable {
   }
 
   List<CommandResult> apply(long storeId, List<Command> commands) {
+    for (Command command : commands) {
+      if (command instanceof Command.Deliver deliver && deliver.write().hasWithdraw()) {
+        withdrawals.add(deliver.write().getWithdraw());
+      }
+    }
     try {
       List<CommandResult> results =
           Objects.requireNonNull(machines.get(storeId))

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.tideline.proto.internal.v1.AlterStore;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
@@ -27,6 +28,7 @@ import io.tideline.proto.v1.Value;
 import io.tideline.server.Transient;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.courier.Courier;
+import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.tls.CertificateFolder;
 import io.tideline.server.tls.CertifiedKey;
 import io.tideline.server.tls.TestCertificates;
@@ -122,6 +124,13 @@ public final class TestNode implements AutoCloseable {
 
   public TidelineServer server() {
     return server;
+  }
+
+  /** Leaves a store as {@code AlterStore} could up to release 0.7. */
+  public void switchDeliveryOff(String store) {
+    AlterStore change = AlterStore.newBuilder().setName(store).addUpdateFields("delivery").build();
+    assertThat(server.controller().alterStore(change).join())
+        .isInstanceOf(WriteOutcome.Applied.class);
   }
 
   public ManagedChannel channel() {

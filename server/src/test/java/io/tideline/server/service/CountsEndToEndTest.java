@@ -112,12 +112,12 @@ final class CountsEndToEndTest {
   }
 
   @Test
-  void changeEntriesAreCountedApart() {
+  void changeEntriesAreNotUnread() {
     recall("dense", "announced", write("dense", "announced", 2).getFirst(), true);
 
     assertThat(unread("dense", "announced"))
         .extracting(Unread::getCount, Unread::getChangeCount)
-        .containsExactly(2L, 1L);
+        .containsExactly(1L, 0L);
   }
 
   @ParameterizedTest
@@ -161,7 +161,6 @@ final class CountsEndToEndTest {
             .setStore("dense")
             .setReader("ana")
             .addTimelines(timeline("plain"))
-            .setMessagesOnly(true)
             .build();
     assertThat(
             CursorServiceGrpc.newBlockingStub(node.channel())

@@ -198,7 +198,8 @@ public final class CursorCommands {
       description = "Count what a reader has not consumed of many timelines, in one call.",
       footer = {
         "",
-        "Entries that are gone or recalled do not count. A + means that counting reached its cap.",
+        "Edits and reactions do not count, nor do messages that are gone or recalled. A + means that",
+        "counting reached its cap.",
         "",
         "Examples:",
         "  tideline cursor unread conversations group:42 --reader ana",
@@ -210,14 +211,13 @@ public final class CursorCommands {
     @Mixin private TimelinesTarget target;
     @Mixin private ReaderOption reader;
 
-    @Option(names = "--messages", description = "Count only messages, without announced changes.")
-    private boolean messagesOnly;
+    @Option(names = "--messages", description = "Count only messages. That is the default.")
+    boolean messagesOnly;
 
     @Option(
         names = "--not-from",
         paramLabel = "FIELD=TEXT",
-        description =
-            "As --messages, and leave out those with this text in this field: the reader's own.")
+        description = "Leave out the messages with this text in this field: the reader's own.")
     private @Nullable String notFrom;
 
     @Spec private CommandSpec spec;
@@ -231,14 +231,10 @@ public final class CursorCommands {
       UnreadFilter filter = filter();
       try (TidelineClient client = target.connect()) {
         List<Identifier> timelines = target.identifiers(client);
-        List<UnreadResult> results;
-        if (filter != null) {
-          results = client.cursors().unread(target.store(), reader.reader, timelines, filter);
-        } else if (messagesOnly) {
-          results = client.cursors().unreadMessages(target.store(), reader.reader, timelines);
-        } else {
-          results = client.cursors().unread(target.store(), reader.reader, timelines);
-        }
+        List<UnreadResult> results =
+            filter == null
+                ? client.cursors().unread(target.store(), reader.reader, timelines)
+                : client.cursors().unread(target.store(), reader.reader, timelines, filter);
         target.output(context).list(UNREAD_COLUMNS, results.stream().map(CursorCommands::json), "");
         return ExitCode.okIf(results.stream().allMatch(result -> result.error() == null));
       }

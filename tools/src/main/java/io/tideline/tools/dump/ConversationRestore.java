@@ -25,6 +25,7 @@ import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.dump.Readback.Backup;
 import io.tideline.tools.dump.Readback.Limits;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -133,7 +134,12 @@ public final class ConversationRestore {
   }
 
   private void noteBackup(StoreOptions ofBackup) {
-    byte[] backup = backup(Limits.of(ofBackup, expiry(scratch))).encode();
+    Optional<ConversationExpiry> expiry = expiry(scratch);
+    if (expiry.filter(one -> one.ttl().isPositive()).isPresent()) {
+      // Only the live conversation's TTL decides what returns.
+      client.history().conversations(scratch).loadTtls(Map.of(conversation, Duration.ZERO));
+    }
+    byte[] backup = backup(Limits.of(ofBackup, expiry)).encode();
     var _ =
         client
             .stores()

@@ -28,7 +28,6 @@ import io.tideline.client.MetaUpdate;
 import io.tideline.client.PartitionBacklog;
 import io.tideline.client.RosterMember;
 import io.tideline.client.RosterSpec;
-import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
@@ -180,15 +179,6 @@ class MessengerClientTest {
     assertThat(chat.roster("club"))
         .extracting(RosterMember::fields)
         .containsExactly(Message.builder().put("warnings", 1L).build());
-  }
-
-  @Test
-  void createStoresLeavesDeliveryOffOnceItWasSwitchedOff() {
-    Messenger chat =
-        client.messenger("off").createStores(MessengerSettings.defaults().withoutIndex());
-    client.stores().alter(chat.store(), StoreAlteration.builder().noDelivery().build());
-
-    assertThatThrownBy(chat::createStores).hasMessageContaining("was switched off");
   }
 
   @Test

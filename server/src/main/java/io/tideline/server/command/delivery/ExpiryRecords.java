@@ -13,6 +13,7 @@ import io.tideline.server.messenger.Sight;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -35,6 +36,18 @@ public final class ExpiryRecords {
   /** False if no conversation of the partition has ever had a {@link #next} time. */
   public static boolean areUsed(ReadView view) throws IOException {
     return view.record(RecordTables.PARTITION, USED_KEY).isPresent();
+  }
+
+  /** Whether a batch makes {@link #areUsed} true. */
+  public static boolean beginIn(WriteBatch out) {
+    for (int i = 0; i < out.size(); i++) {
+      if (out.type(i) == WriteBatch.Type.PUT_RECORD
+          && out.tag(i) == RecordTables.PARTITION
+          && Arrays.equals(out.key(i), USED_KEY)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** A merged partition has the left one's record already. */

@@ -41,8 +41,8 @@ public final class PendingRecords {
   /** Those that this log entry has written; empty if it has deleted them. */
   private final Map<ByteString, Optional<MemberState>> members = new HashMap<>();
 
-  /** By key, whether the reactions that this log entry has written exist. */
-  private final Map<ByteString, Boolean> reactions = new HashMap<>();
+  /** Null until it is asked for. */
+  private @Nullable PendingReactions reactions;
 
   private @Nullable ConversationState state;
   private @Nullable DueWork due;
@@ -206,19 +206,21 @@ public final class PendingRecords {
     out.deleteRecord(RecordTables.DUE, key);
   }
 
+  public PendingReactions reactions() {
+    if (reactions == null) {
+      reactions = new PendingReactions(view, out, conversation);
+    }
+    return reactions;
+  }
+
   /** Whether its user has reacted so. Only for a message that is retained and not recalled. */
   public boolean hasReaction(Reaction reaction) throws IOException {
-    byte[] key = keyOf(reaction);
-    Boolean written = reactions.get(ByteString.copyFrom(key));
-    return written != null ? written : view.record(RecordTables.TAGGED, key).isPresent();
+    return reactions().has(reaction);
   }
 
   /** The caller counts it in the message's row. */
   public void putReaction(Reaction reaction) {
-    byte[] key = keyOf(reaction);
-    reactions.put(ByteString.copyFrom(key), true);
-    out.putRecord(
-        RecordTables.TAGGED, key, Longs.toByteArray(reaction.getTimeMs()), WriteBatch.NEVER);
+    reactions().put(reaction);
 
     long id = reaction.getSequenceId();
     ReactionRange range = state().getReactions();
@@ -231,15 +233,8 @@ public final class PendingRecords {
     }
   }
 
-  public void deleteReaction(Reaction reaction) {
-    byte[] key = keyOf(reaction);
-    reactions.put(ByteString.copyFrom(key), false);
-    out.deleteRecord(RecordTables.TAGGED, key);
-  }
-
-  private byte[] keyOf(Reaction reaction) {
-    return ReactionRecords.key(
-        conversation, reaction.getSequenceId(), reaction.getKind(), reaction.getUser());
+  public void deleteReaction(Reaction reaction) throws IOException {
+    reactions().delete(reaction);
   }
 
   /** Takes the changes of members through a version as published; true if others are left. */

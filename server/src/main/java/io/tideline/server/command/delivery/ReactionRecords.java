@@ -18,6 +18,7 @@ import io.tideline.server.command.format.TaggedKeys;
 import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -28,7 +29,11 @@ import java.util.List;
  *
  * <pre>
  *   place := id i64 | kind, UTF-8 | 00 | encoded user          value := time i64
+ *   rank  := id + 2^63 | kind, UTF-8 | 00 | 2^63 - 1 - time | IdentifierValue         no value
  * </pre>
+ *
+ * <p>Ranks exist from cluster version 0.8 on, and lie above all other places. {@link
+ * PendingReactions} says which reactions have one. A rank is deleted with its reaction.
  *
  * <p>Invariant: if a retained message has counts, they are those of its records. The records of any
  * other message mean nothing, and wait for the {@link ReactionSweep}.
@@ -52,9 +57,47 @@ public final class ReactionRecords {
     return Bytes.concat(first(sequenceId), kind.getBytes(UTF_8), new byte[] {1});
   }
 
-  static byte[] key(byte[] conversation, long sequenceId, String kind, IdentifierValue user) {
-    return TaggedKeys.reaction(
-        conversation, Bytes.concat(first(sequenceId, kind), IdentifierCodec.encode(List.of(user))));
+  static byte[] placeOf(Reaction reaction) {
+    return placeOf(reaction.getSequenceId(), reaction.getKind(), reaction.getUser());
+  }
+
+  private static byte[] placeOf(long sequenceId, String kind, IdentifierValue user) {
+    return Bytes.concat(first(sequenceId, kind), IdentifierCodec.encode(List.of(user)));
+  }
+
+  /** The ranks of a kind are in the order of {@code ReactionCount.latest}. */
+  static byte[] rankOf(Reaction reaction) {
+    return Bytes.concat(
+        firstRank(reaction.getSequenceId(), reaction.getKind()),
+        Longs.toByteArray(Long.MAX_VALUE - reaction.getTimeMs()),
+        reaction.getUser().toByteArray());
+  }
+
+  static byte[] firstRank(long sequenceId, String kind) {
+    return first(sequenceId | Long.MIN_VALUE, kind);
+  }
+
+  static byte[] endOfRanks(long sequenceId, String kind) {
+    return end(sequenceId | Long.MIN_VALUE, kind);
+  }
+
+  static Reaction decodeRank(byte[] rank) throws IOException {
+    int end = endOfKind(rank);
+    ByteBuffer rest = ByteBuffer.wrap(rank).position(end + 1);
+    return Reaction.newBuilder()
+        .setSequenceId(idOf(rank) & Long.MAX_VALUE)
+        .setKindBytes(ByteString.copyFrom(rank, Long.BYTES, end - Long.BYTES))
+        .setTimeMs(Long.MAX_VALUE - rest.getLong())
+        .setUser(IdentifierValue.parseFrom(rest))
+        .build();
+  }
+
+  private static int endOfKind(byte[] place) {
+    int end = Long.BYTES;
+    while (place[end] != 0) {
+      end++;
+    }
+    return end;
   }
 
   /** The records at the places {@code [from, to)}. */
@@ -76,11 +119,7 @@ public final class ReactionRecords {
   }
 
   public static Reaction decode(byte[] place, byte[] value) {
-    int end = Long.BYTES;
-    while (place[end] != 0) {
-      end++;
-    }
-
+    int end = endOfKind(place);
     return Reaction.newBuilder()
         .setSequenceId(idOf(place))
         .setKindBytes(ByteString.copyFrom(place, Long.BYTES, end - Long.BYTES))
@@ -93,7 +132,8 @@ public final class ReactionRecords {
   public static boolean exists(
       ReadView view, byte[] conversation, long sequenceId, String kind, IdentifierValue user)
       throws IOException {
-    return view.record(RecordTables.TAGGED, key(conversation, sequenceId, kind, user)).isPresent();
+    byte[] key = TaggedKeys.reaction(conversation, placeOf(sequenceId, kind, user));
+    return view.record(RecordTables.TAGGED, key).isPresent();
   }
 
   /** Whether a message is retained and has counts, so that its records are valid. */

@@ -10,7 +10,6 @@ import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ReactionRange;
-import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.failpoint.SmallLimit;
 import java.io.IOException;
 import java.util.Arrays;
@@ -130,7 +129,7 @@ public record ReactionSweep(
             from = place;
             break;
           }
-          out.deleteRecord(RecordTables.TAGGED, found.key());
+          records.deleteReaction(ReactionRecords.decode(place, found.value()));
           left--;
         } while (found.next());
       }

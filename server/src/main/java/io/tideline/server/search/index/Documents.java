@@ -344,7 +344,7 @@ public final class Documents {
         double exact = value.getDoubleValue() + value.getInt64Value();
         document.add(new DoubleField(Fields.exact(field.getName()), exact, Field.Store.NO));
       }
-      return false; // Queries find it, but it stays dirty, because sums lack its fraction.
+      return false; // Queries and sums take it, but it is dirty, because sorts refuse it.
     }
     return true;
   }

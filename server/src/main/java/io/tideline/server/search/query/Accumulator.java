@@ -24,6 +24,11 @@ final class Accumulator {
   private long number;
 
   private long carry;
+
+  /**
+   * The sum of a DOUBLE field. Of a LONG field, the sum of the values that have a fraction, or the
+   * minimum or maximum if it has one; {@link #number} is then that, rounded down.
+   */
   private double sum;
 
   Accumulator(Grouping.Figure figure) {
@@ -33,10 +38,16 @@ final class Accumulator {
 
   /**
    * @param value as the index keeps it
+   * @param fractional as {@link Column#fractional}
    */
-  void add(long value) {
-    boolean isDouble = type == SearchFields.DOUBLE;
-    add(1, value, value >> 63, isDouble ? NumericUtils.sortableLongToDouble(value) : 0);
+  void add(long value, double fractional) {
+    if (type == SearchFields.DOUBLE) {
+      add(1, value, value >> 63, NumericUtils.sortableLongToDouble(value));
+    } else if (fractional != 0 && !isExtreme()) {
+      add(1, 0, 0, fractional);
+    } else {
+      add(1, value, value >> 63, fractional);
+    }
   }
 
   void add(PartialMetric other) {
@@ -46,16 +57,28 @@ final class Accumulator {
   }
 
   private void add(long values, long otherNumber, long otherCarry, double otherSum) {
-    switch (function) {
-      case METRIC_FUNCTION_MIN -> number = count == 0 ? otherNumber : Math.min(number, otherNumber);
-      case METRIC_FUNCTION_MAX -> number = count == 0 ? otherNumber : Math.max(number, otherNumber);
-      default -> {
-        number += otherNumber;
-        carry += otherCarry + (Long.compareUnsigned(number, otherNumber) < 0 ? 1 : 0);
-        sum += otherSum;
-      }
+    if (!isExtreme()) {
+      number += otherNumber;
+      carry += otherCarry + (Long.compareUnsigned(number, otherNumber) < 0 ? 1 : 0);
+      sum += otherSum;
+    } else if (count == 0
+        || isBelow(otherNumber, otherSum) == (function == MetricFunction.METRIC_FUNCTION_MIN)) {
+      number = otherNumber;
+      sum = otherSum;
     }
     count += values;
+  }
+
+  private boolean isExtreme() {
+    return function == MetricFunction.METRIC_FUNCTION_MIN
+        || function == MetricFunction.METRIC_FUNCTION_MAX;
+  }
+
+  /** Whether another value is below the present extreme. */
+  private boolean isBelow(long otherNumber, double otherFractional) {
+    return otherNumber != number
+        ? otherNumber < number
+        : sum != 0 && (otherFractional == 0 || otherFractional < sum);
   }
 
   void writeTo(PartialMetric.Builder partial) {
@@ -64,7 +87,7 @@ final class Accumulator {
 
   MetricValue result() {
     MetricValue.Builder result = MetricValue.newBuilder();
-    boolean isWhole = type != SearchFields.DOUBLE && carry == number >> 63;
+    boolean isWhole = type != SearchFields.DOUBLE && carry == number >> 63 && sum == 0;
     if (function == MetricFunction.METRIC_FUNCTION_COUNT) {
       result.getValueBuilder().setInt64Value(count);
     } else if (function == MetricFunction.METRIC_FUNCTION_SUM) {
@@ -73,7 +96,9 @@ final class Accumulator {
       } else if (Double.isFinite(total())) {
         result.getValueBuilder().setDoubleValue(total());
       }
-    } else if (count > 0 && function != MetricFunction.METRIC_FUNCTION_AVG) {
+    } else if (isExtreme() && type == SearchFields.LONG && sum != 0) {
+      result.getValueBuilder().setDoubleValue(sum);
+    } else if (isExtreme() && count > 0) {
       result.setValue(Fields.value(type, number));
     } else if (count > 0 && Double.isFinite(total())) {
       result.getValueBuilder().setDoubleValue(total() / count);
@@ -85,6 +110,7 @@ final class Accumulator {
     return type == SearchFields.DOUBLE
         ? sum
         : new BigInteger(ByteBuffer.allocate(2 * Long.BYTES).putLong(carry).putLong(number).array())
-            .doubleValue();
+                .doubleValue()
+            + sum;
   }
 }

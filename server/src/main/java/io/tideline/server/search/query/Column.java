@@ -4,6 +4,7 @@ import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.SortValue;
 import io.tideline.proto.v1.IndexField;
+import io.tideline.server.search.index.Fields;
 import java.io.IOException;
 import org.apache.lucene.index.DocValues;
 import org.apache.lucene.index.LeafReader;
@@ -11,6 +12,7 @@ import org.apache.lucene.index.SortedNumericDocValues;
 import org.apache.lucene.index.SortedSetDocValues;
 import org.apache.lucene.util.ArrayUtil;
 import org.apache.lucene.util.BytesRef;
+import org.apache.lucene.util.NumericUtils;
 
 /**
  * The values of one field in one segment, a document at a time: numbers, or the segment's ordinals
@@ -26,7 +28,16 @@ final class Column {
   private final boolean isText;
   private final SortedSetDocValues texts;
   private final SortedNumericDocValues numbers;
+
+  /** Of a LONG field, as {@link Fields#exact}. */
+  private final SortedNumericDocValues exact;
+
   private long[] values = new long[1];
+
+  /** See {@link #fractional}. */
+  private double[] fractions = {};
+
+  private boolean hasFractions;
 
   /** Pairs of an ordinal plus one and its hash. */
   private long[] hashes = {};
@@ -39,6 +50,7 @@ final class Column {
         isText
             ? DocValues.emptySortedNumeric()
             : DocValues.getSortedNumeric(segment, field.getName());
+    this.exact = DocValues.getSortedNumeric(segment, Fields.exact(field.getName()));
   }
 
   /** Moves on to a document; returns how many values it has. */
@@ -49,6 +61,10 @@ final class Column {
       for (int i = 0; i < count; i++) {
         values[i] = numbers.nextValue();
       }
+      hasFractions = count > 0 && exact.advanceExact(document);
+      if (hasFractions) {
+        readFractions(count);
+      }
       return count;
     }
     int count = texts.advanceExact(document) ? texts.docValueCount() : 0;
@@ -57,6 +73,20 @@ final class Column {
       values[i] = texts.nextOrd();
     }
     return count;
+  }
+
+  /** Rounding keeps the order, so each exact value has the place of its rounded one. */
+  private void readFractions(int count) throws IOException {
+    fractions = ArrayUtil.grow(fractions, count);
+    for (int i = 0; i < count; i++) {
+      double value = NumericUtils.sortableLongToDouble(exact.nextValue());
+      fractions[i] = value == Math.floor(value) ? 0 : value;
+    }
+  }
+
+  /** The exact {@link #value} of a LONG field if it has a fraction; else 0. */
+  double fractional(int i) {
+    return hasFractions ? fractions[i] : 0;
   }
 
   /** Of the document that was read, in rising order. */

@@ -48,7 +48,7 @@ import org.apache.lucene.util.BytesRef;
  */
 public final class CompiledSearch {
 
-  /** The time of a search in a store without delivery. */
+  /** The time of a search in a partition whose messages have no TTLs of their own. */
   public static final long NO_EXPIRY = Long.MIN_VALUE;
 
   /** What people type has no more. */
@@ -199,6 +199,9 @@ public final class CompiledSearch {
               index.rows(),
               mayExpire ? nowMillis : NO_EXPIRY);
       List<SightQuery> visible = visible(index, ofUser);
+      for (WholeNumbers keys : fields.whole()) {
+        keys.requireIn(searcher, () -> scoped(timelines, visible));
+      }
       if (plan.hasGroups()) {
         Groups groups = newGroups();
         searcher.search(

@@ -129,10 +129,10 @@ final class GroupCollector extends SimpleCollector
           work();
         }
       } else if (figureCounts[i] > 0) {
-        group.add(i, figures[i].value(0));
+        group.add(i, figures[i].value(0), figures[i].fractional(0));
         int count = function == MetricFunction.METRIC_FUNCTION_COUNT ? 1 : figureCounts[i];
         for (int value = 1; value < count; value++) {
-          group.add(i, figures[i].value(value));
+          group.add(i, figures[i].value(value), figures[i].fractional(value));
           work();
         }
       }

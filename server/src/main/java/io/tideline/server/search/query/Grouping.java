@@ -68,7 +68,7 @@ final class Grouping {
     String field = path + ".field";
     return switch (by.getBucketCase()) {
       case BUCKET_NOT_SET ->
-          new Level(fields.requireValues(field, by.getField(), "grouping"), value -> value);
+          new Level(fields.requireKeys(field, by.getField(), "grouping"), value -> value);
       case INTERVAL -> {
         long width = by.getInterval();
         InvalidSearchException.requireRange(
@@ -111,8 +111,8 @@ final class Grouping {
     return new Figure(
         metric.getFunction(),
         switch (metric.getFunction()) {
-          case METRIC_FUNCTION_COUNT, METRIC_FUNCTION_DISTINCT ->
-              fields.requireValues(field, name, "counting");
+          case METRIC_FUNCTION_COUNT -> fields.requireValues(field, name, "counting");
+          case METRIC_FUNCTION_DISTINCT -> fields.requireKeys(field, name, "counting");
           case METRIC_FUNCTION_MIN, METRIC_FUNCTION_MAX, METRIC_FUNCTION_AVG ->
               fields.require(field, name, "this metric", LONG, DOUBLE, DATE);
           case METRIC_FUNCTION_SUM -> fields.require(field, name, "a sum", LONG, DOUBLE);

@@ -68,8 +68,8 @@ public final class Groups {
       count++;
     }
 
-    void add(int metric, long value) {
-      metrics[metric].add(value);
+    void add(int metric, long value, double fractional) {
+      metrics[metric].add(value, fractional);
     }
 
     void addHash(int metric, long hash) {

@@ -48,7 +48,7 @@ public final class HitOrder implements Comparator<List<SortValue>> {
         add(SCORE, new SortField(null, SortField.Type.SCORE, !key.getDescending()), false);
       } else {
         IndexField field =
-            fields.requireValues("page.sort[" + i + "].field", key.getField(), "sorting");
+            fields.requireKeys("page.sort[" + i + "].field", key.getField(), "sorting");
         add(field.getName(), sortField(field, key.getDescending()), SearchFields.isText(field));
       }
     }

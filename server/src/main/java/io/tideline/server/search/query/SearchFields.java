@@ -9,6 +9,7 @@ import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.server.search.index.FieldSource;
 import io.tideline.server.search.index.Fields;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,6 +35,8 @@ final class SearchFields {
 
   private final Map<String, IndexField> byName = new LinkedHashMap<>();
   private final Set<IndexField> used = new HashSet<>();
+
+  private final List<WholeNumbers> whole = new ArrayList<>();
 
   SearchFields(IndexKind kind, IndexSchema schema) {
     schema.getFieldsList().forEach(field -> byName.put(field.getName(), field));
@@ -80,6 +83,20 @@ final class SearchFields {
     return name.equals(Fields.TIMELINE)
         ? TIMELINE
         : require(path, name, purpose, KEYWORD, LONG, DOUBLE, BOOL, DATE);
+  }
+
+  /** As {@link #requireValues}, for a purpose that orders them or tells them apart. */
+  IndexField requireKeys(String path, String name, String purpose) {
+    IndexField field = requireValues(path, name, purpose);
+    if (WholeNumbers.mayHaveFractions(field)) {
+      whole.add(new WholeNumbers(path, name, purpose));
+    }
+    return field;
+  }
+
+  /** Where the search cannot take fractions. */
+  List<WholeNumbers> whole() {
+    return whole;
   }
 
   IndexField find(String path, String name) {

@@ -131,8 +131,7 @@ public final class CursorCalls {
                     .setUnread(
                         wantsIds && !position.hasJumpAhead()
                             ? position.countIds()
-                            : position.countUnread(
-                                request.getTimelinesCount(), request.getMessagesOnly(), pace))
+                            : position.countUnread(request.getTimelinesCount(), pace))
                     .build(),
             many ->
                 new RemoteRead<>(
@@ -143,6 +142,7 @@ public final class CursorCalls {
                             .clearTimelines()
                             .addAllTimelines(places.stream().map(request::getTimelines).toList())
                             .setCountIds(wantsIds)
+                            .setMessagesOnly(!wantsIds) // A node of 0.7 must be told.
                             .build(),
                     there -> {
                       many.note(there.getSessionToken());

@@ -89,12 +89,11 @@ record ReaderPosition(
   }
 
   /**
-   * Reads no row if the cursor is at the end.
+   * Counts messages, without CHANGE entries. Reads no row if the cursor is at the end.
    *
    * @param timelines how many the call names
    */
-  Unread countUnread(int timelines, boolean messagesOnly, Pace pace)
-      throws IOException, InterruptedException {
+  Unread countUnread(int timelines, Pace pace) throws IOException, InterruptedException {
     long last = last();
     UnreadTally tally = new UnreadTally(mode, timelines, last, consumed());
     long from = cursor == null ? Long.MIN_VALUE : cursor.sequenceId() + 1;
@@ -102,23 +101,20 @@ record ReaderPosition(
       return tally.complete();
     }
     try (RowCursor rows =
-        messagesOnly
-            ? MessageRows.scan(view, timeline, from, Long.MAX_VALUE, Direction.FORWARD)
-                .pacedBy(pace::passRow)
-            : view.scan(timeline, from, Long.MAX_VALUE, Direction.FORWARD)) {
+        MessageRows.scan(view, timeline, from, Long.MAX_VALUE, Direction.FORWARD)
+            .pacedBy(pace::passRow)) {
       while (rows.next()) {
         long id = rows.sequenceId();
         if (tally.isFull()) {
           SkippedIds skipped = SkippedIds.from(id, last, view, timeline);
           return tally.cappedAt(
               id,
-              messagesOnly && mode == SequenceMode.SEQUENCE_MODE_DENSE
+              mode == SequenceMode.SEQUENCE_MODE_DENSE
                   ? ChangeIndex.read(view, timeline).messageIdsAbove(id - 1, last, skipped)
-                  : Saturated.minus(last, id - 1) - skipped.countAbove(id));
+                  : 1);
         }
         pace.work((long) ROW_BYTES + rows.valueSize());
-        boolean isChange = rows.kind() == StoredEntry.KIND_CHANGE;
-        tally.add(id, isChange, StoredEntry.isRecalled(rows), rows.valueSize());
+        tally.add(id, StoredEntry.isRecalled(rows), rows.valueSize());
       }
     }
     return tally.complete();

@@ -4,7 +4,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Unread;
 
 /**
- * Counts the unread entries of one timeline, in the order of their ids and up to a cap.
+ * Counts the unread messages of one timeline, in the order of their ids and up to a cap.
  *
  * <p>Threading: confined to one thread.
  */
@@ -43,15 +43,12 @@ public final class UnreadTally {
     return entriesLeft == 0 || bytesLeft <= 0;
   }
 
-  /** Looks at the next entry. */
-  public void add(long sequenceId, boolean isChange, boolean isRecalled, int bytes) {
+  /** Looks at the next message. */
+  public void add(long sequenceId, boolean isRecalled, int bytes) {
     entriesLeft--;
     bytesLeft -= bytes;
     if (!isRecalled) {
       count(sequenceId, 1);
-    }
-    if (isChange) {
-      unread.setChangeCount(unread.getChangeCount() + 1);
     }
   }
 

@@ -1,7 +1,6 @@
 package io.tideline.server.service.user;
 
 import io.tideline.proto.v1.Entry;
-import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
@@ -19,8 +18,7 @@ import io.tideline.server.service.records.UnreadTally;
  * @param timelines how many the call names
  * @param wantsIds whether the caller asks for a count of ids
  */
-record SightedUnread(
-    SightedPages pages, SequenceMode mode, int timelines, boolean wantsIds, boolean messagesOnly) {
+record SightedUnread(SightedPages pages, SequenceMode mode, int timelines, boolean wantsIds) {
 
   Unread cut(Unread whole, TimelineId timeline, Sight sight) throws Exception {
     if (sight.isWhole() || (whole.getCount() == 0 && whole.getLastSequenceId() == 0)) {
@@ -37,9 +35,7 @@ record SightedUnread(
       }
       first = after + 1;
     }
-    // A CHANGE entry is hidden with its target.
     if (whole.hasFirstUnreadSequenceId()
-        && whole.getChangeCount() == 0
         && first > sight.ranges().getLast().after()
         && whole.getLastSequenceId() <= sight.top()) {
       return whole;
@@ -54,7 +50,7 @@ record SightedUnread(
           // Ids that were skipped after a restore are no entries.
           return tally.cappedAt(id, Math.min(sight.count(id - 1, last), whole.getCount()));
         }
-        tally.add(id, entry.getKind() == EntryKind.ENTRY_KIND_CHANGE, entry.getRecalled(), 0);
+        tally.add(id, entry.getRecalled(), 0);
       }
       from = page.getCoverage().getHasMore() ? page.getCoverage().getNextSequenceId() : last + 1;
     }
@@ -69,8 +65,8 @@ record SightedUnread(
             .setFromSequenceId(from)
             .setToSequenceId(last + 1)
             .setProjection(SightedPages.IDS)
-            .setMessagesOnly(messagesOnly)
-            // Not fewer: any number of hidden CHANGE entries may come before the next that counts.
+            .setMessagesOnly(true)
+            // Not fewer: any number of hidden entries may come before the next that counts.
             .setLimit(Math.clamp(limit, Limits.PAGE_ENTRIES_DEFAULT, Limits.PAGE_ENTRIES_MAX))
             .build(),
         sight);

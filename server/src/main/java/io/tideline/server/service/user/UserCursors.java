@@ -191,8 +191,7 @@ public final class UserCursors {
             pages,
             store.options().getSequenceMode(),
             sights.size(),
-            IdCountingCallers.wantsIds(request),
-            request.getMessagesOnly());
+            IdCountingCallers.wantsIds(request));
     CountUnreadResponse.Builder cut = CountUnreadResponse.newBuilder();
     for (int place = 0; place < sights.size(); place++) {
       UnreadResult result = whole.getResults(place);

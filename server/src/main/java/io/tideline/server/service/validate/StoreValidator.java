@@ -165,6 +165,10 @@ public final class StoreValidator {
       }
       named.add(field);
     }
+    Check.required(
+        !named.contains("delivery") || request.getOptions().hasDelivery(),
+        DeliverySchemas.DELIVERY,
+        "give it, for delivery cannot be switched off: recalls, TTLs and erasures depend on it");
     // An older node would ignore these two, but it refuses that name.
     Check.required(
         named.contains("annotations")

@@ -1,5 +1,6 @@
 package io.tideline.server.service.search;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_TYPE;
 import static io.tideline.proto.v1.IndexFieldType.INDEX_FIELD_TYPE_BOOL;
 import static io.tideline.proto.v1.IndexFieldType.INDEX_FIELD_TYPE_DATE;
 import static io.tideline.proto.v1.IndexFieldType.INDEX_FIELD_TYPE_DOUBLE;
@@ -28,6 +29,7 @@ import io.tideline.server.service.Refusals;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -158,6 +160,43 @@ final class SearchJsonTest {
         .containsExactlyInAnyOrder("a1", "a2", "a5");
     assertThat(counters.names(tokens(-1, true, 0, true))).containsExactly("a5");
     assertThat(counters.names(tokens(-9, false, -1, false))).isEmpty();
+  }
+
+  @Test
+  void aLongFieldSumsFractionsExactlyAndRefusesToOrderThem() {
+    Searches prices = Searches.create(node, "prices", PATHS, "m");
+    prices.append("a", "calls.tokens", 5);
+    prices.append("a", "calls", json("{'tokens': [5.25, -0.25, 2]}"));
+    prices.append("z", "calls.tokens", 5.5);
+    prices.append("z", "calls.tokens", -0.75);
+    prices.append("z", "calls.tokens", 4);
+    AggregateRequest.Builder all = AggregateRequest.newBuilder().setStore("prices");
+    for (String function : List.of("SUM", "MIN", "MAX", "AVG")) {
+      all.addMetricsBuilder()
+          .setField("calls.tokens")
+          .setFunction(MetricFunction.valueOf("METRIC_FUNCTION_" + function));
+    }
+    assertThat(groups(all).getFirst().getMetricsList())
+        .extracting(metric -> metric.getValue().getDoubleValue())
+        .containsExactly(20.75, -0.75, 5.5, 20.75 / 7);
+
+    SearchMessagesRequest.Builder sorted = prices.request(Searches.ALL);
+    sorted.getPageBuilder().addSortBuilder().setField("calls.tokens");
+    AggregateRequest.Builder grouped = all.clone();
+    grouped.addGroupByBuilder().setField("calls.tokens");
+    all.getMetricsBuilder(3).setFunction(MetricFunction.METRIC_FUNCTION_DISTINCT);
+    Map.<String, Runnable>of(
+            "page.sort[0].field", () -> prices.search(sorted),
+            "group_by[0].field", () -> groups(grouped),
+            "metrics[3].field", () -> groups(all))
+        .forEach(
+            (path, search) ->
+                assertThat(Refusals.assertRefused(ERROR_REASON_FIELD_TYPE, search::run).getField())
+                    .isEqualTo(path));
+
+    Query.Builder clean = Query.newBuilder();
+    clean.getBoolBuilder().addMustNot(term("_dirty", "calls.tokens"));
+    assertThat(prices.names(sorted.setQuery(clean))).containsExactly("z3", "a1");
   }
 
   private static Query tokens(long from, boolean excludesFrom, long to, boolean excludesTo) {

@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IDENTIFIER_TYPE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REQUIRED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
@@ -191,6 +192,15 @@ final class MemberCallsTest {
   }
 
   @Test
+  void deliveryCannotBeSwitchedOff() {
+    createConversations(DELIVERY);
+
+    assertThat(assertRefused(ERROR_REASON_REQUIRED, () -> alter("$", "delivery", "")).getField())
+        .isEqualTo("options.delivery");
+    assertThat(alter("$", "ttl_ms", "").hasDelivery()).isTrue();
+  }
+
+  @Test
   void theClusterGivesTheIdsAndKeepsThem() {
     String options = DELIVERY + "delivery_id: 7 changes { retention_ms: 5000 stream_id: 7 }";
     StoreOptions first = createConversations(options);
@@ -198,7 +208,7 @@ final class MemberCallsTest {
     assertThat(List.of(first.getDeliveryId(), streamId)).doesNotContain(0L, 7L);
     assertThat(createConversations(options)).as("a retry").isEqualTo(first);
 
-    assertThat(alter("$", "delivery", "").hasDelivery()).isFalse();
+    node.switchDeliveryOff(store);
     assertThat(alter("$", "delivery", options)).isEqualTo(first);
     assertThat(alter("$", "changes", options)).isEqualTo(first);
     alter("$", "changes", "changes { retention_ms: 7000 }");
@@ -214,7 +224,7 @@ final class MemberCallsTest {
   void whatDeliveryHasWrittenIsNeitherOverlookedNorInherited() {
     createConversations(DELIVERY);
     change(users("join", "ana"));
-    alter("$", "delivery", "");
+    node.switchDeliveryOff(store);
     EraseRequest erase = parse(EraseRequest.class, TEAM.replace("timeline", "timelines"));
     assertRefused(
         ERROR_REASON_CONDITION_FAILED,

@@ -275,7 +275,11 @@ final class ReactionRecordsTest {
       of06.apply(join("ana"));
       Golden.assertSame("conversation-steps-v1", sampleOfSteps(of06));
     }
-    Golden.assertSame("conversation-steps-v2", sampleOfSteps(team));
+    // The sample edits a message without a sender, which later versions refuse.
+    try (ConversationFixture of07 = new ConversationFixture(ClusterVersion.V0_7)) {
+      of07.apply(join("ana"));
+      Golden.assertSame("conversation-steps-v2", sampleOfSteps(of07));
+    }
   }
 
   @Test

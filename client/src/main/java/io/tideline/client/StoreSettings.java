@@ -77,7 +77,7 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
     return set("annotations", wire.build());
   }
 
-  /** Copies of each partition: 1, 3 or 5. */
+  /** Copies of each partition: 1, 3 or 5. Unless set, 1 below three nodes, and then 3. */
   public B replicas(int count) {
     return set("replicas", count);
   }

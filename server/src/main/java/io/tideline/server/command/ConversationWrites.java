@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationOutcome.Status;
 import io.tideline.proto.internal.v1.ConversationState;
@@ -35,9 +36,15 @@ final class ConversationWrites {
                 || command.write().hasEnd()
                 || command.write().hasRestore()
                 || command.write().hasLoadReactions()
+                || (context.isActive(ClusterVersion.V0_8) && isOfAnErasure(command.write()))
             ? new ConversationWrites(context, command.timeline()).apply(command.write())
             : ConversationOutcome.newBuilder().setStatus(Status.NO_DELIVERY);
     return new CommandResult.ConversationWritten(outcome.build());
+  }
+
+  /** These also clean a restored copy, which has no delivery. */
+  private static boolean isOfAnErasure(ConversationWrite write) {
+    return write.hasForget() || write.hasDoubtReactions() || write.hasSweepReactions();
   }
 
   private ConversationOutcome.Builder apply(ConversationWrite write) throws IOException {

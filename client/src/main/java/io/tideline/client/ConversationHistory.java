@@ -170,7 +170,7 @@ public final class ConversationHistory {
         wire.getClosed());
   }
 
-  /** Sets TTLs, best after the entries; zero removes one. They run while the store has delivery. */
+  /** Sets TTLs, best after the entries; zero removes one. Reads obey them at once. */
   public void loadTtls(Map<Identifier, Duration> ttls) {
     for (LoadTimelinesRequest request : LoadRequests.ofTtls(calls.store(), ttls)) {
       if (calls.write(HistoryServiceGrpc.getLoadTimelinesMethod(), request, null).getTtlCount()

@@ -160,7 +160,7 @@ final class ConversationWrites {
           .setDeliveredCount(Math.max(due.getDeliveredCount(), countThrough(through)));
     }
     if (done.getWithdrawnThrough() >= due.getWithdrawThrough()) {
-      due.clearWithdrawThrough().clearWithdrawFromTimeMs();
+      due.clearWithdrawThrough().clearWithdrawFromTimeMs().clearWithdrawAfter();
     }
     if (done.getRecheckVersion() >= due.getRecheckVersion()) {
       due.clearRecheckVersion();

@@ -6,6 +6,7 @@ import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineListSpec;
+import io.tideline.lsm.fs.OwnerOnly;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
@@ -26,6 +27,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.zip.GZIPOutputStream;
@@ -196,7 +198,10 @@ public final class ExportCommand implements Callable<Integer> {
     partial.toFile().deleteOnExit();
     ExportJob.Summary summary;
     try (FileChannel channel =
-        FileChannel.open(partial, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        FileChannel.open(
+            partial,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            OwnerOnly.FILE)) {
       if (exists) {
         Files.setPosixFilePermissions(partial, Files.getPosixFilePermissions(target));
       }

@@ -131,6 +131,9 @@ record MemberCalls(StoreCalls calls, MessageKeys requestIds) {
         && !page.getMembersList().stream().allMatch(one -> one.getBanned())) {
       throw OlderNodes.refusal("listing bans", "0.7").toException();
     }
+    if (spec.toWire().hasSharedFilter() && !page.getTestedShared()) {
+      throw OlderNodes.refusal("whereShared", "0.8").toException();
+    }
     return new PageIterator.ListingPage<>(
         page.getMembersList().stream().map(RosterMember::new).toList(), page.getNextPageToken());
   }

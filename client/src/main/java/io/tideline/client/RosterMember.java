@@ -23,12 +23,12 @@ public final class RosterMember {
     return user;
   }
 
-  /** The application's fields, such as "muted", without those that the cluster keeps. */
+  /** Their {@linkplain Messenger#updateMember own fields}, such as "muted". */
   public Message fields() {
     return fields;
   }
 
-  /** Those of the {@link #fields} that are {@linkplain ConversationChange.Builder#share shared}. */
+  /** What steps have {@linkplain ConversationChange.Builder#share shared}, such as a role. */
   public Message shared() {
     return shared;
   }
@@ -50,7 +50,7 @@ public final class RosterMember {
 
   @Override
   public String toString() {
-    return "RosterMember[user=%s, fields=%s, cursorSequenceId=%s, isPresent=%s]"
-        .formatted(user, fields, cursorSequenceId, isPresent);
+    return "RosterMember[user=%s, fields=%s, shared=%s, cursorSequenceId=%s, isPresent=%s]"
+        .formatted(user, fields, shared, cursorSequenceId, isPresent);
   }
 }

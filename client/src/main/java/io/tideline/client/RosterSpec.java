@@ -37,7 +37,18 @@ public final class RosterSpec {
     return new RosterSpec(QueryMembersRequest.newBuilder().setBanned(true));
   }
 
-  /** Only members whose {@linkplain RosterMember#fields fields} match. */
+  /**
+   * Only members whose {@linkplain RosterMember#shared shared fields} match, such as the admins.
+   * Needs nodes of version 0.8.
+   */
+  public RosterSpec whereShared(Filter filter) {
+    return new RosterSpec(toWire().setSharedFilter(WireValues.toWire(filter)));
+  }
+
+  /**
+   * Only members whose {@linkplain RosterMember#fields own fields} match. The roster fails with
+   * INVALID_NAME if the filter names a shared field.
+   */
   public RosterSpec whereMember(Filter filter) {
     return new RosterSpec(toWire().setFilter(WireValues.toWire(filter)));
   }
@@ -69,7 +80,7 @@ public final class RosterSpec {
     return "RosterSpec["
         + (wire.getAtSequenceId() == 0 ? "present" : "at=" + wire.getAtSequenceId())
         + (wire.getBanned() ? ", banned" : "")
-        + (wire.hasFilter() ? ", filtered" : "")
+        + (wire.hasFilter() || wire.hasSharedFilter() ? ", filtered" : "")
         + (wire.getUnreadOnly() ? ", unreadOnly" : "")
         + (wire.getWithoutSender() ? ", withoutSender" : "")
         + "]";

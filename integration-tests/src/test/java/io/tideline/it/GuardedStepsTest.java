@@ -98,7 +98,7 @@ final class GuardedStepsTest {
 
     assertThat(List.of(created.sequenceId(), created.memberCount())).containsExactly(1L, 3L);
     assertThat(created.changedCount()).isEqualTo(3);
-    assertThat(chat.roster("new", RosterSpec.present().whereMember(IS_ADMIN)))
+    assertThat(chat.roster("new", RosterSpec.present().whereShared(IS_ADMIN)))
         .extracting(RosterMember::user, RosterMember::shared)
         .containsExactly(tuple("ana", ADMIN), tuple("bob", ADMIN));
     Conversation row = row("bob", "new");
@@ -166,6 +166,27 @@ final class GuardedStepsTest {
         ErrorCode.CONDITION_FAILED,
         "guard.member_filter",
         () -> chat.change("back", by("bob").ifMember(IS_ADMIN).leave("ana").build()));
+  }
+
+  @Test
+  void aRosterNeverTakesAnOwnFieldForARole() {
+    create("mixed");
+    chat.updateMember("mixed", "cy", ADMIN);
+
+    assertThat(chat.roster("mixed"))
+        .extracting(RosterMember::fields, RosterMember::shared)
+        .containsExactly(
+            tuple(Message.empty(), ADMIN),
+            tuple(Message.empty(), ADMIN),
+            tuple(ADMIN, Message.empty()));
+    assertThat(chat.roster("mixed", RosterSpec.present().whereShared(IS_ADMIN)))
+        .map(RosterMember::user)
+        .containsExactly("ana", "bob");
+    assertRefused(
+        "mixed",
+        ErrorCode.INVALID_NAME,
+        "filter",
+        () -> Lists.newArrayList(chat.roster("mixed", RosterSpec.present().whereMember(IS_ADMIN))));
   }
 
   @Test

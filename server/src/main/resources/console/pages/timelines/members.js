@@ -52,7 +52,7 @@ class MembersView extends View {
     const details = [
       { title: "Has read up to", kind: "number", cell: ({ cursorSequenceId = "0" }) => cursorSequenceId },
       { title: "Shared fields", kind: "wide", cell: ({ shared }) => content(shared) },
-      { title: "All fields", kind: "wide", cell: ({ fields }) => content(fields) },
+      { title: "Own fields", kind: "wide", cell: ({ fields }) => content(fields) },
     ];
     return table({
       label: "Members",

@@ -48,7 +48,7 @@ final class UserFieldsTest {
       FieldOperation: set remove / set_if_absent increment add_to_set remove_from_set
       UpdateMemberRequest: store timeline user operations request_id /
       ListMembersRequest: store timeline limit page_token /
-      QueryMembersRequest: store timeline at_sequence_id unread_only limit page_token without_sender count_only / filter banned
+      QueryMembersRequest: store timeline at_sequence_id unread_only limit page_token without_sender count_only / filter banned shared_filter
       SearchMessagesRequest: store scope query page entries_before entries_after allow_partial user /
       SearchScope: timelines prefix / meta
       SearchPage: sort limit page_token exact_total projection highlight / offset scores

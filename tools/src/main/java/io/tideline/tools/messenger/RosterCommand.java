@@ -27,6 +27,7 @@ import picocli.CommandLine.Parameters;
       "Examples:",
       "  tideline messenger roster chat team",
       "  tideline messenger roster chat team --unread --where-not muted:bool=true",
+      "  tideline messenger roster chat team --where-shared role=admin",
     })
 public final class RosterCommand extends MessengerCommand {
 
@@ -59,14 +60,20 @@ public final class RosterCommand extends MessengerCommand {
   @Option(
       names = "--where",
       paramLabel = "NAME[:TYPE]=VALUE",
-      description = "Only members whose field has this value; repeat for more.")
+      description = "Only members whose own field has this value; repeat for more.")
   private List<String> wanted = new ArrayList<>();
 
   @Option(
       names = "--where-not",
       paramLabel = "NAME[:TYPE]=VALUE",
-      description = "Leave out members whose field has this value; repeat for more.")
+      description = "Leave out members whose own field has this value; repeat for more.")
   private List<String> unwanted = new ArrayList<>();
+
+  @Option(
+      names = "--where-shared",
+      paramLabel = "NAME[:TYPE]=VALUE",
+      description = "Only members whose shared field has this value; repeat for more.")
+  private List<String> shared = new ArrayList<>();
 
   public RosterCommand(ToolContext context) {
     super(context);
@@ -91,6 +98,7 @@ public final class RosterCommand extends MessengerCommand {
       spec = RosterSpec.at(at);
     }
     spec = Conditions.of(wanted, unwanted).map(spec::whereMember).orElse(spec);
+    spec = Conditions.of(shared, List.of()).map(spec::whereShared).orElse(spec);
     return unread ? spec.unreadOnly() : spec;
   }
 

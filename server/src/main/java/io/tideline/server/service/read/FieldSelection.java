@@ -61,9 +61,14 @@ public final class FieldSelection {
 
   /** The fields that decide whether a valid filter matches. */
   public static FieldSelection of(Filter filter) {
+    return of(namesIn(filter));
+  }
+
+  /** As {@link #of(Filter)}, by name. */
+  public static Set<String> namesIn(Filter filter) {
     Set<String> names = new HashSet<>();
     collect(filter, names);
-    return of(names);
+    return names;
   }
 
   private static void collect(Filter filter, Set<String> names) {

@@ -95,7 +95,6 @@ public record UserMembers(
           .addMembersBuilder()
           .setUser(member.getUser())
           .setPresent(member.getPresent())
-          .setFields(member.getShared())
           .setShared(member.getShared())
           .setCursorSequenceId(showsCursors ? member.getCursorSequenceId() : 0);
     }

@@ -105,6 +105,8 @@ public final class MemberValidator {
           "is set beside at_sequence_id or unread_only, which select members; leave those out");
     }
     FilterValidator.validate(FieldPath.of("filter"), request.hasFilter(), request.getFilter());
+    FilterValidator.validate(
+        FieldPath.of("shared_filter"), request.hasSharedFilter(), request.getSharedFilter());
     validateLimit(request.hasLimit(), request.getLimit());
   }
 

@@ -1,11 +1,14 @@
 package io.tideline.server.service.messenger.member;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
+
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.ReadRosterRequest;
 import io.tideline.proto.internal.v1.ReadRosterResponse;
+import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.QueryMembersRequest;
@@ -22,6 +25,7 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.read.FieldSelection;
 import io.tideline.server.service.records.MetaBatches;
 import io.tideline.server.service.routing.PageTokens;
 import io.tideline.server.service.routing.Stores;
@@ -30,10 +34,12 @@ import io.tideline.server.service.validate.MemberValidator;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 
 /**
  * MemberService.QueryMembers. Members and cursors come from one view of the conversation. Then the
- * fields of those who qualify are read from their membership records.
+ * own fields of those who qualify are read from their membership records. They never mix with the
+ * shared ones, because a member may set them.
  */
 public record MemberQueries(
     Stores stores, VersionGate versions, Rosters rosters, MetaBatches metas) {
@@ -69,23 +75,29 @@ public record MemberQueries(
         roster.getLastSequenceId(),
         "name an entry of the conversation, or 0 for the present members");
     List<Candidate> candidates = candidates(request, roster);
+    if (request.hasFilter()) {
+      requireOnlyOwnFields(request.getFilter(), candidates);
+    }
     List<Message> fields =
         request.getCountOnly() && !request.hasFilter()
             ? Collections.nCopies(candidates.size(), Message.getDefaultInstance())
             : fields(conversation, candidates, context);
-    QueryMembersResponse.Builder reply = QueryMembersResponse.newBuilder();
+    QueryMembersResponse.Builder reply =
+        QueryMembersResponse.newBuilder().setTestedShared(request.hasSharedFilter());
     try (Pace pace = new Pace(context)) {
       for (int i = 0; i < fields.size(); i++) {
         RosterMember.Builder row = candidates.get(i).row();
-        Message all = fields.get(i).toBuilder().mergeFrom(row.getShared()).build();
-        if (request.hasFilter() && !FilterEvaluator.matches(request.getFilter(), all, pace)) {
+        Message own = fields.get(i);
+        if ((request.hasFilter() && !FilterEvaluator.matches(request.getFilter(), own, pace))
+            || (request.hasSharedFilter()
+                && !FilterEvaluator.matches(request.getSharedFilter(), row.getShared(), pace))) {
           continue;
         }
         if (request.getCountOnly()) {
           reply.setMemberCount(reply.getMemberCount() + 1);
           reply.setReadCount(reply.getReadCount() + (candidates.get(i).hasRead() ? 1 : 0));
         } else {
-          reply.addMembers(row.setFields(all));
+          reply.addMembers(row.setFields(own));
         }
       }
     }
@@ -94,6 +106,24 @@ public record MemberQueries(
             ? candidates.get(fields.size()).user()
             : roster.getNextUser();
     return Reply.of(reply.setNextPageToken(tokens.of(next)).build(), context);
+  }
+
+  /** Else a filter on a role would find only those who have given it to themselves. */
+  private static void requireOnlyOwnFields(Filter filter, List<Candidate> candidates) {
+    Set<String> tested = FieldSelection.namesIn(filter);
+    for (Candidate candidate : candidates) {
+      for (String name : candidate.row().getShared().getFieldsMap().keySet()) {
+        if (tested.contains(name)) {
+          throw Check.refuse(
+              ERROR_REASON_INVALID_NAME,
+              FieldPath.of("filter"),
+              name,
+              "the members' own fields",
+              "names the shared field \"%s\", but tests own fields; use shared_filter (whereShared)"
+                  .formatted(name));
+        }
+      }
+    }
   }
 
   private static List<Candidate> candidates(

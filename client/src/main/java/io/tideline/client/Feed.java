@@ -12,16 +12,26 @@ package io.tideline.client;
  *
  * <p>Each author is a conversation of its {@link #messenger}, whose members are the followers and
  * the author. Use the messenger for edits, recalls, search and live updates.
+ *
+ * <p>{@link #createStores} marks the stores as a feed's, so that only an author can post to their
+ * page. On other stores, calls that could open or change a chat fail with CONDITION_FAILED. Keep
+ * this object, because it looks the mark up only once.
  */
 public final class Feed {
 
   private final Messenger messenger;
+  private final FeedMark mark;
 
   Feed(Messenger messenger) {
     this.messenger = messenger;
+    this.mark = messenger.feedMark();
   }
 
-  /** As {@link Messenger#createStores()}. */
+  /**
+   * As {@link Messenger#createStores()}, and marks the stores as a feed's.
+   *
+   * @throws TidelineException CONDITION_FAILED if they hold a chat
+   */
   public Feed createStores() {
     return createStores(MessengerSettings.defaults());
   }
@@ -32,6 +42,7 @@ public final class Feed {
    */
   public Feed createStores(MessengerSettings settings) {
     var unused = messenger.createStores(settings);
+    mark.set();
     return this;
   }
 
@@ -41,12 +52,14 @@ public final class Feed {
 
   /** Adds the author's posts to the user's home feed, the earlier ones too. It may be repeated. */
   public void follow(String user, String author) {
+    mark.require();
     messenger.change(author, ConversationChange.builder().join(user).withHistory().build());
     messenger.awaitDelivery(author);
   }
 
   /** Takes the author's posts out of the user's home feed. It may be repeated. */
   public void unfollow(String user, String author) {
+    mark.require();
     messenger.leave(author, user);
     messenger.forget(author, user);
   }
@@ -62,6 +75,7 @@ public final class Feed {
   }
 
   private ConversationChangeResult post(String author, ConversationChange.Builder post) {
+    mark.require();
     try {
       return messenger.change(author, post.build());
     } catch (TidelineException refused) {
@@ -88,12 +102,14 @@ public final class Feed {
    * accounts, and needs cluster version 0.7.
    */
   public HistoryPage posts(String user, String author, HistorySpec spec) {
+    mark.require();
     return messenger.history(user, author, spec.asVisitor());
   }
 
   /** As {@link Messenger#addReaction}, but the user need not follow the author. */
   public ConversationChangeResult addReaction(
       String author, long sequenceId, String user, String kind) {
+    mark.require();
     return messenger.change(
         author, ConversationChange.builder().addReaction(sequenceId, user, kind).build());
   }
@@ -108,7 +124,8 @@ public final class Feed {
    * next owner of the name begins with nothing. If it fails, repeat it.
    */
   public ErasureReport eraseUser(String user) {
-    messenger.eraseConversation(user, waitsFor -> {});
+    mark.require();
+    messenger.eraseConversation(user, waitsFor -> {}); // A node of 0.7 would leave it.
     return messenger.eraseUser(user, true);
   }
 }

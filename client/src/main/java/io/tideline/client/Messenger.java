@@ -80,6 +80,15 @@ public final class Messenger {
     return calls.store();
   }
 
+  /** Whether {@link Feed#createStores} has made its stores those of a feed. */
+  public boolean isFeed() {
+    return feedMark().isSet();
+  }
+
+  FeedMark feedMark() {
+    return new FeedMark(client.stores(), calls);
+  }
+
   /** The timeline of a conversation, for the other calls of the client. */
   public TimelineKey conversation(String name) {
     return TimelineKey.of(store(), name);
@@ -589,7 +598,8 @@ public final class Messenger {
 
   /**
    * Erases a user's inbox, memberships, cursors and reactions, and waits until that is complete. If
-   * it fails, repeat it.
+   * it fails, repeat it. In a {@link Feed} it also erases their page, with posts, profile and
+   * followers.
    *
    * @param withMessages also recalls all that the user has sent
    */

@@ -15,6 +15,7 @@ import io.tideline.client.HistorySpec;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
+import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.MetaUpdate;
 import io.tideline.client.ReactionCount;
@@ -22,6 +23,7 @@ import io.tideline.client.ReactionPage;
 import io.tideline.client.ReactionSpec;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.Value;
 import io.tideline.server.node.TestCluster;
@@ -43,6 +45,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -156,6 +159,71 @@ final class FeedTest {
     feed.messenger().awaitDelivery("ida");
     assertThat(feed.messenger().conversations("jon")).isEmpty();
     assertThat(feed.messenger().members("ida")).containsExactly("ida");
+  }
+
+  @Test
+  void onlyTheAuthorPostsToTheirPage() {
+    feed.post("max", Message.of("text", "mine"));
+    feed.follow("nia", "max");
+    Message forged = Message.of("text", "forged");
+
+    assertRefused("feed", () -> feed.messenger().send("max", "nia", forged));
+    assertRefused(
+        "feed",
+        () -> feed.messenger().change("max", ConversationChange.by("nia").message(forged).build()));
+    feed.messenger().send("max", "max", Message.of("text", "mine too"));
+    assertThat(feed.posts("nia", "max", HistorySpec.newest()).entries()).hasSize(2);
+  }
+
+  @Test
+  void theMessengersErasureOfAnAuthorTakesTheirProfileAndFollowers() {
+    feed.post("ola", Message.of("text", "public"));
+    client.meta().put(feed.messenger().conversation("ola"), Message.of("name", "Ola"));
+    feed.follow("pia", "ola");
+
+    feed.messenger().eraseUser("ola", false);
+
+    assertThat(client.meta().get(feed.messenger().conversation("ola"))).isEmpty();
+    feed.post("ola", Message.of("text", "of the next Ola"));
+    assertThat(feed.messenger().members("ola")).containsExactly("ola");
+    assertThat(feed.posts("pia", "ola", HistorySpec.newest()).entries()).hasSize(1);
+  }
+
+  @Test
+  void anUnmarkedStoreBecomesAFeedOnlyIfItHoldsAuthorsPages() {
+    MessengerSettings settings = MessengerSettings.defaults().withoutIndex();
+    Messenger old = client.messenger("old").createStores(settings);
+    Message hello = Message.of("text", "hello");
+    old.join("team", "ana");
+    old.send("team", "ana", hello);
+    Feed asFeed = client.feed("old");
+
+    assertRefused("store", () -> asFeed.follow("eve", "team"));
+    assertRefused("store", () -> asFeed.unfollow("ana", "team"));
+    assertRefused("store", () -> asFeed.post("team", hello));
+    assertRefused("store", () -> asFeed.posts("eve", "team", HistorySpec.newest()));
+    assertRefused("store", () -> asFeed.addReaction("team", 1, "eve", "like"));
+    assertRefused("store", () -> asFeed.eraseUser("team"));
+    assertRefused("options.annotations", () -> asFeed.createStores(settings));
+    assertThat(old.members("team")).containsExactly("ana");
+
+    // Pages as release 0.7 has written them, with a follower's message.
+    for (String author : List.of("ana", "bob")) {
+      old.join(author, author, "cy");
+      old.send(author, "cy", hello);
+    }
+    asFeed.createStores(settings).follow("dora", "ana");
+    assertThat(old.isFeed()).isTrue();
+    assertRefused("feed", () -> old.send("ana", "cy", hello));
+  }
+
+  private static void assertRefused(String field, ThrowingCallable call) {
+    assertThatThrownBy(call)
+        .isInstanceOfSatisfying(
+            TidelineException.class,
+            refused ->
+                assertThat(refused.code() + " " + refused.field())
+                    .isEqualTo("CONDITION_FAILED " + field));
   }
 
   @Test

@@ -15,6 +15,7 @@ import static org.awaitility.Awaitility.await;
 import io.tideline.client.ConversationChange;
 import io.tideline.client.ConversationSignals;
 import io.tideline.client.ErrorCode;
+import io.tideline.client.Feed;
 import io.tideline.client.Filter;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
@@ -22,6 +23,7 @@ import io.tideline.client.IssuerSettings;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerRules;
+import io.tideline.client.MessengerSettings;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.RetryPolicy;
 import io.tideline.client.Signal;
@@ -338,6 +340,32 @@ final class LiveClusterTest {
     chat.signal("limited", "cy", "here", "stays", LONG);
     try (SignalTail tail = as("bob", 2).signals("bob", List.of("limited"))) {
       assertThat(texts(until(tail, event -> !event.signals().isEmpty()))).containsExactly("stays");
+    }
+  }
+
+  @Test
+  void aFollowersTokenCannotPostToTheAuthorsPage() {
+    Feed feed = admin.feed("social").createStores(MessengerSettings.defaults().withoutIndex());
+    String store = feed.messenger().store();
+    Policy policy =
+        Policy.of(List.of(PolicyRule.member(store, "social_memberships")))
+            .withActions(store, UserActions.of(UserAction.values()));
+    var _ =
+        admin
+            .access()
+            .createIssuer(
+                "social",
+                IssuerSettings.builder().addKey("1", KEYS.publicPem()).policy(policy).build());
+    feed.post("ana", text("mine"));
+    feed.follow("bob", "ana");
+
+    for (int node = 0; node < NODES; node++) {
+      Messenger bob = phone("social", "bob", node).messenger("social");
+      refused(CONDITION_FAILED, () -> bob.send("ana", "bob", text("forged")));
+      refused(
+          CONDITION_FAILED,
+          () -> bob.change("ana", ConversationChange.by("bob").message(text("forged")).build()));
+      assertThat(bob.history("bob", "ana").entries()).hasSize(1);
     }
   }
 

@@ -105,7 +105,7 @@ class AccessCommandsTest {
     await().atMost(PATIENCE).until(() -> auditLog().contains("zebulon"));
 
     assertThat(admin(ExitCode.OK, "messenger erase-user harbor zebulon --with-messages --yes"))
-        .contains("--as-author");
+        .contains("with their messages");
 
     admin(ExitCode.OK, "messenger join harbor ysolde fan");
     assertThat(admin(ExitCode.OK, "messenger export-user harbor ysolde --as-author"))

@@ -46,6 +46,7 @@ import io.tideline.server.service.error.RestoreRefusal;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.validate.Feeds;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.nio.charset.StandardCharsets;
@@ -123,6 +124,7 @@ public final class TimelineWrites {
         sender.length,
         (long) Limits.IDENTIFIER_BYTES_MAX - command.timeline().length,
         "user and conversation together must fit one identifier");
+    Feeds.requireMayPost(store, command.timeline(), sender);
     if (append.ttlMillis() != 0) {
       times.requireTtls();
     }

@@ -32,6 +32,7 @@ import io.tideline.server.service.messenger.backlog.DeliveryWaits;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.validate.Feeds;
 import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.StepValidator;
 import io.tideline.server.service.write.OperationWrites;
@@ -83,6 +84,10 @@ public record StepCalls(
     Conversation conversation =
         Conversation.of(stores.requireWritable(request.getStore(), context), request.getTimeline());
     ConversationStep.Builder step = step(request, conversation);
+    if (request.hasMessage() && request.getGuard().hasUser()) {
+      Feeds.requireMayPost(
+          conversation.store(), conversation.key(), step.getGuard().getUser().toByteArray());
+    }
     context.reserve(2L * request.getSerializedSize());
     return plan(request, conversation, step, context);
   }

@@ -56,7 +56,7 @@ record StepCosts(CostStage stage, CostRounds rounds) {
   }
 
   void like() throws IOException, InterruptedException {
-    Feed feed = stage.client().feed(OneCallBackend.PREFIX);
+    Feed feed = stage.client().feed("likes").createStores();
     String author = CostStage.name("warm", 0);
     long id = feed.post(author, CostStage.OK).sequenceId();
     stage
@@ -67,12 +67,12 @@ record StepCosts(CostStage stage, CostRounds rounds) {
               feed.addReaction(author, id, uuid(fan), LIKE);
               feed.removeReaction(author, id, uuid(fan), LIKE);
             });
-    rounds.compare(List.of(likeNumber(100), likeNumber(Math.max(101, stage.scaled(100_000)))));
+    rounds.compare(
+        List.of(likeNumber(feed, 100), likeNumber(feed, Math.max(101, stage.scaled(100_000)))));
   }
 
   /** An operation adds that like, and takes it back. */
-  private CostRounds.Case likeNumber(int number) throws InterruptedException {
-    Feed feed = stage.client().feed(OneCallBackend.PREFIX);
+  private CostRounds.Case likeNumber(Feed feed, int number) throws InterruptedException {
     String author = CostStage.name("liked" + number, 0);
     long id = feed.post(author, CostStage.OK).sequenceId();
     stage.loaders().forEach(number - 1, fan -> feed.addReaction(author, id, uuid(fan), LIKE));

@@ -15,9 +15,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Through {@link Feed}, in stores of its own without an index. */
-record TidelineFeed(TidelineClient client, Partitioning split) implements FeedSystem {
+record TidelineFeed(TidelineClient client, Feed feed, Partitioning split) implements FeedSystem {
   private static final String PREFIX = "feed";
   private static final int POPULAR_LOADERS = 16;
+
+  TidelineFeed(TidelineClient client, Partitioning split) {
+    this(client, client.feed(PREFIX), split);
+  }
 
   @Override
   public String name() {
@@ -46,6 +50,7 @@ record TidelineFeed(TidelineClient client, Partitioning split) implements FeedSy
         .stores()
         .create(
             split.store(messenger().store(), Partitioning.CONVERSATION).delivery(delivery).build());
+    feed.createStores();
     Leaders.spread(client);
 
     // As Feed.follow does, but for many followers at once. Popular authors need fewer callers.
@@ -80,12 +85,12 @@ record TidelineFeed(TidelineClient client, Partitioning split) implements FeedSy
 
   @Override
   public void post(int author, String text) {
-    client.feed(PREFIX).post(name(author), Message.of(Conversations.TEXT, text));
+    feed.post(name(author), Message.of(Conversations.TEXT, text));
   }
 
   @Override
   public List<String> home(int user) {
-    return client.feed(PREFIX).home(name(user), FeedSpec.newest().withLimit(PAGE)).items().stream()
+    return feed.home(name(user), FeedSpec.newest().withLimit(PAGE)).items().stream()
         .map(item -> Conversations.text(item.entry()))
         .toList();
   }

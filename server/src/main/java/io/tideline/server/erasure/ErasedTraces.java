@@ -145,14 +145,20 @@ public final class ErasedTraces {
   private void cleanConversation(ReadView view, byte[] conversation) throws IOException {
     PendingRecords records = new PendingRecords(view, out, conversation);
     Map<Long, List<Reaction>> reactions = erasedReactions(view, conversation);
+    for (Reaction reaction : Iterables.concat(reactions.values())) {
+      records.deleteReaction(reaction);
+      applyIfFull();
+    }
     boolean isRewritten = false;
     try (RowCursor rows = view.scan(conversation, 1, Long.MAX_VALUE, Direction.FORWARD)) {
       while (rows.next()) {
         Entry stored = Entry.parseFrom(rows.value());
         Entry.Builder clean = cleaned(stored).toBuilder();
-        reactions
-            .getOrDefault(rows.sequenceId(), List.of())
-            .forEach(one -> ReactionCounts.remove(clean, one));
+        List<Reaction> gone = reactions.getOrDefault(rows.sequenceId(), List.of());
+        gone.forEach(one -> ReactionCounts.remove(clean, one));
+        for (Reaction one : gone) {
+          records.reactions().nameLatest(clean, one);
+        }
         if (!clean.build().equals(stored)) {
           out.put(
               conversation,
@@ -164,10 +170,6 @@ public final class ErasedTraces {
           applyIfFull();
         }
       }
-    }
-    for (Reaction reaction : Iterables.concat(reactions.values())) {
-      records.deleteReaction(reaction);
-      applyIfFull();
     }
     if (isRewritten
         && records.hasState()

@@ -184,6 +184,9 @@ record StepEdit(
     } else {
       throw new Refused(Fault.REACTION_KINDS);
     }
+    if (context.isActive(ClusterVersion.V0_8)) {
+      context.conversations().records(conversation).reactions().nameLatest(edited, reaction);
+    }
 
     return edited.build();
   }
@@ -260,7 +263,12 @@ record StepEdit(
     if (change.getReaction().getRemove()) {
       records.deleteReaction(reactionOf(change, context));
     } else {
-      records.putReaction(reactionOf(change, context));
+      Reaction added = reactionOf(change, context);
+      if (context.isActive(ClusterVersion.V0_8)) {
+        Entry before = Entry.parseFrom(row.value());
+        records.reactions().rankUnnamed(ReactionCounts.of(before, added.getKind()), added);
+      }
+      records.putReaction(added);
       new Expiries(context, conversation).scheduleReactions();
     }
   }

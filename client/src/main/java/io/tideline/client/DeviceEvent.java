@@ -35,9 +35,15 @@ public final class DeviceEvent {
     MESSAGE,
     /** The entry is the present state of an earlier message. It may repeat. */
     CHANGED,
-    /** The message with this id was deleted. */
+    /**
+     * Remove the message with this id. Without state, hiding, a trim, a cap and a TTL send this
+     * too. It may repeat.
+     */
     DELETED,
-    /** A restore or a recovery has lost messages. Forget those after this id. */
+    /**
+     * Drop the conversation's messages; those that remain come again. If {@link
+     * DeviceEvent#conversation} is empty, drop those of all conversations.
+     */
     REWOUND,
     /** The application has appended the entry to the inbox itself. */
     DIRECT,
@@ -135,7 +141,7 @@ public final class DeviceEvent {
     };
   }
 
-  /** Empty with DIRECT, LIST_STARTED and LIST_ENDED. */
+  /** Empty with DIRECT, LIST_STARTED and LIST_ENDED, and with a REWOUND of all. */
   public String conversation() {
     return conversation;
   }
@@ -168,7 +174,9 @@ public final class DeviceEvent {
     return isFilteredOut;
   }
 
-  /** When the device should remove the message, by its own TTL or the conversation's. */
+  /**
+   * When the device should remove the message, by its own TTL, the conversation's or the store's.
+   */
   public Optional<Instant> expireTime() {
     return expireTime;
   }

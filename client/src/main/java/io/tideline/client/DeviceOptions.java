@@ -19,7 +19,7 @@ public final class DeviceOptions {
     this.wire = wire.build();
   }
 
-  /** Only messages and their changes. */
+  /** Messages, their changes, and every removal. */
   public static DeviceOptions defaults() {
     return DEFAULTS;
   }

@@ -65,7 +65,9 @@ public final class DeviceState {
       case MESSAGE -> hold(name).add(event);
       case CHANGED -> find(name).ifPresent(one -> one.replace(event));
       case DELETED -> find(name).ifPresent(one -> one.drop(id - 1, id));
-      case REWOUND -> find(name).ifPresent(one -> one.drop(id, Long.MAX_VALUE));
+      case REWOUND ->
+          (name.isEmpty() ? held.values().stream() : find(name).stream())
+              .forEach(one -> one.drop(id, Long.MAX_VALUE));
       case SKIPPED -> find(name).ifPresent(one -> one.skip(id));
       case STATE -> {
         hold(name).set(event.state().orElseThrow());

@@ -75,6 +75,9 @@ final class Phone {
       state.apply(event);
       return;
     }
+    if (event.type() == DeviceEvent.Type.REWOUND && name.isEmpty()) {
+      texts.clear();
+    }
     NavigableMap<Long, String> messages = texts.computeIfAbsent(name, _ -> new TreeMap<>());
     switch (event.type()) {
       case MESSAGE, DIRECT ->

@@ -172,12 +172,26 @@ final class Conversations {
     if (!areTracked()) {
       return value;
     }
+    noteLoss(timeline, changeId, withholding.loss());
     Entry marks = withholding.marks(changeId);
     if (!context.isActive(ClusterVersion.V0_7)) {
       marks = Withholding.CONTENT.marks(marks.getEditSequenceId());
     }
     // Of a field that comes twice, protobuf takes the last.
     return Bytes.concat(value, ProtoFormat.encode(marks));
+  }
+
+  /** Tells delivery and devices of a change that takes away, and that its row does not name. */
+  private void noteLoss(byte[] timeline, long changeId, Withholding.Loss loss) throws IOException {
+    if (loss != Withholding.Loss.NONE
+        && context.isActive(ClusterVersion.V0_8)
+        && isTracked(timeline)) {
+      PendingRecords known = records(timeline);
+      known.putState(
+          loss == Withholding.Loss.REACTION
+              ? known.state().toBuilder().setReactionRemovalId(changeId)
+              : known.state().toBuilder().setReducedId(changeId));
+    }
   }
 
   /** Why an update must not add its users to sets of reactions; null if it may. */

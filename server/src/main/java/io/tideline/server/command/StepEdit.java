@@ -92,7 +92,7 @@ record StepEdit(
                   ReactionCounts.of(edited, change.getReaction().getKind()).getCount())
               .build();
       Withholding withholding =
-          change.getReaction().getRemove() ? Withholding.NOTHING : Withholding.REACTIONS;
+          change.getReaction().getRemove() ? Withholding.REACTION_REMOVED : Withholding.REACTIONS;
       return new StepEdit(context, conversation, step, row, edited, told, withholding);
     }
     if (change.getOperationsCount() == 0) {

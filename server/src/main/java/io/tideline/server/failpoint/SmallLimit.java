@@ -40,7 +40,10 @@ public enum SmallLimit {
   SWEPT_REACTIONS,
 
   /** Rows without a message from which on readers jump over them. */
-  VACANT_ROWS;
+  VACANT_ROWS,
+
+  /** DELETED events that a REWOUND must spare to take their place. */
+  DELETED_EVENTS;
 
   private static final boolean IS_ENABLED = SmallLimit.class.desiredAssertionStatus();
 

@@ -220,6 +220,7 @@ public final class ReplicaHost implements AutoCloseable {
     this.transfers = openTransfers(fileSystem);
     opened.push("snapshot transfers", transfers::close);
     requireNewestData();
+    long putBackMillis = PutBack.timeMillis(settings.dataDirectory());
     this.log = SharedLog.open(settings, fileSystem, new LogListener(), monotonic);
     opened.addToBottom("log", this::closeLog);
     this.groups =
@@ -257,7 +258,8 @@ public final class ReplicaHost implements AutoCloseable {
             listeners,
             written,
             this::replicaFailed,
-            monotonic);
+            monotonic,
+            putBackMillis);
     this.partitions =
         new PartitionHost(
             new PartitionDisks(

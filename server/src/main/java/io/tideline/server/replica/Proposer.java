@@ -124,8 +124,16 @@ final class Proposer {
 
   /** From now on entries go to {@code newGroup}, in {@code newTerm}. */
   void lead(RaftGroup newGroup, long newTerm) {
+    lead(newGroup, newTerm, List.of());
+  }
+
+  /**
+   * @param first admitted writes that precede all others of the term
+   */
+  void lead(RaftGroup newGroup, long newTerm, List<PendingWrite<?>> first) {
     lock.lock();
     try {
+      first.forEach(write -> held.add(write, write.commands(), false));
       group = newGroup;
       term = newTerm;
     } finally {

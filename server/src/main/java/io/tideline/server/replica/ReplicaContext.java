@@ -26,6 +26,7 @@ import java.util.function.LongSupplier;
  * @param reads how replicas may be read
  * @param changes told of what is applied
  * @param fatal told of errors after which the node must stop
+ * @param putBackMillis when the node's files were put in place as a copy; 0 if it has made them
  */
 public record ReplicaContext(
     RaftGroups groups,
@@ -43,4 +44,5 @@ public record ReplicaContext(
     ChangeListener changes,
     WrittenEntries written,
     Consumer<Throwable> fatal,
-    MonotonicClock monotonic) {}
+    MonotonicClock monotonic,
+    long putBackMillis) {}

@@ -14,6 +14,7 @@ import io.tideline.server.command.CommandTraits;
 import io.tideline.server.command.StateMachine;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.transfer.ArrivedSnapshot;
 import io.tideline.server.transfer.SnapshotFetch;
 import io.tideline.server.transfer.SnapshotOffer;
@@ -381,8 +382,30 @@ final class ReplicaStateMachine implements ReplicatedState {
     term = newTerm;
     wakefulness.wake();
     context.changes().elected(partitionId, newTerm);
-    proposer.lead(opened, newTerm);
+    proposer.lead(opened, newTerm, floorAfterPutBack());
     lifecycle.markReady();
+  }
+
+  /**
+   * A partition that was last written before its files were put back may have lost later writes. It
+   * raises its id floor, as after a restore. If that entry is lost, the next leader finds the same.
+   */
+  private List<PendingWrite<?>> floorAfterPutBack() {
+    long lastMillis = engine.get().appliedState().timeMillis();
+    // Seeds came with id floors, and the catalog takes neither.
+    if (lastMillis == 0 || lastMillis >= context.putBackMillis() || !stateMachine.takesSeeds()) {
+      return List.of();
+    }
+    LOG.warn(
+        "partition {} goes on from a copy of its files, so its ids skip those that it may have lost",
+        partitionId);
+    PendingWrite<?> floor =
+        new PendingWrite<>(
+            List.of(new Command.RaiseIdFloor(context.clock().millis())),
+            results -> results,
+            CallWatch.OFF);
+    context.admission().acquireInternal(floor.bytes());
+    return List.of(floor);
   }
 
   @Override

@@ -123,7 +123,8 @@ public final class PartitionFixture implements AutoCloseable {
                 ChangeListener.NONE,
                 new WrittenEntries(),
                 fatal::add,
-                MonotonicClock.SYSTEM),
+                MonotonicClock.SYSTEM,
+                0),
             new Members("cluster", SELF, List.of(SELF, OTHER)));
   }
 

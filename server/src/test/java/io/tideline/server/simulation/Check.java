@@ -15,7 +15,9 @@ enum Check {
   COUNTS(When.DELIVERED, ListChecks::counts),
   FEED(When.DELIVERED, FeedChecks::check),
   INBOX(When.DELIVERED, InboxCheck::check),
-  SYNC(When.DELIVERED, (run, user) -> run.deviceOf(user, Device.Kind.PLAIN).check(run)),
+  SYNC(When.DELIVERED, (run, user) -> run.deviceOf(user, Device.Kind.PLAIN).checkMessages(run)),
+  SYNC_AT_REST(
+      When.RESTED, (run, user) -> run.deviceOf(user, Device.Kind.PLAIN).checkEqualsNew(run)),
   STATE_SYNC(When.RESTED, (run, user) -> run.deviceOf(user, run.any(Device.WITH_STATE)).check(run)),
   FIRST_SYNC(
       When.RESTED_ONE_USER,

@@ -19,12 +19,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** A device that only applies the events of SyncInbox. It checks each as it comes. */
 final class Device {
 
   enum Kind {
-    /** As release 0.5 has it. */
+    /** Asks for nothing, and goes by events alone. */
     PLAIN,
     STATE,
     /** With state, and only the newest messages. */
@@ -85,7 +86,7 @@ final class Device {
     request
         .setPosition(position)
         .setLimit(run.oneIn(3) ? run.random.nextInt(1, 4) : 100)
-        .setPositionPatches(kind != Kind.PLAIN && run.oneIn(2));
+        .setPositionPatches(run.oneIn(2));
     SyncInboxResponse page =
         InboxServiceGrpc.newBlockingStub(run.node.as(user)).syncInbox(request.build());
     run.transcript.add(
@@ -137,6 +138,11 @@ final class Device {
     String what = name + " gets " + describe(run, event);
     run.transcript.reached(
         Rare.SKIPPED_MESSAGES, event.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_SKIPPED);
+    if (event.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_REWOUND && !event.hasConversation()) {
+      assertThat(kind).as("%s, though it has named all", what).isEqualTo(Kind.SWITCHING);
+      chats.values().forEach(chat -> chat.messages.clear());
+      return;
+    }
     switch (event.getKind()) {
       case DEVICE_EVENT_KIND_DIRECT ->
           // With state, one may come again if the inbox is cut while the device catches up.
@@ -189,19 +195,29 @@ final class Device {
     pullAll(run, request);
     for (ConversationModel conversation : run.conversations.values()) {
       DeviceChecks checks = checksOf(run, conversation);
-      if (kind == Kind.PLAIN) {
-        checks.plainMessages();
-      } else {
-        checks.messages(doubtedThrough.getOrDefault(conversation.name, 0L));
-      }
-      if (isNew && kind == Kind.PLAIN) {
-        checks.messages(0); // It has had no time to keep what is removed.
-      }
+      checks.messages(kind == Kind.PLAIN ? 0 : doubtedThrough.getOrDefault(conversation.name, 0L));
       if (isNew && request.hasRecent()) {
         assertThat(checks.chat().messages.keySet())
             .as("the first messages of %s on %s", conversation, name)
             .hasSizeLessThanOrEqualTo(request.getRecent());
       }
+    }
+  }
+
+  /** It has the ids that a new device gets, without a look at any TTL. Expiry must be delivered. */
+  void checkEqualsNew(Simulation run) {
+    checkMessages(run);
+    Device fresh = new Device(user, "new", kind);
+    fresh.checkMessages(run);
+    for (ConversationModel conversation : run.conversations.values()) {
+      Set<Long> held = new TreeSet<>(checksOf(run, conversation).chat().messages.keySet());
+      // What it kept from an earlier membership may have become history, which no sync brings.
+      conversation.readableBy(user).stream()
+          .filter(message -> !message.receivers.contains(user))
+          .forEach(message -> held.remove(message.id));
+      assertThat(held)
+          .as("the ids of %s on %s", conversation, name)
+          .isEqualTo(fresh.checksOf(run, conversation).chat().messages.keySet());
     }
   }
 

@@ -15,14 +15,18 @@ record DeviceChecks(
 
   /** Before the event is applied. It holds however far delivery has come. */
   void event(DeviceEvent event, String what) {
-    if (!event.hasEntry() && event.getKind() != DeviceEventKind.DEVICE_EVENT_KIND_DELETED) {
+    String user = device.user;
+    if (event.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_DELETED) {
+      assertThat(conversation.readableBy(user))
+          .as(what)
+          .noneMatch(message -> message.id == event.getSequenceId());
+    }
+    if (!event.hasEntry()) {
       return;
     }
-    String user = device.user;
     MessageModel message = conversation.message(event.getSequenceId());
     boolean isNew = event.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_MESSAGE;
-    boolean isBareIdOfTheForgotten = !event.hasEntry() && message.forgetters.contains(user);
-    if (!message.formerReaders.contains(user) && !isBareIdOfTheForgotten) {
+    if (!message.formerReaders.contains(user)) {
       assertThat(isNew ? message.receivers : message.readers).as(what).contains(user);
     }
     if (isNew) {
@@ -30,68 +34,42 @@ record DeviceChecks(
           .as("%s once and in order", what)
           .isEmpty();
     }
-    if (event.hasEntry()) {
-      assertThat(Content.of(event.getEntry())).as(what).isIn(message.everShownTo(user));
-      ReactionSteps.checkOwn(run, conversation, event.getEntry(), user);
-      assertThat(event.getEntry().getTtlMs())
-          .as("the TTL when %s", what)
-          .isEqualTo(message.ttlMillis);
-      if (message.ttlMillis > 0) {
-        assertThat(event.getExpireTimeMs())
-            .as("the end when %s", what)
-            .isGreaterThan(run.node.millis())
-            .isLessThanOrEqualTo(message.timeMillis + message.ttlMillis);
-      }
+    assertThat(Content.of(event.getEntry())).as(what).isIn(message.everShownTo(user));
+    ReactionSteps.checkOwn(run, conversation, event.getEntry(), user);
+    assertThat(event.getEntry().getTtlMs())
+        .as("the TTL when %s", what)
+        .isEqualTo(message.ttlMillis);
+    if (message.ttlMillis > 0) {
+      assertThat(event.getExpireTimeMs())
+          .as("the end when %s", what)
+          .isGreaterThan(run.node.millis())
+          .isLessThanOrEqualTo(message.timeMillis + message.ttlMillis);
     }
   }
 
   /**
-   * Without state, a device is not told what is trimmed, hidden or expired, nor surely of a removal
-   * whose CHANGE entry is trimmed.
-   */
-  void plainMessages() {
-    Map<Long, Content> shown = chat.shown(run.node.millis());
-    for (MessageModel message : conversation.messages.values()) {
-      if (!message.receivers.contains(device.user) || message.isExpired) {
-
-        continue;
-      }
-      var kept =
-          assertThat(shown.get(message.id)).as("%s %d on %s", conversation, message.id, device);
-      boolean isRemoved = message.removalId > conversation.trimmedThrough;
-      if (isRemoved && message.isDeleted) {
-        kept.isNull();
-      } else if (message.id > conversation.trimmedThrough
-          && !message.hiders.contains(device.user)) {
-        kept.isIn(message.finallyShownTo(device.user));
-      } else if (isRemoved) {
-        kept.isIn(null, Content.RECALLED);
-      }
-    }
-  }
-
-  /**
-   * With state, it has nothing beyond the history, and all of that which was sent to its user.
+   * It has nothing beyond the history, and all of that which was sent to its user.
    *
-   * @param doubtedThrough messages through this id may be missing. Their content may be wrong only
-   *     if the device also pulls without state.
+   * @param doubtedThrough messages through this id may be missing
    */
   void messages(long doubtedThrough) {
     Map<Long, Content> shown = chat.shown(run.node.millis());
+    if (device.kind == Device.Kind.PLAIN) {
+      // No call waits for an expiry. Device.checkEqualsNew covers those.
+      conversation.messages.values().stream()
+          .filter(message -> message.isExpired)
+          .forEach(message -> shown.remove(message.id));
+    }
     for (MessageModel message : conversation.readableBy(device.user)) {
       Content content = shown.remove(message.id);
       boolean isOwed =
           message.receivers.contains(device.user)
+              && message.id > doubtedThrough
               && (device.kind != Device.Kind.RECENT || message.id > chat.skippedThrough);
-      boolean isExcused =
-          message.id <= doubtedThrough && (content == null || device.kind == Device.Kind.SWITCHING);
-      if (!isExcused && (isOwed || content != null)) {
+      if (isOwed || content != null) {
         assertThat(content)
             .as("%s %d on %s", conversation, message.id, device)
-            .isIn(
-                device.kind == Device.Kind.SWITCHING
-                    ? message.finallyShownTo(device.user)
-                    : message.finallyShownWithState(device.user));
+            .isIn(message.finallyShownTo(device.user));
       }
     }
     assertThat(shown).as("removed messages of %s on %s", conversation, device).isEmpty();

@@ -43,20 +43,17 @@ final class Erasures {
       conversation.erase(user);
       for (MessageModel message : conversation.retained()) {
         if (withMessages && message.sender.equals(user) && !message.isRecalled()) {
-          message.recall(conversation.messages.lastKey() + 1); // Its CHANGE entry is no earlier.
+          message.recall();
         } else if (message.content().likes().contains(user)) {
           run.transcript.reached(Rare.ERASED_REACTION, true);
           message.toggleLike(user);
-          message.notePurge();
         }
         if (message.stars.contains(user)) {
           run.transcript.reached(Rare.ERASED_STAR, true);
           message.toggleStar(user);
-          message.notePurge();
         }
       }
     }
-    run.replacePlainDevice(user);
     finish(run);
   }
 

@@ -161,7 +161,7 @@ final class GuardedSteps {
     String user = run.likelyMember(conversation);
     run.awaitDelivery(conversation);
     MemberSteps.leave(run, conversation, user);
-    run.deviceOf(user, Device.Kind.STATE).pullAll(run);
+    run.devicesOf(user).forEach(device -> device.pullAll(run));
     run.transcript.reached(Rare.PURGE_AFTER_LEAVING, message.readers.contains(user));
 
     update.clearOperations().clearKeepEarlier().setPurgeEarlier(true);

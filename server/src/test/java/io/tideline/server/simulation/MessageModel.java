@@ -48,16 +48,13 @@ final class MessageModel {
 
   boolean isDeleted;
 
-  /** The CHANGE entry of its last recall or deletion; 0 for none. */
-  long removalId;
-
   private final List<Content> versions = new ArrayList<>();
 
   /** For each former member, the index of the version at which they left. */
   private final Map<String, Integer> leftAt = new HashMap<>();
 
-  /** The index of the last version that a purge or an erasure has made. */
-  private int purgedAt;
+  /** The index of the last version that has taken anything away. */
+  private int reducedAt;
 
   MessageModel(long id, String sender, long timeMillis, String text) {
     this.id = id;
@@ -71,11 +68,10 @@ final class MessageModel {
     this.sender = other.sender;
     this.timeMillis = other.timeMillis;
     this.isDeleted = other.isDeleted;
-    this.removalId = other.removalId;
     this.ttlMillis = other.ttlMillis;
     this.isExpired = other.isExpired;
     this.mayKeepCopies = other.mayKeepCopies;
-    this.purgedAt = other.purgedAt;
+    this.reducedAt = other.reducedAt;
     hiders.addAll(other.hiders);
     stars.addAll(other.stars);
     formerReaders.addAll(other.formerReaders);
@@ -110,18 +106,19 @@ final class MessageModel {
       earlier = earlier.subList(Math.max(0, earlier.size() - keptMax), earlier.size());
     }
     versions.add(new Content(text, content().likes(), stars.size(), earlier));
+    noteReduced();
   }
 
   void purgeEarlier() {
     if (!content().earlier().isEmpty()) {
       versions.add(new Content(content().text(), content().likes(), stars.size(), List.of()));
-      notePurge();
+      noteReduced();
     }
   }
 
-  /** No device with state may keep an earlier version. */
-  void notePurge() {
-    purgedAt = versions.size() - 1;
+  /** No device may keep an earlier version. */
+  private void noteReduced() {
+    reducedAt = versions.size() - 1;
   }
 
   void toggleStar(String user) {
@@ -130,6 +127,9 @@ final class MessageModel {
     }
     versions.add(
         new Content(content().text(), content().likes(), stars.size(), content().earlier()));
+    if (!stars.contains(user)) {
+      noteReduced();
+    }
   }
 
   void toggleLike(String user) {
@@ -138,12 +138,15 @@ final class MessageModel {
       likes.add(user);
     }
     versions.add(new Content(content().text(), likes, stars.size(), content().earlier()));
+    if (!likes.contains(user)) {
+      noteReduced();
+    }
   }
 
-  void recall(long changeId) {
+  void recall() {
     versions.add(Content.RECALLED);
+    noteReduced();
     stars.clear();
-    removalId = changeId;
   }
 
   void left(String user) {
@@ -177,18 +180,9 @@ final class MessageModel {
     return shownSince(0, user);
   }
 
-  /**
-   * What it may have in the end. After its user has left, it is owed only recalls and deletions.
-   */
+  /** What it may have in the end. After its user has left, it is owed only what takes away. */
   List<Content> finallyShownTo(String user) {
-    int last = versions.size() - 1;
-    return shownSince(isRecalled() ? last : leftAt.getOrDefault(user, last), user);
-  }
-
-  /** As {@link #finallyShownTo}, on a device that always asks for state. */
-  List<Content> finallyShownWithState(String user) {
-    List<Content> shown = finallyShownTo(user);
-    return shown.subList(Math.max(0, shown.size() - (versions.size() - purgedAt)), shown.size());
+    return shownSince(Math.max(reducedAt, leftAt.getOrDefault(user, versions.size() - 1)), user);
   }
 
   private List<Content> shownSince(int first, String user) {

@@ -143,8 +143,8 @@ final class MessageSteps {
     run.transcript.add("recall", conversation, message.id);
     if (run.own.draws(
         "recall", message.sender, OwnActions.sees(message.sender, conversation, message))) {
-      message.recall(
-          run.own.change(conversation, message, MessageChange.newBuilder().setRecall(true)));
+      var _ = run.own.change(conversation, message, MessageChange.newBuilder().setRecall(true));
+      message.recall();
       return;
     }
     RecallRequest request =
@@ -153,7 +153,8 @@ final class MessageSteps {
             .setTimeline(timeline(conversation.name))
             .setSequenceId(message.id)
             .build();
-    message.recall(run.application.timelines().recall(request).getChangeSequenceId());
+    var _ = run.application.timelines().recall(request);
+    message.recall();
   }
 
   static void delete(Simulation run, ConversationModel conversation, MessageModel message) {
@@ -164,7 +165,7 @@ final class MessageSteps {
             .setTimeline(timeline(conversation.name))
             .setSequenceId(message.id)
             .build();
-    message.removalId = run.application.timelines().delete(request).getChangeSequenceId();
+    var _ = run.application.timelines().delete(request);
     message.isDeleted = true;
   }
 

@@ -40,7 +40,10 @@ final class Races {
       run.take(run.any(changes));
       run.conversations.values().forEach(run::awaitDelivery);
       run.restIfNeeded();
-      Simulation.USERS.forEach(user -> run.deviceOf(user, Device.Kind.STATE).check(run));
+      for (String user : Simulation.USERS) {
+        run.deviceOf(user, Device.Kind.STATE).check(run);
+        run.deviceOf(user, Device.Kind.PLAIN).checkMessages(run);
+      }
     }
   }
 

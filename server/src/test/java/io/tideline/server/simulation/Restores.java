@@ -98,10 +98,8 @@ final class Restores {
     }
     if (store.equals(CONVERSATIONS)) {
       Simulation.USERS.forEach(run::inboxHasLostRows);
-      // Plain devices are not told of undone edits, and a change stream's position ends.
-      Simulation.USERS.forEach(run::replacePlainDevice);
       run.devices.forEach(device -> device.doubtMessages(run));
-      run.changes.restart();
+      run.changes.restart(); // A change stream's position ends.
     } else if (store.equals(INBOXES)) {
       run.devices.forEach(Device::forgetDirectEntries);
     }

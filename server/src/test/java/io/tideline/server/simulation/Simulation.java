@@ -260,12 +260,6 @@ final class Simulation {
                     .build());
   }
 
-  /** For what only devices with state are told. */
-  void replacePlainDevice(String user) {
-    devices.remove(deviceOf(user, Device.Kind.PLAIN));
-    devices.add(new Device(user, "old", Device.Kind.PLAIN));
-  }
-
   Device deviceOf(String user, Device.Kind kind) {
     return devicesOf(user).stream().filter(device -> device.kind == kind).findFirst().orElseThrow();
   }

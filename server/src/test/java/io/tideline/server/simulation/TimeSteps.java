@@ -94,6 +94,8 @@ final class TimeSteps {
     }
     run.check(user);
     run.deviceOf(user, Device.Kind.STATE).checkMessages(run);
+    run.restIfNeeded();
+    run.check(user, Check.SYNC_AT_REST);
 
     setStoreTtl(run, 0);
     alter(run, SimulatedNode.INBOXES, SimulatedNode.INBOX_TTL_MILLIS);

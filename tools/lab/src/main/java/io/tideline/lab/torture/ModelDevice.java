@@ -7,12 +7,14 @@ import io.tideline.client.DeviceTail;
 import io.tideline.client.Entry;
 import io.tideline.client.Messenger;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ModelDevice implements AutoCloseable {
   private static final Duration POLL = Duration.ofMillis(500);
+  private static final Duration SHORT_POLL = Duration.ofMillis(30);
 
   /** Less than the minute after which a node reads a tail that nothing has woken. */
   private static final int SILENT_POLLS_MAX = 80;
@@ -34,6 +37,10 @@ final class ModelDevice implements AutoCloseable {
   private final boolean tails;
   private final Tally tally;
   private final Map<String, Map<Long, Entry>> shown = new HashMap<>();
+
+  /** By conversation and id: when each message with a TTL of its own ends. */
+  private final Map<Map.Entry<String, Long>, Instant> ends = new HashMap<>();
+
   private final Map<String, Long> lastIds = new HashMap<>();
   private DevicePosition position = DevicePosition.START;
   private @Nullable DeviceTail tail;
@@ -47,27 +54,58 @@ final class ModelDevice implements AutoCloseable {
 
   void step(Random random) throws InterruptedException {
     if (tails) {
-      poll().ifPresent(this::apply);
+      poll(POLL).ifPresent(this::apply);
     } else {
       apply(messenger.sync(user, position, 1 + random.nextInt(PAGE_MAX)));
     }
   }
 
-  private Optional<DevicePage> poll() throws InterruptedException {
+  private Optional<DevicePage> poll(Duration patience) throws InterruptedException {
     if (tail == null || tail.isClosed()) {
       tail = messenger.tail(user, position);
     }
-    return tail.next(POLL);
+    return tail.next(patience);
   }
 
   /** Catches up with conversations that are delivered; returns how it then differs from them. */
   List<String> catchUp(List<TalkModel> models) throws InterruptedException {
+    takeNews(SHORT_POLL);
+    // A tail does not say when it has everything.
+    for (int silent = 0;
+        tails && silent < SILENT_POLLS_MAX && !differences(models).isEmpty();
+        silent++) {
+      takeNews(POLL);
+    }
+    return differences(models);
+  }
+
+  String user() {
+    return user;
+  }
+
+  /**
+   * Takes what there is, and returns its messages by conversation and id. A tail may have more on
+   * its way.
+   *
+   * @param now by which it drops messages with a TTL of their own
+   */
+  Map<String, Map<Long, Entry>> messages(List<String> talks, Instant now)
+      throws InterruptedException {
+    takeNews(SHORT_POLL);
+    Map<String, Map<Long, Entry>> messages = new TreeMap<>();
+    for (String talk : talks) {
+      Map<Long, Entry> live = new HashMap<>(shown.getOrDefault(talk, Map.of()));
+      live.keySet()
+          .removeIf(id -> !now.isBefore(ends.getOrDefault(Map.entry(talk, id), Instant.MAX)));
+      messages.put(talk, live);
+    }
+    return messages;
+  }
+
+  private void takeNews(Duration patience) throws InterruptedException {
     if (tails) {
-      // A tail does not say when it has everything.
-      for (int silent = 0; silent < SILENT_POLLS_MAX && !differences(models).isEmpty(); silent++) {
-        for (Optional<DevicePage> page = poll(); page.isPresent(); page = poll()) {
-          apply(page.get());
-        }
+      for (Optional<DevicePage> page = poll(patience); page.isPresent(); page = poll(patience)) {
+        apply(page.get());
       }
     } else {
       DevicePage page;
@@ -76,7 +114,6 @@ final class ModelDevice implements AutoCloseable {
         apply(page);
       } while (page.hasMore());
     }
-    return differences(models);
   }
 
   private List<String> differences(List<TalkModel> models) {
@@ -105,7 +142,12 @@ final class ModelDevice implements AutoCloseable {
         if (last != null && last >= id) {
           tally.find(this + " got " + event + " after id " + last);
         }
-        messages.put(id, event.entry().orElseThrow());
+        Entry entry = event.entry().orElseThrow();
+        messages.put(id, entry);
+        event
+            .ttl()
+            .ifPresent(
+                ttl -> ends.put(Map.entry(event.conversation(), id), entry.appendTime().plus(ttl)));
       }
       case CHANGED -> {
         if (messages.replace(id, event.entry().orElseThrow()) == null) {
@@ -114,7 +156,9 @@ final class ModelDevice implements AutoCloseable {
       }
       case DELETED -> messages.remove(id);
       case REWOUND -> {
-        if (!StateWorld.tellsOfForgetting(event)) {
+        messages.clear();
+        lastIds.remove(event.conversation());
+        if (!StateWorld.tellsOfARemoval(event)) {
           tally.find(this + " got " + event);
         }
       }

@@ -8,8 +8,8 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * A write that only devices with state are sure to hear of. In this order, each leaves something
- * for the next to change.
+ * A write that is no message and no change of one. In this order, each leaves something for the
+ * next to change.
  */
 enum StateChange {
   RENAME(6),

@@ -127,7 +127,8 @@ final class StateDevice implements AutoCloseable {
         case STATE, SKIPPED, GONE, LIST_STARTED, LIST_ENDED -> tally.add("state_events", 1);
         case CHANGED, DELETED -> {}
         case REWOUND -> {
-          if (asksForState || !StateWorld.tellsOfForgetting(event)) {
+          lastIds.remove(event.conversation());
+          if (asksForState || !StateWorld.tellsOfARemoval(event)) {
             tally.find(this + " got " + event);
           }
         }

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 
 /**
  * Adds changes of state to a {@link MessengerWorld}, and devices that must end with the server's
- * {@link Screen}. Messages are removed only in conversations of its own, because the model of the
- * others needs every announcement.
+ * {@link Screen}. Those that ask for nothing must end with its messages. Messages are removed only
+ * in conversations of its own, because the model of the others needs every announcement.
  *
  * <p>Threading: {@link #step} and {@link #hasState} by many threads.
  */
@@ -30,6 +30,11 @@ final class StateWorld implements AutoCloseable {
 
   /** The only version that has a messenger without state. */
   private static final String WITHOUT_STATE = "0.5";
+
+  /**
+   * Before it, only devices with state hear of all removals. Versions of one digit sort as texts.
+   */
+  private static final String WITH_ALL_REMOVALS = "0.8";
 
   private static final String FADING = "-fading";
   private static final int FIRST_STEPS = 6;
@@ -50,6 +55,7 @@ final class StateWorld implements AutoCloseable {
 
   private final List<Talk> all;
   private final List<StateDevice> devices = new ArrayList<>();
+  private final List<ModelDevice> plainDevices;
   private volatile boolean hasState;
 
   /**
@@ -71,6 +77,7 @@ final class StateWorld implements AutoCloseable {
     this.tally = tally;
     this.deviceClock = clocks.right(wallClock);
     this.nanoClock = nanoClock;
+    this.plainDevices = world.devices();
     this.writer = new StateWriter(client, messenger);
     int half = USERS.size() / 2;
     open("talk-0" + FADING, USERS.subList(0, half), random);
@@ -99,8 +106,8 @@ final class StateWorld implements AutoCloseable {
     fading.add(talk);
   }
 
-  /** Whether a REWOUND may be how a device without state hears of a forgotten conversation. */
-  static boolean tellsOfForgetting(DeviceEvent rewound) {
+  /** Whether a REWOUND may be how a device without state hears that most messages are gone. */
+  static boolean tellsOfARemoval(DeviceEvent rewound) {
     return rewound.sequenceId() == 0 && rewound.conversation().endsWith(FADING);
   }
 
@@ -217,6 +224,17 @@ final class StateWorld implements AutoCloseable {
           .withEditsAfterLeaving(server)
           .difference(server)
           .ifPresent(what -> findings.add(device + " " + what));
+    }
+    if (client.admin().versions().active().compareTo(WITH_ALL_REMOVALS) >= 0) {
+      List<ModelDevice> plain = new ArrayList<>(plainDevices);
+      plain.removeIf(device -> !device.user().equals(user));
+      plain.add(new ModelDevice(messenger, user, false, tally));
+      for (ModelDevice device : plain) {
+        new Screen(server.list(), server.badge(), device.messages(talks, deviceClock.instant()))
+            .withEditsAfterLeaving(server)
+            .difference(server)
+            .ifPresent(what -> findings.add(device + " without state " + what));
+      }
     }
     return findings;
   }

@@ -47,10 +47,9 @@ final class MessengerWorldTest {
 
         long lost = loseADelivery(client, "talk-3", "user-0");
 
+        // The notice of the join has the device read the conversation, so it lacks nothing.
         assertThat(world.judge())
-            .containsExactly(
-                "a device of user-0 lacks id " + lost + " of talk-3",
-                "the inbox of user-0 lacks the ids [" + lost + "] of talk-3");
+            .containsExactly("the inbox of user-0 lacks the ids [" + lost + "] of talk-3");
       }
     }
   }

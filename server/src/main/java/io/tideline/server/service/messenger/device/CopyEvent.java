@@ -13,16 +13,20 @@ final class CopyEvent implements Event {
   private static final int KIND = DeviceEventKind.DEVICE_EVENT_KIND_MESSAGE_VALUE;
 
   private final Origin origin;
+  private final long expireMillis;
   private final byte[] conversation;
   private final OriginalEntry entry;
   private final int size;
 
   /**
+   * @param expireMillis when a TTL ends the message; 0 for never
    * @param conversation an encoded TimelineId
    * @param addedFields as {@link InboxRows#addedFields}
    */
-  CopyEvent(InboxRow copy, Origin origin, byte[] conversation, byte[][] addedFields) {
+  CopyEvent(
+      InboxRow copy, Origin origin, long expireMillis, byte[] conversation, byte[][] addedFields) {
     this.origin = origin;
+    this.expireMillis = expireMillis;
     this.conversation = conversation;
     this.entry = new OriginalEntry(copy.entry(), origin, addedFields);
     this.size =
@@ -32,10 +36,10 @@ final class CopyEvent implements Event {
             + CodedOutputStream.computeSInt64Size(
                 DeviceEvent.SEQUENCE_ID_FIELD_NUMBER, origin.getSequenceId())
             + entry.size(DeviceEvent.ENTRY_FIELD_NUMBER)
-            + (origin.getExpireTimeMs() == 0
+            + (expireMillis == 0
                 ? 0
                 : CodedOutputStream.computeInt64Size(
-                    DeviceEvent.EXPIRE_TIME_MS_FIELD_NUMBER, origin.getExpireTimeMs()));
+                    DeviceEvent.EXPIRE_TIME_MS_FIELD_NUMBER, expireMillis));
   }
 
   @Override
@@ -49,8 +53,8 @@ final class CopyEvent implements Event {
     out.writeByteArray(DeviceEvent.CONVERSATION_FIELD_NUMBER, conversation);
     out.writeSInt64(DeviceEvent.SEQUENCE_ID_FIELD_NUMBER, origin.getSequenceId());
     entry.writeTo(DeviceEvent.ENTRY_FIELD_NUMBER, out);
-    if (origin.getExpireTimeMs() != 0) {
-      out.writeInt64(DeviceEvent.EXPIRE_TIME_MS_FIELD_NUMBER, origin.getExpireTimeMs());
+    if (expireMillis != 0) {
+      out.writeInt64(DeviceEvent.EXPIRE_TIME_MS_FIELD_NUMBER, expireMillis);
     }
   }
 }

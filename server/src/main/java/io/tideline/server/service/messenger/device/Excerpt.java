@@ -50,6 +50,14 @@ final class Excerpt {
         && read.getEvents(0).getEvent().getKind() == DeviceEventKind.DEVICE_EVENT_KIND_REWOUND;
   }
 
+  /** Removals that no entry announces come first, so this waits for the last of them. */
+  private void noteDropped() {
+    if (read.hasDropped()
+        && (taken == read.getEventsCount() || !read.getEvents(taken).hasDropped())) {
+      position.dropAllOf(conversation, read);
+    }
+  }
+
   private boolean take(long through, Predicate<DeviceEvent> fits) {
     if (read.hasError()) {
       page.fail(read.getError());
@@ -65,12 +73,13 @@ final class Excerpt {
     }
     if (taken == 0 && read.getKnown() && !beginsWithRewind()) {
       position.takeFrom(conversation, read);
+      noteDropped();
     }
-    for (; taken < read.getEventsCount(); taken++) {
+    while (taken < read.getEventsCount()) {
       MemberEvent next = read.getEvents(taken);
       boolean isAfterLeaving = next.getSequenceId() > read.getLastSequenceId();
       boolean rewinds = taken == 0 && beginsWithRewind();
-      if (next.getSequenceId() > through && !isAfterLeaving && !rewinds) {
+      if (next.getSequenceId() > through && !isAfterLeaving && !rewinds && !next.hasDropped()) {
         return true;
       }
       if (!fits.test(next.getEvent())
@@ -89,6 +98,15 @@ final class Excerpt {
       } else {
         position.move(conversation, next.getSequenceId());
       }
+      if (next.hasDropped()) {
+        position.drop(conversation, next.getDropped());
+      }
+      taken++;
+      noteDropped();
+    }
+    if (!read.getKnown()) {
+      position.forget(conversation);
+      return true;
     }
     position.passRemovals(conversation, read.getRemovalsThrough());
     // Only ids that the conversation has confirmed enter the position; the asked one may be lost.

@@ -128,6 +128,7 @@ public final class InboxCalls {
     var _ = SyncReads.requireSame(device.stores().inboxes(), inboxStoreId);
     try (ClusterSources sources = new ClusterSources(readers, device, context)) {
       Pull pull = Pull.resume(device, sources, request.getPosition(), parsed.get(), groups);
+      tellRemovals(pull, request);
       if (isInboxQuiet) {
         pull.skipInboxOnce();
       }
@@ -218,12 +219,18 @@ public final class InboxCalls {
     return new Device(found, user, getsDirect, clock.millis());
   }
 
-  private static Pull begin(SyncInboxRequest request, Device device, Sources sources)
-      throws Exception {
+  private Pull begin(SyncInboxRequest request, Device device, Sources sources) throws Exception {
     Pull pull = new Pull(device, sources, request.getPosition());
+    tellRemovals(pull, request);
     if (request.getFromNow() && request.getPosition().isEmpty()) {
       pull.skipToNow();
     }
     return pull;
+  }
+
+  private void tellRemovals(Pull pull, SyncInboxRequest request) {
+    if (!request.getWithState()) {
+      pull.tellRemovals(versions.isActiveHere(ClusterVersion.V0_8));
+    }
   }
 }

@@ -5,7 +5,6 @@ import static io.tideline.proto.v1.OriginKind.ORIGIN_KIND_COPY;
 import static io.tideline.proto.v1.OriginKind.ORIGIN_KIND_FOLLOW;
 
 import com.google.protobuf.ByteString;
-import io.tideline.proto.internal.v1.MemberEvent;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.v1.DeviceEvent;
@@ -132,7 +131,7 @@ final class InboxWalk {
         origin.getKind() == ORIGIN_KIND_COPY
             && !position.doubts(stored.sequenceId())
             && !hasExpired(origin)
-            && (position.state() == null || position.knows(origin.getConversation()));
+            && position.takesCopy(origin.getConversation(), origin.getSequenceId());
     Conversation conversation = named.get(origin.getConversation());
     return new Row(
         stored,
@@ -160,10 +159,7 @@ final class InboxWalk {
     long id = row.origin().getSequenceId();
     if (conversation.readThrough != 0) {
       conversation.readThrough = Math.max(conversation.readThrough, id);
-    } else if (id == conversation.copiedThrough + 1
-        && row.isTrustedCopy()
-        && id > position.removalsAfter(conversation.key)) {
-      // Any other copy may be older than a recall that the device has passed.
+    } else if (id == conversation.copiedThrough + 1 && row.isTrustedCopy()) {
       conversation.copiedThrough = id;
     } else if (id > conversation.copiedThrough) {
       conversation.readThrough = id;
@@ -221,21 +217,28 @@ final class InboxWalk {
           excerpt.read().hasError() || (isTaken && id > excerpt.read().getLastSequenceId());
       return needsQueue ? state.defers(conversation.key) : isTaken;
     }
-    if (row.isTrustedCopy() && id < excerpt.read().getFirstRetainedSequenceId()) {
-      // A cap has removed the original, and leaves its copies.
-      return excerpt.takeThrough(id - 1) && takeCopy(row, conversation);
-    }
-    boolean lacksNotices =
-        conversation.copiedThrough + 1 < excerpt.read().getFirstRetainedSequenceId();
-    if ((lacksNotices && !takeWithdrawals(row)) || !excerpt.takeThrough(id)) {
+    return excerpt.takeThrough(id)
+        && (id
+                <= Math.max(
+                    excerpt.read().getLastSequenceId(), position.removalsAfter(conversation.key))
+            || !excerpt.read().getKnown()
+            || takeRest(conversation.key));
+  }
+
+  /** Reads on beyond the user's last period, for what was taken away after they had left. */
+  private boolean takeRest(ByteString conversation) throws Exception {
+    if (page.room().isFull()) {
       return false;
     }
-    return id <= excerpt.read().getLastSequenceId() || takeWithdrawals(row);
+    MemberPage read =
+        sources.conversations(position.readsToEnd(List.of(conversation)), page.room()).getFirst();
+    return new Excerpt(conversation, read, position, page).takeThrough(Long.MAX_VALUE);
   }
 
   private boolean takeCopy(Row row, Conversation conversation) {
     Origin origin = row.origin();
-    Event event = new CopyEvent(row.stored(), origin, conversation.name, addedFields);
+    Event event =
+        new CopyEvent(row.stored(), origin, endOf(origin), conversation.name, addedFields);
     if (!page.add(conversation.key, event, origin.getAppendTimeMs())) {
       return false;
     }
@@ -243,40 +246,15 @@ final class InboxWalk {
     return true;
   }
 
-  private boolean hasExpired(Origin origin) {
+  /** When a TTL ends a message; 0 for never. */
+  private long endOf(Origin origin) {
     long storeTtlMillis = device.stores().conversations().options().getTtlMs();
-    return (origin.getExpireTimeMs() != 0 && origin.getExpireTimeMs() <= device.nowMillis())
-        || (storeTtlMillis > 0 && origin.getAppendTimeMs() < device.nowMillis() - storeTtlMillis);
+    return ConversationViews.shorter(
+        origin.getExpireTimeMs(),
+        storeTtlMillis == 0 ? 0 : origin.getAppendTimeMs() + storeTtlMillis);
   }
 
-  /**
-   * Recalls and deletions whose notices are trimmed, or follow the user's leaving. They do not move
-   * the conversation's id.
-   */
-  private boolean takeWithdrawals(Row row) throws Exception {
-    ByteString conversation = row.origin().getConversation();
-    int sent = position.sentTargets();
-    List<Long> targets =
-        row.origin().getRemovedSequenceIdsList().stream().distinct().skip(sent).toList();
-    if (targets.isEmpty() || page.room().isFull()) {
-      return targets.isEmpty();
-    }
-    MemberRead request =
-        MemberRead.newBuilder()
-            .setConversation(conversation)
-            .addAllTargetSequenceIds(targets)
-            .build();
-    MemberPage read = sources.conversations(List.of(request), page.room()).getFirst();
-    if (read.hasError()) {
-      page.fail(read.getError());
-      return false;
-    }
-    for (MemberEvent next : read.getEventsList()) {
-      if (!page.add(conversation, next.getEvent(), row.stored().timeMillis())) {
-        return false;
-      }
-      position.sentTargets(sent + targets.indexOf(next.getSequenceId()) + 1);
-    }
-    return !read.getHasMore();
+  private boolean hasExpired(Origin origin) {
+    return endOf(origin) != 0 && endOf(origin) <= device.nowMillis();
   }
 }

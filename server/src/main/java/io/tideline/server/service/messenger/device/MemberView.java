@@ -10,6 +10,7 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.prefetch.Prefetch;
 import io.tideline.proto.internal.v1.ConversationState;
+import io.tideline.proto.internal.v1.Dropped;
 import io.tideline.proto.internal.v1.MemberEvent;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
@@ -28,6 +29,7 @@ import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberNotices;
+import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.messenger.Sight;
@@ -54,9 +56,9 @@ import org.jspecify.annotations.Nullable;
  * edit of 3. The page has MESSAGE 6 and CHANGED 3, each in its present state, and covers 7.
  *
  * <p><b>A rejoin.</b> The user left at 5, and row 7 recalls 3. A read ends with the user's last
- * period, and looks beyond it only for recalls and deletions, which have a position of their own.
- * If the user returns at 9, the read passes the ids between their periods. It then tells what
- * became of 3, and nothing of a message 8.
+ * period, and looks beyond it only for what may take away, which has a position of its own. If the
+ * user returns at 9, the read passes the ids between their periods. It then tells what became of 3,
+ * and nothing of a message 8.
  *
  * <p><b>A swept edit.</b> Row 4 announced an edit of 2, and the user left at 5. A reaction to 2 at
  * 7 has the same target, so row 4 is swept. A device at 3 would miss the edit. So before a former
@@ -65,6 +67,9 @@ import org.jspecify.annotations.Nullable;
  * <p><b>A restore.</b> The device stands at 12, but a restore has lost the ids after 10, or has
  * begun another {@link Generation}. Any earlier message may have changed back. The page begins with
  * REWOUND, and brings the messages again.
+ *
+ * <p><b>A trim.</b> No row announces it. A device with state gets it in its view. For any other,
+ * the page begins with a DELETED for each of its {@link Removals}.
  */
 final class MemberView {
   /** What the reads of one partition share. Confined to its thread. */
@@ -104,6 +109,7 @@ final class MemberView {
   private final Sight sight;
 
   private final ConversationState state;
+  private final long storeTtlMillis;
   private final Budget budget;
   private final MemberPage.Builder page = MemberPage.newBuilder().setKnown(true);
 
@@ -113,7 +119,9 @@ final class MemberView {
   /** The messages whose present state is in the page. */
   private final Set<Long> told = new HashSet<>();
 
-  private MemberView(TimelineFacts facts, MemberReader reader, Budget budget) throws IOException {
+  private MemberView(TimelineFacts facts, MemberReader reader, long storeTtlMillis, Budget budget)
+      throws IOException {
+    this.storeTtlMillis = storeTtlMillis;
     this.facts = facts;
     this.reader = reader;
     this.conversation = Identifiers.decode(facts.timeline());
@@ -129,12 +137,9 @@ final class MemberView {
       throws IOException, InterruptedException {
     MemberReader reader = MemberReader.open(facts.view(), facts.timeline(), user);
     if (!reader.isStranger()) {
-      MemberView view = new MemberView(facts, reader, budget);
-      if (!read.hasState()) {
-        return view.read(read).build();
-      }
+      MemberView view = new MemberView(facts, reader, views.store().getTtlMs(), budget);
       if (!view.state.getClosed()) {
-        return view.readWithState(read, user, views);
+        return read.hasState() ? view.readWithState(read, user, views) : view.read(read).build();
       }
     }
     // What the device has is from a membership that was lost, forgotten or erased.
@@ -234,7 +239,10 @@ final class MemberView {
 
   private boolean readRange(MemberRead read) throws IOException, InterruptedException {
     long start = read.getAfter();
-    if (start > 0 && isOfAnotherHistory(read)) {
+    Removals removals = read.hasDropped() ? new Removals(facts, member, sight, read) : null;
+    boolean rewinds =
+        start > 0 && (isOfAnotherHistory(read) || (removals != null && removals.needRewind()));
+    if (rewinds) {
       // What is lost may have changed any earlier message, and a later restore may bring it back.
       start =
           read.getSinceMs() == 0
@@ -246,6 +254,9 @@ final class MemberView {
               generation(read, missesRemoved(read.toBuilder().setAfter(0).build())).number());
     }
     page.setCoveredThrough(start);
+    if (removals != null && !addRemovals(removals, read, rewinds)) {
+      return false;
+    }
     long end = Math.max(start, floor(read.getThrough()));
     long skipped = read.hasState() ? skippedThrough(start, end, read.getState()) : start;
     if (skipped > start) {
@@ -256,7 +267,7 @@ final class MemberView {
     }
     long from = Math.max(skipped, read.hasState() || start == 0 ? firstAfter() : changesAfter());
     // A device that has nothing yet gets each message as it is now, and needs no change.
-    boolean needsChanges = !read.hasState() || start > 0;
+    boolean needsChanges = start > 0;
     return scan(
         from,
         end,
@@ -273,6 +284,42 @@ final class MemberView {
         });
   }
 
+  /** Whether all had room. */
+  private boolean addRemovals(Removals removals, MemberRead read, boolean rewinds)
+      throws IOException, InterruptedException {
+    long last = floor(Long.MAX_VALUE);
+    if ((rewinds || !removals.present().equals(read.getDropped()))
+        && last > page.getCoveredThrough()) {
+      page.setSeenThrough(last); // The inbox may still have copies of what is removed.
+    }
+    if (!rewinds && !removals.tell((id, after) -> addRemoval(id, after, read.getAfter()))) {
+      return false;
+    }
+    page.setDropped(removals.present());
+    if (storeTtlMillis > 0 && removals.present().getThrough() < last) {
+      try (RowCursor rows =
+          facts
+              .view()
+              .scan(
+                  facts.timeline(),
+                  removals.present().getThrough() + 1,
+                  last + 1,
+                  Direction.FORWARD)) {
+        page.setOldestTimeMs(rows.next() ? rows.timestampMillis() : 0);
+      }
+      budget.pace.work(Pace.TIMELINE_BYTES);
+    }
+    return true;
+  }
+
+  private boolean addRemoval(long sequenceId, Dropped after, long deviceId) {
+    if (!add(event(DEVICE_EVENT_KIND_DELETED, sequenceId), deviceId, 0)) {
+      return false;
+    }
+    page.getEventsBuilder(page.getEventsCount() - 1).setDropped(after);
+    return true;
+  }
+
   /** Whether a restore or a recovery has undone anything that the device has got. */
   private boolean isOfAnotherHistory(MemberRead read) throws IOException {
     return floor(read.getAfter()) < read.getAfter()
@@ -287,15 +334,22 @@ final class MemberView {
 
   /** The present generation, for a device that misses removed messages or does not. */
   private Generation generation(MemberRead read, boolean missesRemoved) {
-    // A former member gets no updates, so a purge rewinds their devices with state.
-    long purged = read.hasState() && top < state.getPurgeId() ? state.getPurgeId() : 0;
+    // A former member is not sent a purge, so it rewinds their devices.
+    long purged = dropsRemoved(read) && top < state.getPurgeId() ? state.getPurgeId() : 0;
     return Generation.of(
-        state.getGeneration() + purged, IdFloor.of(facts.view()).timeMillis(), missesRemoved);
+        state.getGeneration() + purged + read.getRewinds(),
+        IdFloor.of(facts.view()).timeMillis(),
+        missesRemoved);
   }
 
-  /** A device without state keeps what it has got, and misses only what goes before it reads. */
+  /** False only for a device without state before cluster version 0.8. */
+  private static boolean dropsRemoved(MemberRead read) {
+    return read.hasState() || read.hasDropped();
+  }
+
+  /** A device that keeps what it has got misses only what goes before it reads. */
   private boolean missesRemoved(MemberRead read) {
-    long kept = read.hasState() ? 0 : read.getAfter();
+    long kept = dropsRemoved(read) ? 0 : read.getAfter();
     var head = facts.head();
     return (head != null && head.trimmedThrough() > Math.max(kept, member.getPeriods(0).getAfter()))
         || member.getHiddenList().stream().anyMatch(range -> range.getThrough() > kept)
@@ -414,20 +468,28 @@ final class MemberView {
     boolean isUpdate = change.getChangeType() == ChangeType.CHANGE_TYPE_UPDATED;
     if (told.contains(target)
         || !MemberIds.mayHave(member, target)
-        || (isUpdate && !withUpdates)
         || (row.sequenceId() > top && target > page.getCoveredThrough())) {
       return null;
     }
+    boolean isOwed = !isUpdate || withUpdates;
     if (!sight.has(target)) {
-      return event(DEVICE_EVENT_KIND_DELETED, target);
+      return isOwed ? event(DEVICE_EVENT_KIND_DELETED, target) : null;
     }
     try (RowCursor original = rowOf(target)) {
       if (original.next()) {
-        return withEntry(DEVICE_EVENT_KIND_CHANGED, original);
+        return isOwed || mayHaveShrunk(original)
+            ? withEntry(DEVICE_EVENT_KIND_CHANGED, original)
+            : null;
       }
     }
     // A recall must reach the device even if the recalled entry has been trimmed since.
     return isUpdate ? null : event(DEVICE_EVENT_KIND_DELETED, target);
+  }
+
+  /** Whether anything may have been taken out of a message since the user has left. */
+  private boolean mayHaveShrunk(RowCursor message) throws IOException {
+    return Math.max(state.getReducedId(), state.getReactionRemovalId()) > top
+        || WireEntry.of(message.value()).editId() > top;
   }
 
   private boolean readWithdrawn(List<Long> targets) throws IOException, InterruptedException {
@@ -468,7 +530,9 @@ final class MemberView {
         Math.max(0, row.valueSize() - value.length) / (Limits.PAGE_BYTES_DEFAULT / Budget.ROWS_MAX);
     budget.context.reserve(RowDecoder.ENTRY.measure(value, value.length));
     Entry stored = StoredEntry.decode(value, id);
-    long ttlMillis = ConversationViews.shorter(stored.getTtlMs(), state.getTtlMs());
+    long ttlMillis =
+        ConversationViews.shorter(
+            stored.getTtlMs(), ConversationViews.shorter(state.getTtlMs(), storeTtlMillis));
     return DeviceEvent.newBuilder()
         .setKind(kind)
         .setConversation(conversation)

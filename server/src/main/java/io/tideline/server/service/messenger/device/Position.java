@@ -2,11 +2,13 @@ package io.tideline.server.service.messenger.device;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 
+import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.DevicePosition;
+import io.tideline.proto.internal.v1.Dropped;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.internal.v1.StatePosition;
@@ -23,9 +25,11 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.SequencedSet;
 import java.util.Set;
@@ -72,10 +76,20 @@ final class Position {
   }
 
   /** The numbers of a conversation. */
-  private record Places(Place messages, Place removals, Place state, Place generation, Place seen) {
+  private record Places(
+      Place messages,
+      Place removals,
+      Place state,
+      Place generation,
+      Place seen,
+      Place dropped,
+      Place hiddenHash,
+      Place hiddenAfter,
+      Place oldest) {
 
     List<Place> all() {
-      return List.of(messages, removals, state, generation, seen);
+      return List.of(
+          messages, removals, state, generation, seen, dropped, hiddenHash, hiddenAfter, oldest);
     }
   }
 
@@ -95,6 +109,7 @@ final class Position {
   private final List<Place> moved = new ArrayList<>();
 
   private @Nullable DeviceState state;
+  private @Nullable RemovalState removals;
 
   /** As given, or as last encoded. */
   private Parsed parsed;
@@ -168,7 +183,8 @@ final class Position {
       }
     }
     return isId(position.getInboxAfter())
-        && position.getSentTargets() >= 0
+        && isId(position.getRemovals().getChangesAfter())
+        && position.getRewinds() >= 0
         && isId(position.getState().getBacklogAfter())
         && areConversations(position.getState().getQueueList(), schema)
         && position.getFollowedCount() <= CONVERSATIONS_MAX
@@ -181,7 +197,7 @@ final class Position {
     return id >= 0 && id < Long.MAX_VALUE;
   }
 
-  private static boolean areConversations(List<ByteString> keys, List<IdentifierField> schema) {
+  static boolean areConversations(Iterable<ByteString> keys, List<IdentifierField> schema) {
     for (ByteString key : keys) {
       if (!isConversation(key, schema)) {
         return false;
@@ -204,7 +220,7 @@ final class Position {
     }
   }
 
-  private static FailureException damaged(ByteString bytes) {
+  static FailureException damaged(ByteString bytes) {
     return invalid(bytes, "is damaged, or no position of a device");
   }
 
@@ -225,6 +241,7 @@ final class Position {
 
   /** Before the first read of a device that asks for state. */
   DeviceState keepState(OptionalInt recent, @Nullable Filter messageFilter) {
+    next.clearRemovals().clearNames();
     state = new DeviceState(next.getState(), recent, messageFilter);
     return state;
   }
@@ -239,6 +256,20 @@ final class Position {
       next.clearStores();
     }
     next.clearState();
+  }
+
+  /** Whether an earlier pull has had {@link #keepRemovals}. */
+  boolean hasRemovals() {
+    return given.hasRemovals();
+  }
+
+  /** Before the first read of a device without state, from cluster version 0.8. */
+  RemovalState keepRemovals(Device device) {
+    removals = new RemovalState(device, next.getRemovals(), next.getNames());
+    if (!hasRemovals() && given.getConversationsCount() > 0) {
+      removals.stored.setIsAdopted(true).setDoubtsUnnamed(true);
+    }
+    return removals;
   }
 
   /** Null unless the device asks for it. */
@@ -256,13 +287,89 @@ final class Position {
             .setRemovalsAfter(removalsAfter(conversation))
             .setGeneration(placesOf(conversation).generation().id)
             .setSeenThrough(placesOf(conversation).seen().id)
+            .setRewinds(next.getRewinds())
             .setSinceMs(state == null ? next.getSinceMs() : 0);
+    if (removals != null) {
+      Places all = placesOf(conversation);
+      read.setIsAdopted(removals.stored.getIsAdopted())
+          .getDroppedBuilder()
+          .setThrough(all.dropped().id)
+          .setHiddenHash(all.hiddenHash().id)
+          .setHiddenAfter(all.hiddenAfter().id);
+    }
     return state == null ? read : read.setState(state.read(false, false));
+  }
+
+  List<MemberRead> readsToEnd(List<ByteString> conversations) {
+    return conversations.stream().map(name -> read(name, Long.MAX_VALUE).build()).toList();
   }
 
   /** Whether the device has got any event of a conversation since it was last gone. */
   boolean knows(ByteString conversation) {
     return idOf(conversation) > 0 || placesOf(conversation).state().id > 0;
+  }
+
+  /**
+   * Whether a copy may be sent without a look at its conversation. One that is no newer than a read
+   * may be of a message that the read has found removed.
+   */
+  boolean takesCopy(ByteString conversation, long id) {
+    return ((state == null && removals == null) || knows(conversation))
+        && id > removalsAfter(conversation)
+        && id > placesOf(conversation).seen().id;
+  }
+
+  void drop(ByteString conversation, Dropped dropped) {
+    Places all = placesOf(conversation);
+    keep(all.dropped(), dropped.getThrough());
+    keep(all.hiddenHash(), dropped.getHiddenHash());
+    keep(all.hiddenAfter(), dropped.getHiddenAfter());
+  }
+
+  /** The device has none of the messages that were removed when this page was read. */
+  void dropAllOf(ByteString conversation, MemberPage page) {
+    drop(conversation, page.getDropped());
+    keep(
+        placesOf(conversation).oldest(),
+        Objects.requireNonNull(removals).noteOldest(page.getOldestTimeMs()));
+  }
+
+  /** As {@link RemovalState#noteOldest} has returned it. */
+  long oldestMillis(ByteString conversation) {
+    return placesOf(conversation).oldest().id;
+  }
+
+  /** The given numbers of the conversations that it does not name, and has not looked up. */
+  private List<Place> unnamed(Set<ByteString> names) {
+    Set<Long> known = new HashSet<>();
+    Sets.union(places.keySet(), names).forEach(name -> known.add(groupOf(hashOf(name))));
+    List<Place> unnamed = new ArrayList<>();
+    for (int i = 0; i < given.getConversationsCount(); i++) {
+      if (!known.contains(groupOf(given.getConversations(i)))) {
+        unnamed.add(new Place(given.getConversations(i), i, given.getSequenceIds(i)));
+      }
+    }
+    return unnamed;
+  }
+
+  /** The same for all places of a conversation. */
+  private static long groupOf(long hash) {
+    return (hash < 0 ? ~hash : hash) >>> 3;
+  }
+
+  /** Whether it has a conversation beside these. */
+  boolean hasOthersThan(Set<ByteString> names) {
+    return !unnamed(names).isEmpty();
+  }
+
+  void forgetOthersThan(Set<ByteString> names) {
+    unnamed(names).forEach(place -> move(place, 0));
+  }
+
+  /** The device has dropped all conversations. The next read of each rewinds it. */
+  void rewindAll() {
+    next.setRewinds(next.getRewinds() + 1);
+    fallBackFor(0);
   }
 
   /** Whether the device's last STATE of a large group is that of this page. */
@@ -288,8 +395,11 @@ final class Position {
   }
 
   void forget(ByteString conversation) {
-    placesOf(conversation).all().forEach(place -> move(place, 0));
+    placesOf(conversation).all().forEach(place -> keep(place, 0));
     unfollow(conversation);
+    if (removals != null) {
+      removals.forget(conversation);
+    }
   }
 
   /** Leaves the inbox's rows through an id for later, so that newer ones need not wait. */
@@ -325,11 +435,15 @@ final class Position {
     Places all = placesOf(conversation);
     move(all.messages(), afterId);
     List.of(all.removals(), all.seen()).forEach(place -> keep(place, 0));
+    drop(conversation, Dropped.getDefaultInstance());
   }
 
   /** Notes what the device's entries are of. It has none yet, or this page's generation. */
   void takeFrom(ByteString conversation, MemberPage page) {
     Places all = placesOf(conversation);
+    if (removals != null && (all.messages().id == 0 || removals.stored.getIsAdopted())) {
+      removals.name(conversation);
+    }
     keep(all.generation(), page.getGeneration());
     keep(all.seen(), Math.max(all.seen().id, page.getSeenThrough()));
   }
@@ -366,17 +480,25 @@ final class Position {
   private Places placesOf(ByteString conversation) {
     Places found = places.get(conversation);
     if (found == null) {
-      long hash = TaggedKeys.hash(deliveryId, conversation.toByteArray()).asLong();
+      long hash = hashOf(conversation);
       found =
           new Places(
               givenAt(hash),
               givenAt(~hash),
               givenAt(hash ^ 1),
               givenAt(hash ^ 2),
-              givenAt(hash ^ 4));
+              givenAt(hash ^ 4),
+              givenAt(hash ^ 3),
+              givenAt(hash ^ 5),
+              givenAt(hash ^ 6),
+              givenAt(hash ^ 7));
       places.put(conversation, found);
     }
     return found;
+  }
+
+  private long hashOf(ByteString conversation) {
+    return TaggedKeys.hash(deliveryId, conversation.toByteArray()).asLong();
   }
 
   private Place givenAt(long hash) {
@@ -438,14 +560,6 @@ final class Position {
     return inboxId <= next.getDoubtedThrough();
   }
 
-  int sentTargets() {
-    return next.getSentTargets();
-  }
-
-  void sentTargets(int count) {
-    next.setSentTargets(count);
-  }
-
   /** False for a new device, and after a restore. */
   boolean isOf(Device device) {
     return next.getStores() == device.storesHash()
@@ -482,6 +596,9 @@ final class Position {
         Math.max(
             isSameInbox && !inbox.getRewound() ? inboxAfter() : 0,
             inbox.getFirstRetainedSequenceId() - 1));
+    if (removals != null) {
+      removals.stored.clearStamp();
+    }
     if (state != null) {
       if (isSameInbox && state.stored.getBacklogAfter() < state.stored.getBacklogThrough()) {
         passInbox(
@@ -516,6 +633,9 @@ final class Position {
     if (state != null) {
       next.setState(state.encode());
     }
+    if (removals != null) {
+      next.setRemovals(removals.stored).setNames(removals.encodeNames());
+    }
     if (keepsConversations()) {
       for (Place place : moved) {
         next.setSequenceIds(place.index, place.id);
@@ -527,10 +647,9 @@ final class Position {
         PATH.field("conversations"),
         next.getConversationsCount() <= CONVERSATIONS_MAX
             ? next.getConversationsCount()
-            // A generation's place differs from that of the messages only in the last three bits.
             : (int)
                 next.getConversationsList().stream()
-                    .mapToLong(hash -> hash >>> 3)
+                    .mapToLong(Position::groupOf)
                     .distinct()
                     .count(),
         CONVERSATIONS_MAX,

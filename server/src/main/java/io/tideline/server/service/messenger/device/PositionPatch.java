@@ -28,6 +28,9 @@ final class PositionPatch {
     int idsStart;
     int idsEnd;
 
+    /** Or the checksum, if it has no names. */
+    int namesStart;
+
     Side(ByteString position) {
       this.bytes = position.toByteArray();
     }
@@ -35,8 +38,12 @@ final class PositionPatch {
     /** False unless it has hashes and then ids, each in one piece. */
     boolean locate() {
       int pieces = 0;
+      namesStart = bytes.length - Integer.BYTES;
       for (WireFields fields = new WireFields(bytes, 0, Math.max(0, bytes.length - Integer.BYTES));
           fields.next(); ) {
+        if (fields.number() == DevicePosition.NAMES_FIELD_NUMBER && fields.hasLength()) {
+          namesStart = fields.valueStart();
+        }
         if (fields.number() == DevicePosition.CONVERSATIONS_FIELD_NUMBER
             || fields.number() == DevicePosition.SEQUENCE_IDS_FIELD_NUMBER) {
           if (!fields.hasLength()
@@ -52,7 +59,7 @@ final class PositionPatch {
           }
         }
       }
-      return pieces == 2;
+      return pieces == 2 && namesStart >= idsEnd;
     }
 
     long hash(int index) {
@@ -124,6 +131,7 @@ final class PositionPatch {
         advanceTo(from.idsStart, to.idsStart);
         align(Side::idEnd);
       }
+      advanceTo(from.namesStart, to.namesStart);
       advanceTo(from.bytes.length - Integer.BYTES, to.bytes.length - Integer.BYTES);
     }
     advanceTo(from.bytes.length, to.bytes.length);

@@ -43,6 +43,9 @@ final class Pull {
 
   private final InboxFeed.GroupChoice withNews;
 
+  /** Null for a device with state, and before cluster version 0.8. */
+  private @Nullable RemovalPull removals;
+
   private boolean skipsInbox;
 
   /**
@@ -93,6 +96,17 @@ final class Pull {
     skipsInbox = true;
   }
 
+  /**
+   * Has a device without state told of all removals. Before any read.
+   *
+   * @param isActive whether this node knows of cluster version 0.8; another may know it sooner
+   */
+  void tellRemovals(boolean isActive) {
+    if (isActive || position.hasRemovals()) {
+      removals = new RemovalPull(device, sources, position);
+    }
+  }
+
   boolean skipsInbox() {
     return skipsInbox;
   }
@@ -109,6 +123,9 @@ final class Pull {
   void skipToNow() throws Exception {
     position.beginAt(device.nowMillis());
     position.passInbox(restart().getLastSequenceId());
+    if (removals != null) {
+      removals.look();
+    }
     while (position.isFallingBack()) {
       List<ByteString> conversations = nextConversations();
       List<MemberPage> heads = read(conversations, 0, new Room(1, 1));
@@ -117,7 +134,13 @@ final class Pull {
         if (head.hasError()) {
           throw Sources.failure("a conversation", head.getError()).toException();
         }
+        if (!head.getKnown()) {
+          continue;
+        }
         position.takeFrom(conversations.get(i), head);
+        if (head.hasDropped()) {
+          position.dropAllOf(conversations.get(i), head);
+        }
         position.move(conversations.get(i), head.getLastSequenceId());
         position.passRemovals(conversations.get(i), head.getRemovalsThrough());
         if (head.getFollowed()) {
@@ -138,13 +161,20 @@ final class Pull {
     for (int step = 0;
         step < STEPS_MAX && !isComplete && !room.isFull() && page.failure() == null;
         step++) {
+      RemovalPull asked = skipsInbox ? null : removals;
+      if (asked != null) {
+        asked.look();
+      }
       if (position.isFallingBack()) {
         fallBack(page);
       } else {
         isComplete = readNews(page);
+        if (asked != null && !position.isFallingBack()) {
+          isComplete &= asked.read(page);
+        }
       }
     }
-    return reply(page, isComplete);
+    return reply(page, isComplete && (removals == null || removals.finish(page)));
   }
 
   PullReply reply(EventPage page, boolean isComplete) {
@@ -188,6 +218,9 @@ final class Pull {
   List<ByteString> nextConversations() throws Exception {
     int count = SmallLimit.FALL_BACK_CONVERSATIONS.or(CONVERSATIONS_PER_STEP);
     List<ByteString> listed = sources.memberships(position.fallBackFrom(), count + 1);
+    if (removals != null) {
+      listed = removals.withNamed(listed, position.fallBackFrom(), count + 1);
+    }
     if (listed.size() <= count) {
       position.endFallBack();
       return listed;

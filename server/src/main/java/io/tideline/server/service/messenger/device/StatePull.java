@@ -1,6 +1,5 @@
 package io.tideline.server.service.messenger.device;
 
-import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
@@ -106,7 +105,12 @@ final class StatePull {
             ReadUserIndexRequest.newBuilder()
                 .setChangesAfter(state.stored.getChangesAfter())
                 .setLimit(batch));
-    long stamp = stampOf(changes);
+    long stamp =
+        ListStamp.of(
+            device,
+            sources,
+            changes,
+            state.messageFilter == null ? new byte[0] : state.messageFilter.toByteArray());
     if (stamp != state.stored.getStamp()
         || (state.stored.getListing() == StatePosition.Listing.PROVISIONAL
             && sources.isRepaired())) {
@@ -126,21 +130,6 @@ final class StatePull {
       queueFirstScreen();
     }
     return isComplete && !changes.getHasMore();
-  }
-
-  /** Of all that changes conversations without a notice for each. Never 0. */
-  private long stampOf(UserIndexPage changes) {
-
-    return Hashing.murmur3_128()
-            .newHasher()
-            .putLong(sources.repairStamp())
-            .putLong(changes.getErasedNumber())
-            .putLong(changes.getInboxErasure())
-            .putInt(device.stores().conversations().facts().getTtlChanges())
-            .putBytes(state.messageFilter == null ? new byte[0] : state.messageFilter.toByteArray())
-            .hash()
-            .asLong()
-        | 1;
   }
 
   private void startListing(long stamp, long lastChange) throws Exception {

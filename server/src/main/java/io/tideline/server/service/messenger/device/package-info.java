@@ -5,7 +5,21 @@
  *
  * <p>Start reading at {@link io.tideline.server.service.messenger.device.Pull}. {@link
  * io.tideline.server.service.messenger.device.MemberView} finds what a device lacks of a
- * conversation.
+ * conversation. {@link io.tideline.server.service.messenger.device.RemovalPull} finds the
+ * conversations that have lost messages without an entry that tells of it.
+ *
+ * <h2>Why a position names its conversations</h2>
+ *
+ * <p><b>Context.</b> A device without state must drop an erased conversation, whose name the
+ * cluster no longer has.
+ *
+ * <p><b>Choice.</b> Its position keeps the names, so an ordinary REWOUND can tell it.
+ *
+ * <p><b>Alternative.</b> <em>A listing, as with state:</em> every device would have to handle three
+ * more kinds of event, and one that ignored them would keep the text.
+ *
+ * <p><b>Consequences.</b> Positions are about three times as large. Where one lacks a name, an
+ * erasure rewinds all its conversations.
  *
  * <h2>Why state travels through an index</h2>
  *

@@ -60,6 +60,7 @@ final class PullTest {
   private final FakeSources sources = new FakeSources();
   private ByteString position = ByteString.EMPTY;
   private boolean hasMore;
+  private boolean tellsRemovals;
 
   @BeforeEach
   void begin() throws Exception {
@@ -171,14 +172,54 @@ final class PullTest {
   }
 
   @Test
-  void theWithdrawalsOfOneRowSpanPages() throws Exception {
+  void whatFollowsALeavingSpansPages() throws Exception {
     deliver(ORIGIN_KIND_REFERENCE, "a", FakeSources.LAST_ID);
     assertThat(pull(10)).hasSize(FakeSources.LAST_ID);
-    deliver(origin(ORIGIN_KIND_CHANGES, "a", 20).addAllRemovedSequenceIds(List.of(4L, 1L, 2L)));
+    sources.deletedAfterLeaving.addAll(List.of(4L, 1L, 2L));
+    deliver(ORIGIN_KIND_CHANGES, "a", FakeSources.LAST_ID + 3);
 
     assertThat(pull(2)).containsExactly("a 4 DELETED", "a 1 DELETED");
     assertThat(pull(2)).containsExactly("a 2 DELETED");
     assertThat(hasMore).isFalse();
+  }
+
+  @Test
+  void aPositionThatKeepsRemovalsKeepsItsBytes() throws Exception {
+    tellsRemovals = true;
+    sources.memberships.add(key("a"));
+    assertThat(pull(10)).hasSize(FakeSources.LAST_ID);
+
+    assertThat(HexFormat.of().formatHex(position.toByteArray()))
+        .isEqualTo(
+            "090ac09c6b4e72f533112bd38fef8e1c70c82a2051e993233240eab952e993233240eab954e9"
+                + "93233240eab957e993233240eab932040302010958e80782011209597fdcdfae7cef1a2924f3"
+                + "506eb63060188a01050a03026100d8642734");
+  }
+
+  @Test
+  void namesThatDoNotFitThePositionMakeAnErasureRewindAll() throws Exception {
+    tellsRemovals = true;
+    for (int i = 100; i < 400; i++) {
+      sources.memberships.add(key(i + "x".repeat(1_000)));
+    }
+    assertThat(pullAll()).hasSize(300 * FakeSources.LAST_ID);
+    assertThat(position.size()).isLessThan(270 << 10);
+    assertThat(pullAll()).isEmpty();
+
+    sources.memberships.removeLast();
+    sources.erasedNumber++;
+
+    assertThat(pullAll()).containsExactly("0 REWOUND");
+    assertThat(sources.lastRewinds).isEqualTo(1);
+    assertThat(pullAll()).isEmpty();
+  }
+
+  private List<String> pullAll() throws Exception {
+    List<String> events = new ArrayList<>();
+    do {
+      events.addAll(pull(1_000));
+    } while (hasMore);
+    return events;
   }
 
   @Test
@@ -204,9 +245,10 @@ final class PullTest {
   }
 
   private List<String> pull(int limit) throws Exception {
+    Pull pull = new Pull(DEVICE, sources, position);
+    pull.tellRemovals(tellsRemovals);
     SyncInboxResponse page =
-        SyncInboxResponse.parseFrom(
-            new Pull(DEVICE, sources, position).next(new Room(limit, 1 << 20)).encode());
+        SyncInboxResponse.parseFrom(pull.next(new Room(limit, 1 << 20)).encode());
     position = page.getPosition();
     hasMore = page.getHasMore();
     return Chat.describe(page);
@@ -249,7 +291,7 @@ final class PullTest {
   private static final class FakeSources implements Sources {
     @Override
     public UserIndexPage index(ReadUserIndexRequest.Builder asked) {
-      throw new AssertionError("only a device with state asks");
+      return UserIndexPage.newBuilder().setErasedNumber(erasedNumber).build();
     }
 
     @Override
@@ -259,18 +301,27 @@ final class PullTest {
 
     @Override
     public long repairStamp() {
-      throw new AssertionError("only a device with state asks");
+      return 0;
     }
 
     @Override
     public boolean isRepaired() {
-      throw new AssertionError("only a device with state asks");
+      return true;
     }
 
     static final int LAST_ID = 9;
 
     final List<Entry> rows = new ArrayList<>();
     final Set<ByteString> away = new HashSet<>();
+
+    /** Ascending. */
+    final List<ByteString> memberships = new ArrayList<>();
+
+    /** The targets of the ids that follow the last. */
+    final List<Long> deletedAfterLeaving = new ArrayList<>();
+
+    long erasedNumber;
+    int lastRewinds;
 
     @Override
     public InboxPage inbox(long after, int limit, int bytesMax) throws IOException {
@@ -290,7 +341,10 @@ final class PullTest {
 
     @Override
     public List<ByteString> memberships(ByteString from, int limit) {
-      return List.of();
+      return memberships.stream()
+          .filter(it -> ByteString.unsignedLexicographicalComparator().compare(it, from) >= 0)
+          .limit(limit)
+          .toList();
     }
 
     @Override
@@ -308,8 +362,18 @@ final class PullTest {
       for (long id = read.getAfter() + 1; id <= end; id++) {
         page.addEvents(event(read, DEVICE_EVENT_KIND_MESSAGE, id));
       }
-      read.getTargetSequenceIdsList()
-          .forEach(id -> page.addEvents(event(read, DEVICE_EVENT_KIND_DELETED, id)));
+      for (int i = 0; i < deletedAfterLeaving.size(); i++) {
+        long id = LAST_ID + 1L + i;
+        if (read.getThrough() == Long.MAX_VALUE && id > read.getRemovalsAfter()) {
+          page.addEvents(
+              event(read, DEVICE_EVENT_KIND_DELETED, deletedAfterLeaving.get(i)).toBuilder()
+                  .setSequenceId(id));
+        }
+      }
+      if (read.hasDropped()) {
+        page.getDroppedBuilder().setThrough(1).setHiddenHash(2).setHiddenAfter(3);
+      }
+      lastRewinds = read.getRewinds();
       return page.build();
     }
 

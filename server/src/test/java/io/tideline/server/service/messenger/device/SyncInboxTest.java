@@ -331,8 +331,8 @@ final class SyncInboxTest {
     chat.awaitDelivery("b");
 
     assertThat(chat.inbox("bob").toString()).doesNotContain("secret", "later");
-    assertNext(online, "b 2 CHANGED (recalled)");
-    assertNext(away, "b 1 MESSAGE (withheld)", "b 2 MESSAGE (recalled)", "b 2 CHANGED (recalled)");
+    assertNext(online, "b 1 CHANGED (withheld)", "b 2 CHANGED (recalled)");
+    assertNext(away, "b 1 MESSAGE (withheld)", "b 2 MESSAGE (recalled)");
 
     chat.join("b", "bob");
     chat.awaitDelivery("b");
@@ -388,7 +388,7 @@ final class SyncInboxTest {
     chat.delete("h", 2);
     chat.awaitDelivery("h");
     assertThat(chat.inbox("hal").toString()).doesNotContain("copied");
-    assertNext(device, "h 1 CHANGED (recalled)", "h 2 DELETED");
+    assertNext(device, "h 3 CHANGED (withheld)", "h 1 CHANGED (recalled)", "h 2 DELETED");
     assertNext(chat.device("hal"), "h 1 MESSAGE (recalled)", "h 3 MESSAGE (withheld)");
     assertNext(chat.device("hal").setFromNow(true));
 
@@ -526,7 +526,7 @@ final class SyncInboxTest {
                     .setThroughSequenceId(4)
                     .build());
 
-    assertNext(device, "g 1 DELETED", "g 5 MESSAGE new");
+    assertNext(device, "g 1 DELETED", "g 2 DELETED", "g 5 MESSAGE new");
   }
 
   @Test

@@ -178,7 +178,8 @@ final class InboxLeg extends Leg {
             conversation.writes.withdrawal(
                 mayHaveCopies(members, ids.getFirst() - 1, ids.getLast()), search, due));
       }
-    } else if (copies && !stretch.rows().isEmpty() && stretch.leavesCopiesAlone()) {
+    }
+    if (copies && !stretch.rows().isEmpty() && stretch.leavesCopiesAlone()) {
       conversation.sentReactions(step);
     }
     if (SeededBug.WITHDRAWAL_BEFORE_APPEND.isPlanted()) {

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * The ids {@code (after, through]} of a conversation, read for one turn.
  *
  * @param rows ascending; without the messages that a large group does not copy
- * @param withdrawn the entries whose copies its changes outdate
+ * @param withdrawn the entries whose copies its changes outdate, or of which they take a reaction
+ *     back. Former members hear of these
  */
 record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Sent> withdrawn) {
   /** How many targets a CHANGES entry may name. */
@@ -41,6 +42,9 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Sent
   record Sent(long fromMillis, long toMillis) {
     /** Of a message with its own TTL, which inboxes only refer to. */
     static final Sent WITHOUT_COPIES = new Sent(-1, -1);
+
+    /** Of a message that may have lost a reaction, which no copy has. */
+    static final Sent REACTION_REMOVED = new Sent(-2, -2);
   }
 
   sealed interface Row {
@@ -138,10 +142,14 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Sent
         ConversationState state =
             ConversationRecords.state(view, conversation)
                 .orElse(ConversationState.getDefaultInstance());
-        // An edit after the end leaves no id in its row.
-        boolean hasLostFields = state.hasEnded() && state.getPurgeId() > after;
-        return entry.getRecalled() || entry.getEditSequenceId() > after || hasLostFields
-            ? Optional.of(new Sent(row.timestampMillis(), row.timestampMillis()))
+        // An edit after the end, and one that only takes out of a set, leave no id in their row.
+        boolean hasLostFields =
+            (state.hasEnded() && state.getPurgeId() > after) || state.getReducedId() > after;
+        if (entry.getRecalled() || entry.getEditSequenceId() > after || hasLostFields) {
+          return Optional.of(new Sent(row.timestampMillis(), row.timestampMillis()));
+        }
+        return state.getReactionRemovalId() > after
+            ? Optional.of(Sent.REACTION_REMOVED)
             : Optional.empty();
       }
     }
@@ -160,7 +168,7 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Sent
     List<CopyWithdrawal.Builder> searches = new ArrayList<>();
     withdrawn.forEach(
         (id, sent) -> {
-          if (sent.equals(Sent.WITHOUT_COPIES)) {
+          if (sent.equals(Sent.WITHOUT_COPIES) || sent.equals(Sent.REACTION_REMOVED)) {
             return;
           }
           if (searches.isEmpty()
@@ -181,6 +189,6 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Sent
         return false;
       }
     }
-    return withdrawn.isEmpty();
+    return withdrawn.values().stream().allMatch(Sent.REACTION_REMOVED::equals);
   }
 }

@@ -22,7 +22,8 @@ import java.util.Set;
  * Works out what each member gets of a {@link Stretch}. Members who get the same share one append.
  *
  * <p>Of the ids (10, 20], Ana has been a member all along, Bob has left at 15, and Cy has joined at
- * 12. That makes the shares (10, 20], (10, 15] and (12, 20]. If 18 recalls 3, Bob gets that too.
+ * 12. That makes the shares (10, 20], (10, 15] and (12, 20]. If 18 recalls 3, or takes anything out
+ * of it, Bob gets that too.
  */
 final class Turn {
   /**
@@ -83,7 +84,7 @@ final class Turn {
     List<Stretch.Row> removals = new ArrayList<>();
     for (Stretch.Row row : rows(after, through)) {
       if (row instanceof Stretch.Change change
-          && change.removes()
+          && (change.removes() || stretch.withdrawn().containsKey(change.target()))
           && MemberIds.mayHave(member.getState(), change.target())) {
         removals.add(row);
       }

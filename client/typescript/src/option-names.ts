@@ -1,58 +1,213 @@
-// The restrictions of the public calls, for `checkOptions`. A call without any needs no check.
-// A further name for a released call refuses programs that work today, unless it corrects a wrong result.
+// What each public call takes, for `checkOptions`. A call does not compile unless its rule has just the names of its type.
 
-export const CLIENT = { clusterId: [], tls: [] };
-export const STORE = { ttlMs: [] };
+const STREAM_CALL = { signal: true, traceparent: true } as const;
+export const CALL = { ...STREAM_CALL, timeoutMs: true } as const;
+export const KEYED = { ...CALL, key: true } as const;
+export const PAGE = { ...CALL, pageSize: true } as const;
+export const STREAM = { ...STREAM_CALL, heartbeatMs: true } as const;
 
-export const APPEND = { expectedLastId: ["expectedLastSequenceId"] };
-export const META_PUT = { ifAbsent: [] };
-export const UPDATE = { onlyIf: ["condition"], expectedRevision: [] };
+// The client and its stores.
 
-/** For `refuseOptions`: a removal has no conditions, and only `tryRecall` keeps fields. */
-export const NOT_OF_REMOVAL = Object.keys(UPDATE);
-export const NOT_OF_RECALL = [...NOT_OF_REMOVAL, "keep"];
-export const RECALL = { keep: ["keepFields"] };
+export const CLIENT = {
+  tls: ["scalarOr", { ca: true, cert: true, key: true }],
+  token: true,
+  timeoutMs: true,
+  clusterId: true,
+  onRetry: true,
+  traceparent: true,
+} as const;
 
-export const GET = { fields: [] };
-const OF_MESSAGES = { whereMessage: ["filter"], where: "whereMessage" };
-const OF_MEMBERS = { whereMember: ["filter"], where: "whereMember" };
-export const SCAN = { ...GET, where: ["filter"], from: [], to: [], messagesOnly: [] };
-export const SYNC = { ...GET, limit: [], limitPerTimeline: [] };
-export const CURSOR_TAIL = { reader: [] };
-export const LIST = { prefix: [] };
-export const META_LIST = { ...LIST, ...GET };
-export const CONVERSATIONS = { ...META_LIST, ...OF_MESSAGES, timelines: [], memberships: [], unreadWhere: [] };
-export const BESIDE_MEMBERSHIPS = { whereMember: [] };
-/** The present name of this filter stands beside `memberships`, and would be lost inside. */
-export const IN_MEMBERSHIPS = { "options.whereMember": ["filter", "whereMember"], where: "options.whereMember" };
-export const SEARCH = { ...META_LIST, timelines: [], whereMeta: ["where"] };
-export const RANGE = { gt: ["from"], gte: ["from", "ge"], lt: ["to"], lte: ["to", "le"] };
+const INDEX = ["each", ["scalarOr", { type: true, language: true }]] as const;
+const DELIVERY_LIMITS = { fanOutMembersMax: true, backlogEntriesMax: true } as const;
+export const STORE = {
+  ...CALL,
+  id: true,
+  mode: true,
+  ttlMs: true,
+  coldAfterMs: true,
+  index: INDEX,
+  metaIndex: INDEX,
+  changeRetentionMs: true,
+  ownedConsumers: true,
+  delivery: { ...DELIVERY_LIMITS, inboxStore: true, membershipStore: true, senderField: true },
+  ifAbsent: true,
+} as const;
 
-export const MEMBER_CHANGE = { leave: [] };
-export const NOT_OF_MEMBER_UPDATE = Object.keys(UPDATE);
-export const ROSTER = { ...OF_MEMBERS, at: ["atSequenceId"], unread: ["unreadOnly"] };
-export const DEVICE_SYNC = { position: [], fromNow: [], whereMessage: [] };
-export const HISTORY = { before: [], whereMessage: [] };
-export const AROUND = { whereMessage: ["filter"] };
-export const FEED = { ...OF_MESSAGES, whereMember: ["membershipFilter"] };
-export const USER_LIST = { ...OF_MEMBERS, whereMessage: [] };
-export const REACTIONS = { kind: [], seenBy: [] };
-/** They belong to the step, and beside it they would be lost. */
-export const NOT_OF_STEP_OPTIONS = [
-  "by",
-  "ifMember",
-  "ifMeta",
-  "ifNew",
-  "onlyIf",
-  "onlyOwn",
-  "key",
-  "ttlMs",
-  "ifTargets",
-  "onlyOwnOr",
-  "ban",
-  "unban",
-  "ignoreRules",
-];
-export const ERASE_USER = { withMessages: [] };
-export const NOT_OF_RULE_OPTIONS = ["ifMember", "ifMeta"];
-export const CHANGES = { position: [] };
+// Writes to timelines.
+
+export const APPEND = { ...KEYED, expectedLastId: true } as const;
+export const APPEND_ITEMS = ["each", { timeline: true, message: true, key: true, expectedLastId: true }] as const;
+export const FAN_OUT = { ...KEYED, conversation: { store: true, timeline: true } } as const;
+export const PUT = { ...CALL, overwrite: true } as const;
+
+export const CHANGES = {
+  set: true,
+  remove: true,
+  setIfAbsent: true,
+  increment: true,
+  addToSet: true,
+  removeFromSet: true,
+} as const;
+export const MESSAGE_EDIT = { ...KEYED, onlyIf: "filter", expectedRevision: true } as const;
+export const MESSAGE_RECALL = { ...KEYED, keep: true } as const;
+export const REMOVAL = { ...KEYED, announce: true } as const;
+export const UPDATE = { ...MESSAGE_EDIT, announce: true } as const;
+export const RECALL = { ...MESSAGE_RECALL, announce: true } as const;
+
+// Reads of timelines.
+
+export const GET = { ...CALL, fields: true } as const;
+export const SCAN = {
+  ...PAGE,
+  fields: true,
+  from: true,
+  to: true,
+  backward: true,
+  messagesOnly: true,
+  where: "filter",
+  onGap: true,
+} as const;
+export const POSITION = { timeline: true, after: true } as const;
+export const SYNC = { ...GET, limit: true, limitPerTimeline: true } as const;
+export const TAIL = {
+  ...STREAM,
+  fields: true,
+  onHeartbeat: true,
+  onGap: true,
+  onShrink: true,
+  onDamage: true,
+} as const;
+export const LIST = { ...PAGE, prefix: true } as const;
+export const CONVERSATIONS = {
+  ...LIST,
+  fields: true,
+  timelines: true,
+  memberships: { store: true, user: true, where: "filter", fields: true },
+  whereMember: "filter",
+  reader: true,
+  whereMessage: "filter",
+  where: "filter",
+  unreadWhere: "filter",
+  unreadLimit: true,
+  meta: true,
+} as const;
+export const SEARCH = {
+  ...LIST,
+  fields: true,
+  timelines: true,
+  whereMeta: "query",
+  sort: ["each", { field: true, descending: true }],
+  highlight: true,
+  total: true,
+} as const;
+
+// Meta and cursors.
+
+export const META_PUT = { ...CALL, ifAbsent: true } as const;
+export const META_ITEMS = ["each", { timeline: true, fields: true, ifAbsent: true }] as const;
+export const META_UPDATE = { ...MESSAGE_EDIT, create: true } as const;
+export const META_LIST = { ...LIST, fields: true } as const;
+export const CURSOR_REMOVAL = { ...CALL, withDevices: true } as const;
+export const CURSOR_TAIL = { ...STREAM, reader: true, onReset: true, onHeartbeat: true } as const;
+
+// Change streams.
+
+export const CHANGE_FOLLOW = { ...PAGE, position: true, snapshot: true } as const;
+export const CHANGE_READ = { ...CHANGE_FOLLOW, waitMs: true } as const;
+export const WORKER = { snapshot: true, retry: true, patienceMs: true, onFailure: true } as const;
+
+// Writes to a messenger.
+
+export const MESSENGER = {
+  ...CALL,
+  ...DELIVERY_LIMITS,
+  inboxTtlMs: true,
+  index: ["scalarOr", INDEX],
+  changeRetentionMs: true,
+} as const;
+export const RULES = { ifMember: "filter", ifMeta: "filter" } as const;
+export const MEMBERS = { ...KEYED, withHistory: true, message: true } as const;
+export const MEMBER_CHANGE = { ...MEMBERS, join: true, leave: true } as const;
+
+const TARGET = { id: true, onlyIf: "filter", onlyOwn: true, onlyOwnOr: "filter" } as const;
+const REACTION = { ...TARGET, kind: true, user: true } as const;
+export const STEP = {
+  ...RULES,
+  by: true,
+  ifNew: true,
+  ifTargets: "filter",
+  ignoreRules: true,
+  unban: true,
+  join: true,
+  withHistory: true,
+  share: ["each", CHANGES],
+  meta: CHANGES,
+  edit: { ...TARGET, ...CHANGES, keepEarlier: true, purgeEarlier: true },
+  purgeEarlier: TARGET,
+  recall: { ...TARGET, keep: true },
+  delete: TARGET,
+  addReaction: REACTION,
+  removeReaction: REACTION,
+  message: true,
+  ttlMs: true,
+  leave: true,
+  ban: true,
+  end: true,
+  key: true,
+  members: ["each", CHANGES],
+  purge: TARGET,
+  reaction: { ...REACTION, remove: true },
+} as const;
+
+export const POST = { ...KEYED, ttlMs: true } as const;
+export const SEND = { ...POST, wait: true } as const;
+export const ANSWER = { ...SEND, message: true, onDraftError: true } as const;
+export const SIGNAL = { ...CALL, text: true, ttlMs: true } as const;
+export const TTL = { ...CALL, removeOlder: true } as const;
+export const ERASE_USER = { ...KEYED, withMessages: true } as const;
+
+// Reads of a messenger.
+
+export const ROSTER = {
+  ...PAGE,
+  at: true,
+  whereMember: "filter",
+  where: "filter",
+  whereShared: "filter",
+  unread: true,
+  withoutSender: true,
+  banned: true,
+} as const;
+export const REACTIONS = { ...PAGE, kind: true, seenBy: true } as const;
+export const DEVICE_TAIL = {
+  ...STREAM_CALL,
+  position: true,
+  fromNow: true,
+  pageSize: true,
+  state: true,
+  recent: true,
+  whereMessage: "filter",
+} as const;
+export const DEVICE_SYNC = { ...DEVICE_TAIL, ...CALL } as const;
+export const AROUND = { ...PAGE, whereMessage: "filter", where: "filter", asVisitor: true } as const;
+export const HISTORY = { ...AROUND, before: true, from: true } as const;
+
+const SELECTION = { whereMessage: "filter", whereMember: "filter", where: "filter" } as const;
+export const FEED = { ...PAGE, ...SELECTION } as const;
+export const UNREAD = {
+  ...CALL,
+  ...SELECTION,
+  asDelivered: true,
+  fromInbox: true,
+  counts: ["each", "filter"],
+} as const;
+export const USER_LIST = { ...UNREAD, ...PAGE } as const;
+
+export const INBOX = {
+  inbox: { store: true, timeline: true },
+  conversationStore: true,
+  reference: true,
+  memberships: true,
+  state: true,
+  limit: true,
+} as const;

@@ -11,7 +11,7 @@ import { tail, type TailOptions } from "./calls/tail.js";
 import type { Target } from "./calls/target.js";
 import type { Changes } from "./data/changes.js";
 import { decodeEntry, type Entry, type Head } from "./data/entries.js";
-import { checkOptions, refuseOptions } from "./data/options.js";
+import { checkOptions } from "./data/options.js";
 import type { Query } from "./data/queries.js";
 import { encodeInt64, type Int64 } from "./data/scalars.js";
 import { decodeTimeline, encodeTimeline, type Timeline } from "./data/timelines.js";
@@ -62,6 +62,8 @@ export class Store<M extends object = Fields> {
     items: readonly appends.AppendItem<M>[],
     options: CallOptions | appends.AppendAllOptions = {},
   ): Promise<appends.Appended[]> {
+    checkOptions<appends.AppendAllOptions, typeof names.KEYED>(options, names.KEYED);
+    checkOptions(items, names.APPEND_ITEMS, "items");
     return appends.appendAll(this.#target, items, options);
   }
 
@@ -71,11 +73,13 @@ export class Store<M extends object = Fields> {
     message: M,
     options: appends.FanOutOptions = {},
   ): Promise<appends.FannedOut> {
+    checkOptions(options, names.FAN_OUT);
     return appends.fanOut(this.#target, inboxes, message, options);
   }
 
   /** Writes at a chosen id, in a MANUAL store. It is not repeated after an unknown outcome. */
   async put(timeline: Timeline, id: Int64, message: M, options: CallOptions & { overwrite?: boolean } = {}) {
+    checkOptions(options, names.PUT);
     const request = { ...this.#entry(timeline, id), message: encodeMessage(message, "message") };
     const reply = await this.#target.caller.call(
       "single",
@@ -93,49 +97,52 @@ export class Store<M extends object = Fields> {
     options: edits.UpdateOptions = {},
   ): Promise<edits.Updated> {
     checkOptions(options, names.UPDATE);
+    checkOptions(changes, names.CHANGES, "changes");
     return edits.update(this.#target, timeline, id, changes, options);
   }
 
   /** Removes the content of an entry. Its id stays. */
   async recall(timeline: Timeline, id: Int64, options: edits.EditOptions = {}): Promise<edits.Edited> {
-    refuseOptions(options, names.NOT_OF_RECALL);
+    checkOptions(options, names.REMOVAL);
     return (await edits.remove(this.#target, "recall", timeline, id, options)).edited;
   }
 
   /** As `recall`, but it can keep fields, and gives undefined if another call was first. Needs cluster version 0.5. */
   async tryRecall(timeline: Timeline, id: Int64, options: edits.RecallOptions = {}): Promise<edits.Edited | undefined> {
     checkOptions(options, names.RECALL);
-    refuseOptions(options, names.NOT_OF_REMOVAL);
     const removal = await edits.remove(this.#target, "recall", timeline, id, options);
     return edits.hasChanged(removal) ? removal.edited : undefined;
   }
 
   async delete(timeline: Timeline, id: Int64, options: edits.EditOptions = {}): Promise<edits.Edited> {
-    refuseOptions(options, names.NOT_OF_REMOVAL);
+    checkOptions(options, names.REMOVAL);
     return (await edits.remove(this.#target, "delete", timeline, id, options)).edited;
   }
 
   /** As `delete`, but undefined if another call was first. Before cluster version 0.5 it deletes, and then rejects. */
   async tryDelete(timeline: Timeline, id: Int64, options: edits.EditOptions = {}): Promise<edits.Edited | undefined> {
-    refuseOptions(options, names.NOT_OF_REMOVAL);
+    checkOptions(options, names.REMOVAL);
     const removal = await edits.remove(this.#target, "delete", timeline, id, options);
     return edits.hasChanged(removal) ? removal.edited : undefined;
   }
 
   /** Removes all entries up to and including an id. */
   async trim(timeline: Timeline, through: Int64, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
     const { sequenceId, ...request } = this.#entry(timeline, through);
     await this.#target.caller.call("repeatable", method.trim, { ...request, throughSequenceId: sequenceId }, options);
   }
 
   /** Removes the entries, meta and cursors. It is not repeated after an unknown outcome. */
   async deleteTimeline(timeline: Timeline, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
     const request = { store: this.name, timeline: encodeTimeline(timeline) };
     await this.#target.caller.call("single", method.deleteTimeline, request, options);
   }
 
   /** As `deleteTimeline`, but tells whether anything was left to delete. Needs cluster version 0.5. */
   async tryDeleteTimeline(timeline: Timeline, options: CallOptions = {}): Promise<boolean> {
+    checkOptions(options, names.CALL);
     const request = { store: this.name, timeline: encodeTimeline(timeline) };
     return edits.hasChanged(await this.#target.caller.call("single", method.deleteTimeline, request, options));
   }
@@ -165,12 +172,13 @@ export class Store<M extends object = Fields> {
    * It resumes on any node for as long as failures are temporary. Leave the loop, or close the client, to end it.
    */
   tail(positions: readonly reads.Position[], options: TailOptions = {}): AsyncGenerator<Entry<M>, void> {
-    checkOptions(options, names.GET);
+    checkOptions(options, names.TAIL);
     return interruptible(options.signal, (signal) => tail<M>(this.#target, positions, { ...options, signal }));
   }
 
   /** The heads of any number of timelines, in their order. */
   async heads(timelines: readonly Timeline[], options: CallOptions = {}): Promise<Head[]> {
+    checkOptions(options, names.CALL);
     return reads.heads(this.#target, timelines, options);
   }
 
@@ -182,27 +190,26 @@ export class Store<M extends object = Fields> {
 
   /** Timelines with their last message, unread count and meta; the newest last message first. */
   conversations(options: ConversationOptions = {}): Pages<Conversation<M>> {
-    const { memberships, whereMember } = checkOptions(options, names.CONVERSATIONS);
-    if (memberships && !whereMember) {
-      checkOptions(options, names.BESIDE_MEMBERSHIPS);
-      checkOptions(memberships, names.IN_MEMBERSHIPS, "options.memberships");
-    }
+    checkOptions(options, names.CONVERSATIONS);
     return conversations<M>(this.#target, options);
   }
 
   search(query: Query, options: SearchOptions = {}) {
     checkOptions(options, names.SEARCH);
+    checkOptions(query, "query", "query");
     return search<M>(this.#target, query, options);
   }
 
   /** Finds timelines by their meta. */
   searchMeta(query: Query, options: SearchOptions = {}) {
     checkOptions(options, names.SEARCH);
+    checkOptions(query, "query", "query");
     return searchMeta(this.#target, query, options);
   }
 
   /** The store's TTL and caps. */
   async retention(options: CallOptions = {}): Promise<Retention> {
+    checkOptions(options, names.CALL);
     return retention(this.#target, options);
   }
 

@@ -33,6 +33,7 @@ export class Tideline {
   }
 
   async dropStore(name: string, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
     return dropStore({ caller: this.#caller, store: name }, options);
   }
 
@@ -43,7 +44,7 @@ export class Tideline {
 
   /** Authors and followers, on the stores of `messenger(prefix)`. Makes no call. */
   feed<M extends object = Fields>(prefix: string): Feed<M> {
-    return new Feed(this.messenger<M>(prefix));
+    return new Feed(this.#caller, prefix);
   }
 
   /** The change stream of a store. Makes no call. */
@@ -58,6 +59,7 @@ export class Tideline {
    *   existing stores.
    */
   inboxSync(options: InboxOptions): InboxSync {
+    checkOptions(options, names.INBOX);
     return new InboxSync(this.#caller, options);
   }
 

@@ -19,7 +19,7 @@ test("of concurrent removals one is first, also when it is repeated", async () =
   assert.equal(first.filter(Boolean).length, 1);
   assert.deepEqual(await deleteAll(), first);
 
-  assert.deepEqual(await rooms.tryRecall("popped", 1, { keep: ["n"], announce: true }), { changeId: 3n });
+  assert.deepEqual(await rooms.tryRecall("popped", 1, { keep: ["n"] }), { changeId: 4n });
   assert.equal(await rooms.tryRecall("popped", 1, { keep: ["n"] }), undefined);
   assert.deepEqual((await rooms.get("popped", 1))?.message, { n: 1 });
   assert.deepEqual([await rooms.tryDeleteTimeline("popped"), await rooms.tryDeleteTimeline("popped")], [true, false]);

@@ -4,7 +4,7 @@ import { test, type TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { ConnectError, createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
-import type { ChangeEvent, ChangeOptions, Timeline } from "@tideline/client";
+import type { ChangeEvent, ChangeOptions, ChangePage, Timeline } from "@tideline/client";
 import { encodeTimelines } from "../dist/data/timelines.js";
 import { ChangeService, ConsumerService } from "../dist/gen/tideline/v1/changes_pb.js";
 import { ErasureService } from "../dist/gen/tideline/v1/erasure_pb.js";
@@ -62,12 +62,15 @@ test("changes are read from a position, or from a snapshot", async () => {
 });
 
 test("the next worker gets the page that has failed, and none that was handled", async () => {
-  const failure = new Error("the handler fails");
-  const first = await changes.consume("push", async ({ events }) => {
-    if (events[0]?.id === 2n) throw failure;
+  const handler = async ({ events }: ChangePage) => {
+    if (events[0]?.id === 2n) throw new Error("the handler fails");
     await rooms.append("jobs", { n: 2 });
-  });
-  await Promise.all([assert.rejects(first.done, failure), rooms.append("jobs", { n: 1 })]);
+  };
+  const onFailure = () => {
+    first.stop();
+  };
+  const first = await changes.consume("push", handler, { onFailure });
+  await Promise.all([first.done, rooms.append("jobs", { n: 1 })]);
 
   const seen: bigint[] = [];
   const second = await changes.consume("push", ({ events }) => {
@@ -125,7 +128,21 @@ test("an erasure matches its timelines, whatever their fields", async () => {
   assert.deepEqual(new Set(erased), new Set(timelines.slice(0, 3)));
 });
 
-test("with retry, only the event that fails waits, and it is named", async () => {
+test("an expiry tells which entries are gone", async () => {
+  const store = await newStore({ changeRetentionMs, ttlMs: 1000 });
+  const { position } = await tideline.changes(store.name).read();
+  const { time } = await store.append("team", { text: "brief" });
+
+  for await (const { events } of tideline.changes(store.name).follow({ position })) {
+    const expiry = events.find((event) => event.expires?.("team", time));
+    if (!expiry?.expiredBefore) continue;
+    assert.equal(expiry.kind, "expired");
+    assert.equal(expiry.expires?.("team", expiry.expiredBefore), false);
+    break;
+  }
+});
+
+test("a worker outlives its handler: only the event that fails waits, and it is named", async () => {
   const jobs = await newStore({ changeRetentionMs });
   const events = new EventEmitter();
   const handled: bigint[] = [];
@@ -143,7 +160,7 @@ test("with retry, only the event that fails waits, and it is named", async () =>
       handled.push(...page.events.map(({ id }) => id));
       if (handled.includes(3n)) events.emit("done");
     },
-    { retry: true, onFailure: (_, page) => page.events.length === 1 && events.emit("failed", page.events[0]?.id) },
+    { onFailure: (_, page) => page.events.length === 1 && events.emit("failed", page.events[0]?.id) },
   );
   assert.deepEqual(await failed, [2n]);
   assert.deepEqual(handled, [1n]);
@@ -152,6 +169,10 @@ test("with retry, only the event that fails waits, and it is named", async () =>
   worker.stop();
   await worker.done;
   assert.deepEqual(handled, [1n, 2n, 3n]);
+  await assert.rejects(
+    changes.consume("push", () => undefined, { retry: false }),
+    { field: "retry" },
+  );
 });
 
 /** A node that grants so many shares. Each page has one event, and a position that is one byte longer. */

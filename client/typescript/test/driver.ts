@@ -28,6 +28,7 @@ interface Request extends Omit<Changes, "increment"> {
   conversation?: { store: string; timeline: Timeline };
   from?: Int64;
   backward?: boolean;
+  skipGaps?: boolean;
   limit?: number;
   pageSize?: number;
   where?: Fields;
@@ -70,6 +71,7 @@ async function next<T>(tail: AsyncIterator<T>): Promise<T> {
 async function run(request: Request): Promise<unknown> {
   const { timeline, timelines, id, message, key, reader, announce, pageSize } = request;
   const store = tideline.store(request.store);
+  const onGap = request.skipGaps ? () => undefined : undefined;
   switch (request.op) {
     case "connect": {
       const { addresses, ca, tokenFile, timeoutMs } = request;
@@ -91,9 +93,9 @@ async function run(request: Request): Promise<unknown> {
       return store.get(timeline, id).then((entry) => entry && shown(entry));
     case "scan": {
       const { from, backward, where, limit } = request;
-      return (await store.scan(timeline, { from, backward, pageSize, where: allEqual(where) }).toArray(limit)).map(
-        shown,
-      );
+      return (
+        await store.scan(timeline, { from, backward, pageSize, onGap, where: allEqual(where) }).toArray(limit)
+      ).map(shown);
     }
     case "update":
       return store.update(timeline, id, changes(request), { announce });
@@ -132,7 +134,7 @@ async function run(request: Request): Promise<unknown> {
       return hits.map(shown);
     }
     case "tail":
-      entries = store.tail(timelines);
+      entries = store.tail(timelines, { onGap });
       return null;
     case "next": {
       const taken = [];

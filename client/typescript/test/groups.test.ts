@@ -25,6 +25,13 @@ test("a step checks its guard, and changes all or nothing", async () => {
     [{ role: "admin" }, undefined],
   );
 
+  const admins = await chat.roster("team", { whereShared: isAdmin }).toArray();
+  assert.partialDeepStrictEqual(admins, [{ user: "ana" }]);
+  assert.deepEqual(
+    admins.map(({ fields }) => fields),
+    [{}],
+  );
+
   assert.deepEqual((await chat.change("team", { by: "ana", ...step })).metaSums, { renames: 1 });
   assert.ok((await chat.change("team", { by: "ana", ...step })).duplicate);
   await chat.change("team", { by: "bob", end: "close" });
@@ -92,13 +99,25 @@ test("a visitor reads an author's page, until the author is erased", async () =>
   assert.deepEqual(await feed.posts("kim", "ida").toArray(), []);
 });
 
+test("a chat is no feed", async () => {
+  await create("private", "bob");
+  const wrong = tideline.feed(chat.store.name.replace(/_conversations$/, ""));
+  const refusal = { reason: "CONDITION_FAILED", field: "store" };
+
+  await assert.rejects(wrong.follow("eve", "private"), refusal);
+  await assert.rejects(wrong.posts("eve", "private").toArray(), refusal);
+  await assert.rejects(wrong.eraseUser("private"), refusal);
+  await assert.rejects(wrong.createStores(), { reason: "CONDITION_FAILED" });
+  assert.deepEqual(await chat.members("private").toArray(), ["ana", "bob"]);
+});
+
 test("a step that would lose a condition is refused", async () => {
   const message = { text: "hello" };
   const wrong: [object, string][] = [
     [{ by: "ana", ifmember: isAdmin, message }, "change"],
     [{ by: undefined, message }, "by"],
-    [{ by: "ana", recall: { id: 1, own: true } }, "recall"],
-    [{ by: "ana", edit: { id: 1, set: message, condition: isAdmin } }, "changes"],
+    [{ by: "ana", recall: { id: 1, own: true } }, "change.recall"],
+    [{ by: "ana", edit: { id: 1, set: message, condition: isAdmin } }, "change.edit"],
     [{ by: "ana", recall: { id: 1 }, delete: { id: 1 } }, "change"],
     [{ by: "ana", end: "closed" }, "end"],
   ];

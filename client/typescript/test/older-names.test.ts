@@ -81,24 +81,10 @@ test("a roster and a store's list obey the older names of their filters", async 
   ]);
 });
 
-test("a store's list without memberships ignores the whereMember of options that it shares with a feed", async (t) => {
-  const { tideline, requests } = await recording(t);
+test("a filter that a call cannot apply is refused", async (t) => {
+  const { tideline } = await recording(t);
+  const ofList = { where: other, pageSize: 20 };
 
-  await tideline.store("rooms").conversations({ whereMember: one }).toArray();
-  await tideline.store("rooms").conversations().toArray();
-
-  assert.deepEqual(requests[0], requests[1]);
-});
-
-test("a sync takes of a list's options only whereMessage, and that only with state", async (t) => {
-  const { tideline, requests } = await recording(t);
-  const chat = tideline.messenger("chat");
-  const ofList = { where: other, whereMessage: one, pageSize: 20 };
-
-  await chat.sync("ana", ofList);
-  await chat.sync("ana", { pageSize: 20 });
-  await chat.sync("ana", { ...ofList, state: true });
-
-  assert.deepEqual(requests[0], requests[1]);
-  assert.partialDeepStrictEqual(requests[2], { messageFilter: one });
+  assert.throws(() => tideline.store("rooms").conversations({ whereMember: one }), { field: "memberships" });
+  await assert.rejects(tideline.messenger("chat").sync("ana", ofList), { reason: "INVALID_NAME", value: "where" });
 });

@@ -1,147 +1,143 @@
 // What JavaScript can pass, and the types would refuse.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { filter, query, Tideline } from "@tideline/client";
+import { DeviceState, filter, type Query, query, Tideline } from "@tideline/client";
+import { TidelineStreams } from "@tideline/client/resumable-stream";
+import { checkOptions } from "../dist/data/options.js";
 import { UserService } from "../dist/gen/tideline/v1/inbox_pb.js";
 import { connect, fakeNode, fakeServices } from "./fake-node.js";
 
 const unknown = (value: string, field = "options") => ({ reason: "INVALID_NAME", field, value });
 
-test("a near-miss of a restriction is refused", async (t) => {
-  const node = await fakeNode(t, {});
-  const tideline = connect(t, node);
-  const rooms = tideline.store("rooms");
-  const chat = tideline.messenger("chat");
-  const calls: [(options: object) => unknown, string[], string?][] = [
-    [(o) => rooms.search(query.all(), o), ["timeline", "timeLines", "prefxi", "where_meta", "where"]],
-    [(o) => rooms.searchMeta(query.all(), o), ["preffix"]],
-    [(o) => rooms.scan("team", o), ["filter", "wher", "From", "field"]],
-    [(o) => rooms.conversations(o), ["membership"]],
-    [(o) => rooms.conversations({ memberships: { store: "m", user: "ana", ...o } }), ["were"], "options.memberships"],
-    [(o) => rooms.append("team", {}, o), ["expectedLastID", "expectedLastSequenceId"]],
-    [(o) => rooms.update("team", 1, {}, o), ["onlyif", "condition", "expectedRevition"]],
-    [(o) => rooms.update("team", 1, o), ["text"], "changes"],
-    [(o) => rooms.delete("team", 1, o), ["expectedRevision"]],
-    [(o) => rooms.recall("team", 1, o), ["onlyIf", "keep"]],
-    [(o) => rooms.meta.put("team", {}, o), ["if_absent"]],
-    [(o) => rooms.meta.update("team", {}, o), ["only_if"]],
-    [(o) => chat.edit("team", 1, {}, o), ["only_if"]],
-    [(o) => chat.recall("team", 1, o), ["keepFields"]],
-    [(o) => chat.sync("ana", o), ["positon"]],
-    [(o) => new Tideline(node, o), ["TLS", "clusterID"]],
-    [(o) => query.range("n", o), ["ge", "to"], "query.range"],
-  ];
+/** The methods whose options do not follow their required parameters, with the options' place. Null: there are none. */
+const PLACES: Record<string, number | null> = {
+  "Tideline.store": null,
+  "Tideline.messenger": null,
+  "Tideline.feed": null,
+  "Tideline.changes": null,
+  "Tideline.close": null,
+  "Tideline.createStore": 1,
+  "Tideline.inboxSync": 0,
+  "Messenger.awaitDelivery": 2,
+};
 
-  for (const [call, names, field] of calls) {
-    for (const name of names) await assert.rejects(async () => await call({ [name]: 1 }), unknown(name, field));
-  }
-  assert.throws(() => rooms.search(query.all(), { timeline: "team" } as object), { limit: /timelines/ });
-  assert.throws(() => rooms.search(query.all(), ["team"] as object), { reason: "MALFORMED_REQUEST" });
-});
-
-test("a near-miss of a filter is refused with the filter's present name", async (t) => {
+test("every method refuses an unknown option", async (t) => {
   const tideline = connect(t, await fakeNode(t, {}));
-  const [rooms, chat] = [tideline.store("rooms"), tideline.messenger("chat")];
-  const memberships = { store: "m", user: "ana" };
-  const [ofMember, ofMessage] = [
-    ["where_member", "whereMembers"],
-    ["where_message", "whereMessages"],
-  ];
-  const ofWhere = ["filter", "wher"];
-  const calls: [(options: object) => unknown, Record<string, string[]>][] = [
-    [(o) => chat.roster("team", o), { whereMember: [...ofMember, ...ofWhere] }],
-    [(o) => chat.unread("ana", o), { whereMember: [...ofMember, ...ofWhere], whereMessage: ofMessage }],
-    [(o) => chat.conversations("ana", o), { whereMember: [...ofMember, ...ofWhere], whereMessage: ofMessage }],
-    [(o) => chat.feed("ana", o), { whereMember: ofMember, whereMessage: [...ofMessage, ...ofWhere] }],
-    [(o) => chat.history("ana", "team", o), { whereMessage: ofMessage }],
-    [(o) => chat.around("ana", "team", 1, o), { whereMessage: [...ofMessage, "filter"] }],
-    [(o) => chat.sync("ana", { state: true, ...o }), { whereMessage: ofMessage }],
-    [(o) => chat.tail("ana", { state: true, ...o }), { whereMessage: ofMessage }],
-    [(o) => rooms.conversations(o), { whereMessage: [...ofMessage, ...ofWhere] }],
-    [(o) => rooms.conversations({ memberships, ...o }), { whereMember: ofMember }],
-    [
-      (o) => rooms.conversations({ memberships: { ...memberships, ...o } }),
-      { "options.whereMember": [...ofWhere, "whereMember"] },
-    ],
-    [(o) => rooms.scan("team", o), { where: ofWhere }],
-  ];
+  const rooms = tideline.store("s");
+  const others = [tideline.messenger("m"), tideline.feed("f"), tideline.changes("s")];
+  let count = 0;
 
-  for (const [call, misses] of calls) {
-    for (const [meant, names] of Object.entries(misses)) {
-      for (const value of names) {
-        const refusal = { reason: "INVALID_NAME", value, limit: `${meant}, or left out` };
-        await assert.rejects(async () => await call({ [value]: 1 }), refusal, `${value} in ${String(call)}`);
-      }
+  for (const object of [tideline, rooms, rooms.meta, rooms.cursors, ...others]) {
+    const prototype = Object.getPrototypeOf(object) as Record<string, (...all: unknown[]) => unknown>;
+    for (const name of Object.getOwnPropertyNames(prototype)) {
+      const [label, method] = [`${object.constructor.name}.${name}`, prototype[name]];
+      if (name === "constructor" || !method || PLACES[label] === null) continue;
+      const before = Array<string>(PLACES[label] ?? method.length).fill("x");
+      await assert.rejects(async () => await method.call(object, ...before, { bogus: 1 }), unknown("bogus"), label);
+      count++;
     }
   }
+  assert.ok(count > 80, `${count} methods`);
 });
 
-test("a near-miss is ignored beside either name of its filter", async (t) => {
+test("conditions, keys and TTLs that a call cannot obey are refused", async (t) => {
   const tideline = connect(t, await fakeNode(t, {}));
   const [rooms, chat] = [tideline.store("rooms"), tideline.messenger("chat")];
-  const beside = (name: string): object => ({ [name]: filter.exists("one"), filter: "mine" });
+  const calls: [(options: object) => unknown, string[]][] = [
+    [(o) => chat.recall("team", 1, o), ["by", "onlyOwn", "onlyIf", "announce"]],
+    [(o) => chat.edit("team", 1, {}, o), ["by", "onlyOwn"]],
+    [(o) => chat.join("team", ["ana"], o), ["ifMeta", "by", "leave"]],
+    [(o) => chat.send("team", "ana", {}, o), ["ttl", "messageKey", "expectedLastId"]],
+    [(o) => chat.change("team", {}, o), ["by", "key"]],
+    [(o) => chat.around("ana", "team", 1, o), ["before"]],
+    [(o) => chat.tail("ana", o), ["timeoutMs"]],
+    [(o) => rooms.append("team", {}, o), ["ttlMs"]],
+    [(o) => rooms.recall("team", 1, o), ["keep"]],
+    [(o) => rooms.get("team", 1, o), ["toString"]],
+    [(o) => new Tideline("localhost", o), ["TLS"]],
+    [(o) => new DeviceState("ana").save(o), ["max"]],
+    [(o) => query.match("text", "hi", o), ["slop"]],
+    [(o) => query.phrase("text", "hi", o), ["prefix"]],
+    [(o) => query.searchBox("text", "hi", o), ["atLeast"]],
+    [(o) => TidelineStreams.open(tideline, "s", o), ["ttl"]],
+  ];
 
-  for (const name of ["where", "whereMember"]) {
-    assert.doesNotThrow(() => chat.roster("team", beside(name)));
-    assert.doesNotThrow(() => chat.conversations("ana", beside(name)));
+  for (const [call, names] of calls) {
+    for (const name of names) await assert.rejects(async () => await call({ [name]: 1 }), unknown(name));
   }
-  for (const name of ["where", "whereMessage"]) {
-    assert.doesNotThrow(() => chat.feed("ana", beside(name)));
-    assert.doesNotThrow(() => rooms.conversations(beside(name)));
-  }
+  await assert.rejects(chat.send("team", "ana", {}, Object.create({ ttl: 1 }) as object), unknown("ttl"));
 });
 
-test("an application's own members, and options of other calls, are ignored", async (t) => {
-  const node = await fakeNode(t, {
-    append: () => ({ sequenceId: 7n }),
-    put: () => ({}),
-    deleteTimeline: () => ({}),
-    scan: () => ({ entries: [{ sequenceId: 7n }], coverage: {} }),
-  });
-  const { signal } = new AbortController();
-  const context = { signal, user: "ana", key: "k", announce: true, form: 1, header: 1, _fields: 1, timeoutMs: 120_000 };
-  const rooms = connect(t, node, context).store("rooms");
-  const scoped = { ...context, timeline: "team", timelines: ["team"], sort: [{ field: "n", label: "Number" }] };
-
-  for (const options of [context, signal, 0]) assert.equal((await rooms.append("team", {}, options as object)).id, 7n);
-  assert.equal((await rooms.scan("team", context).toArray()).length, 1);
-  await assert.doesNotReject(rooms.put("team", 1, {}, context));
-  await assert.doesNotReject(rooms.deleteTimeline("team", context));
-  assert.doesNotThrow(() => rooms.search(query.match("text", "hi", context as object), scoped));
-  assert.doesNotThrow(() => rooms.cursors.tail(["team"], context));
-  assert.deepEqual(query.range("n", { ...context, gt: 1 }), query.range("n", { gt: 1 }));
-});
-
-test("calls may share their options, and items may have other members", async (t) => {
-  const node = await fakeNode(t, {
-    append: () => ({ sequenceId: 7n }),
-    batchAppend: () => ({ results: [{ result: { case: "ok", value: { sequenceId: 7n } } }] }),
-    get: () => ({ entry: { sequenceId: 7n } }),
-  });
-  const rooms = connect(t, node).store("rooms");
-  const stop = new AbortController();
-  const shared = { signal: stop.signal, timeoutMs: 120_000, pageSize: 5, key: "k", unset: undefined };
-  const item = { timeline: "team", message: { n: 1 }, key: "k" };
-  const row = { ...item, line: 1 };
-
-  for (const options of [shared, item, stop]) assert.equal((await rooms.append("team", {}, options)).id, 7n);
-  assert.equal((await rooms.get("team", 7, shared))?.id, 7n);
-  assert.equal((await rooms.appendAll([row], shared))[0]?.id, 7n);
-  assert.doesNotThrow(() => rooms.tail([row], shared));
-});
-
-test("a class with its own members may implement the options of an inbox sync", async (t) => {
-  class Device {
-    inbox = { store: "inboxes", timeline: "ana" };
-    conversationStore = "rooms";
-    rooms = [{ timeline: "team" }];
-    reference = () => undefined;
-    memberships = () => this.rooms;
-  }
+test("an unknown name is refused at any depth", async (t) => {
   const tideline = connect(t, await fakeNode(t, {}));
+  const [rooms, chat] = [tideline.store("rooms"), tideline.messenger("chat")];
+  const [o, id, timeline] = [{ bogus: 1 } as object, { name: "string" } as const, "team"];
+  const delivery = { inboxStore: "i", membershipStore: "m", ...o };
+  const calls: Record<string, () => unknown> = {
+    "options.tls": () => new Tideline("localhost", { tls: o }),
+    "options.delivery": () => tideline.createStore("s", { id, delivery }),
+    "options.index.text": () => chat.createStores({ index: { text: { type: "text", ...o } } }),
+    "options.conversation": () => rooms.fanOut([], {}, { conversation: { store: "s", timeline, ...o } }),
+    "options.memberships": () => rooms.conversations({ memberships: { store: "m", user: "ana", ...o } }),
+    "options.sort[0]": () => rooms.search(query.all(), { sort: [{ field: "n", ...o }] }),
+    "items[0]": () => rooms.appendAll([{ timeline, message: {}, ...o }]),
+    "items[1]": () =>
+      rooms.meta.putAll([
+        { timeline, fields: {} },
+        { timeline, fields: {}, ...o },
+      ]),
+    "positions[0]": () => rooms.sync([{ timeline, ...o }]),
+    "positions[1]": () => rooms.tail([{ timeline }, { timeline: "other", ...o }]).next(),
+    timelines: () => rooms.cursors.remove({ all: true, ...o }, "ana"),
+    changes: () => rooms.update(timeline, 1, o),
+    rules: () => chat.setRules(o),
+    change: () => chat.changeMembers(timeline, o),
+    "change.share.ana": () => chat.change(timeline, { share: { ana: o } }),
+    "change.addReaction": () => chat.change(timeline, { addReaction: { id: 1, kind: "like", ...o } }),
+    "query.range": () => query.range("n", o),
+  };
 
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older programs call it
-  assert.doesNotThrow(() => tideline.inboxSync(new Device()));
+  for (const [field, call] of Object.entries(calls))
+    await assert.rejects(async () => await call(), unknown("bogus", field));
+});
+
+test("a value that would stand for no condition is refused", async (t) => {
+  const rooms = connect(t, await fakeNode(t, {})).store("rooms");
+  const plain = { text: "hi" } as unknown as Query;
+  const calls: [() => unknown, string][] = [
+    [() => rooms.search(plain), "query"],
+    [() => query.and(query.all(), plain), "query[1]"],
+    [() => rooms.search(query.all(), { whereMeta: plain }), "options.whereMeta"],
+    [() => rooms.update("team", 1, {}, { onlyIf: null as never }), "options.onlyIf"],
+    [() => rooms.scan("team", new Map([["to", 5]]) as object), "options"],
+    [() => rooms.append("team", {}, 5 as never), "options"],
+  ];
+
+  for (const [call, field] of calls)
+    await assert.rejects(async () => await call(), { reason: "MALFORMED_REQUEST", field });
+  assert.throws(() => query.range("n", { gt: 1, gte: 5 }), { reason: "TOO_MANY" });
+  await assert.rejects(rooms.delete("team", 1, { announce: false }), { field: "announce" });
+});
+
+test("a name whose value is undefined asks for nothing", async (t) => {
+  const rooms = connect(t, await fakeNode(t, { append: () => ({ sequenceId: 7n }) })).store("rooms");
+  const options = { key: undefined, unset: undefined };
+
+  assert.equal((await rooms.append("team", {}, options)).id, 7n);
+});
+
+test("the compiler takes only the rule that has just the names of a type", () => {
+  const options: { key?: string; tls?: { ca?: string } } = {};
+
+  assert.equal(checkOptions(options, { key: true, tls: { ca: true } }), options);
+  // @ts-expect-error -- it lacks a name
+  checkOptions(options, { tls: { ca: true } });
+  // @ts-expect-error -- it has a further name
+  checkOptions(options, { key: true, tls: { ca: true }, ttl: true });
+  // @ts-expect-error -- it does not look inside
+  checkOptions(options, { key: true, tls: true });
+  // @ts-expect-error -- it has a further name inside
+  checkOptions(options, { key: true, tls: { ca: true, cert: true } });
 });
 
 test("a user's reads obey each name of a filter", async (t) => {

@@ -167,7 +167,7 @@ test("a turn of 12 MB appears at once, keeps its bytes, and leaves nothing when 
   assert.equal(count, turn.length);
   assert.deepEqual(await session.getItems(), turn);
   for (const item of turn.toReversed()) assert.deepEqual(await session.popItem(), item);
-  assert.deepEqual(await store.scan(["large", "items-values"]).toArray(), []);
+  assert.deepEqual(await store.scan(["large", "items-values"], { messagesOnly: true }).toArray(), []);
 });
 
 test("a window has no result without its call, also in a list that was cut", async () => {

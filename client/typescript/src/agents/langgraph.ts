@@ -17,6 +17,7 @@ import {
   WRITES_IDX_MAP,
   type WritesSortKey,
 } from "@langchain/langgraph-checkpoint";
+import { checkOptions } from "../data/options.js";
 import type { Store } from "../store.js";
 import type { Tideline } from "../tideline.js";
 import { Pieces } from "./pieces.js";
@@ -57,6 +58,8 @@ export class TidelineSaver extends BaseCheckpointSaver {
 
   /** Creates the store if it is missing. Refuses one with a TTL or a cap, because new checkpoints need old values. */
   static async open(tideline: Tideline, store: string, options: { serde?: SerializerProtocol } = {}) {
+    // The serializer is an object of LangGraph, whose members are no options.
+    checkOptions({ ...options, serde: true }, { serde: true });
     await openLasting(tideline, store, "thread");
     return new TidelineSaver(tideline.store(store), options.serde);
   }

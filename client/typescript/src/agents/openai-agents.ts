@@ -160,7 +160,8 @@ class TidelineSession<Item extends object> {
   async #newest(count: number): Promise<StoredItem[]> {
     const entries: StoredItem[] = [];
     const replaced = new Set<number>();
-    for await (const entry of this.#store.scan(this.#timeline, { backward: true, pageSize: Math.min(count, 1000) })) {
+    const options = { backward: true, messagesOnly: true, pageSize: Math.min(count, 1000) };
+    for await (const entry of this.#store.scan(this.#timeline, options)) {
       for (const id of entry.message.replaces ?? []) replaced.add(id);
       if (!replaced.has(Number(entry.id)) && entries.push(entry) === count) break;
     }
@@ -176,7 +177,7 @@ class TidelineSession<Item extends object> {
 
   async #markIn(timeline: string[], operation: string): Promise<Partial<Mark> | undefined> {
     const [found] = await this.#store
-      .scan(timeline, { backward: true, where: filter.equal("operation", operation), pageSize: 1 })
+      .scan(timeline, { backward: true, messagesOnly: true, where: filter.equal("operation", operation), pageSize: 1 })
       .toArray(1);
     return found?.message;
   }
@@ -200,8 +201,7 @@ class TidelineSession<Item extends object> {
     try {
       return await this.#load(message);
     } catch (error) {
-      const [still] = await this.#store.scan(this.#timeline, { from: id, pageSize: 1 }).toArray(1);
-      if (still?.id === id) throw error;
+      if (await unless("NOT_RETAINED", this.#store.get(this.#timeline, id, { fields: [] }))) throw error;
       return undefined;
     }
   }

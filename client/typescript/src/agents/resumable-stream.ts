@@ -1,4 +1,5 @@
 // The entry `@tideline/client/resumable-stream`.
+import { checkOptions } from "../data/options.js";
 import { invalid, unless } from "../errors.js";
 import type { Store } from "../store.js";
 import type { Tideline } from "../tideline.js";
@@ -7,7 +8,7 @@ import { type StreamEntry, StreamLog } from "./stream-log.js";
 import { StreamProducer } from "./stream-producer.js";
 
 export interface StreamsOptions {
-  /** The TTL of a store that `open` creates, by default an hour. It must exceed the duration of a stream. */
+  /** The TTL of the store, by default an hour for a new one. It must exceed the duration of a stream. */
   ttlMs?: number;
   /** How often an idle producer shows that it lives, and learns of a stop. By default 2 seconds. */
   heartbeatMs?: number;
@@ -44,10 +45,15 @@ export class TidelineStreams {
 
   /** Creates the store if it is missing. */
   static async open(tideline: Tideline, name: string, options: StreamsOptions = {}): Promise<TidelineStreams> {
+    checkOptions(options, { ttlMs: true, heartbeatMs: true, silenceMsMax: true, waitUntil: true, onError: true });
     const store = tideline.store<StreamEntry>(name);
     const streams = new TidelineStreams(store, options);
-    if (!(await unless("STORE_NOT_FOUND", store.retention()))) {
+    const found = await unless("STORE_NOT_FOUND", store.retention());
+    if (!found) {
       await tideline.createStore(name, { id: { stream: "string" }, ttlMs: options.ttlMs ?? 3_600_000, ifAbsent: true });
+    } else if (options.ttlMs !== undefined && options.ttlMs !== found.ttlMs) {
+      const limit = `${found.ttlMs}, as in store ${name}; change that with 'tideline store alter'`;
+      throw invalid("STORE_ALREADY_EXISTS", "ttlMs", String(options.ttlMs), limit);
     }
     return streams;
   }
@@ -59,6 +65,7 @@ export class TidelineStreams {
     skipCharacters = 0,
     options: ProducerOptions = {},
   ): Promise<ReadableStream<string> | null> {
+    checkOptions(options, { onStop: true });
     const log = this.#log(streamId, skipCharacters);
     for (;;) {
       const { lastId, run, isDone } = await log.state();
@@ -77,6 +84,7 @@ export class TidelineStreams {
     skipCharacters = 0,
     options: ProducerOptions = {},
   ): Promise<ReadableStream<string>> {
+    checkOptions(options, { onStop: true });
     const log = this.#log(streamId, skipCharacters);
     const run = await log.start();
     this.#produce(streamId, run, makeStream, options);

@@ -24,7 +24,7 @@ export interface ConversationOptions extends PageOptions, Projection {
     where?: Filter;
     fields?: true | readonly string[];
   };
-  /** Only conversations whose record in `memberships` matches. Ignored without `memberships`. */
+  /** Only conversations whose record in `memberships` matches. */
   whereMember?: Filter;
   /** Whose cursors tell what is unread. Without it, nothing is counted. */
   reader?: string;
@@ -129,6 +129,7 @@ function encodeSelection({ timelines, prefix, memberships, whereMember }: Conver
   if ([timelines, prefix, memberships].filter((given) => given !== undefined).length > 1) {
     throw invalid("TOO_MANY", "selection", "several", "one of timelines, prefix and memberships");
   }
+  if (whereMember && !memberships) throw invalid("REQUIRED", "memberships", "missing", "given with whereMember");
   if (timelines) return { case: "named", value: { timelines: encodeTimelines(timelines, "named.timelines") } };
   if (!memberships) return { case: "prefix", value: { fields: encodeTimeline(prefix ?? [], "prefix").fields } };
   // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds

@@ -46,6 +46,7 @@ export class CursorCalls {
 
   /** Moves a cursor forward, never back, and returns it as it stands. */
   async commit(timeline: Timeline, reader: string, id: Int64, options: CallOptions = {}): Promise<Cursor> {
+    checkOptions(options, names.CALL);
     const { caller, store } = this.#target;
     const cursors = [encodeCursor(timeline, reader, id)];
     const times = attemptTimes();
@@ -65,6 +66,7 @@ export class CursorCalls {
     id: Int64,
     options: CallOptions & { key?: string } = {},
   ): Promise<Cursor> {
+    checkOptions(options, names.KEYED);
     const { caller, store } = this.#target;
     return withKey(options.key, "request_id", (requestId) => {
       const request = { store, cursors: [encodeCursor(timeline, reader, id)], requestId };
@@ -83,7 +85,9 @@ export class CursorCalls {
     reader: string,
     options: CallOptions & { withDevices?: boolean } = {},
   ): Promise<number> {
+    checkOptions(options, names.CURSOR_REMOVAL);
     const { caller, store } = this.#target;
+    if ("all" in timelines) checkOptions(timelines, { all: true }, "timelines");
     const where = "all" in timelines ? { allTimelines: timelines.all } : { timelines: encodeTimelines(timelines) };
     const request = { store, reader: encodeText(reader, "reader"), withDevices: options.withDevices, ...where };
     let pageToken: Uint8Array = new Uint8Array();
@@ -98,6 +102,7 @@ export class CursorCalls {
 
   /** One reader's cursors in any number of timelines, in their order. */
   async get(timelines: readonly Timeline[], reader: string, options: CallOptions = {}): Promise<Cursor[]> {
+    checkOptions(options, names.CALL);
     const { caller, store } = this.#target;
     const request = { store, reader: encodeText(reader, "reader") };
     const send = async (attempt: Attempt, open: TimelineId[]) => {
@@ -109,6 +114,7 @@ export class CursorCalls {
 
   /** All readers of one timeline. */
   list(timeline: Timeline, options: PageOptions = {}): Pages<Cursor> {
+    checkOptions(options, names.PAGE);
     const { caller, store } = this.#target;
     const id = encodeTimeline(timeline);
     return new Pages(async (token) => {

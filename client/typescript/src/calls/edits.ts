@@ -1,16 +1,16 @@
 import { type Changes, encodeChanges, explainOldNode } from "../data/changes.js";
 import type { Filter } from "../data/filters.js";
-import { encodeInt64, type Int64 } from "../data/scalars.js";
+import { encodeInt64, encodeTexts, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, type Timeline } from "../data/timelines.js";
 import { decodeMessage, type Fields } from "../data/values.js";
-import { TidelineError } from "../errors.js";
+import { invalid, TidelineError } from "../errors.js";
 import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { withKey } from "../rpc/keys.js";
 import type { Target } from "./target.js";
 
 export interface EditOptions extends CallOptions {
-  /** Also appends an entry that tells readers of the change. */
+  /** Needless from cluster version 0.8 on, where an entry tells readers of every change. False is refused. */
   announce?: boolean;
   /** The request id, by default a random one. A repetition changes nothing; another edit with it is refused. */
   key?: string;
@@ -27,7 +27,7 @@ export interface RecallOptions extends EditOptions {
 }
 
 export interface Edited {
-  /** The id of the entry that announces the change. */
+  /** The id of the entry that announces the change. A MANUAL store has none. */
   changeId: bigint | undefined;
 }
 
@@ -45,14 +45,15 @@ export function update(
   options: UpdateOptions,
 ): Promise<Updated> {
   return withKey(options.key, "request_id", async (requestId) => {
-    const { announce, onlyIf: condition, expectedRevision } = options;
+    const { onlyIf: condition, expectedRevision } = options;
+    const announce = encodeAnnounce(options);
     const entry = { store, timeline: encodeTimeline(timeline), sequenceId: encodeInt64(id, "sequence_id") };
     const request = { ...entry, ...encodeChanges(changes), announce, condition, expectedRevision, requestId };
     const reply = await explainOldNode(
       request,
       caller.call("repeatable", TimelineService.method.update, request, options),
     );
-    const changeId = announce ? reply.changeSequenceId : undefined;
+    const changeId = reply.changeSequenceId || undefined;
     return { revision: reply.revision, values: decodeMessage(reply.values), changeId };
   });
 }
@@ -65,20 +66,30 @@ export function remove(
   options: RecallOptions,
 ): Promise<{ edited: Edited; changed: boolean | undefined }> {
   return withKey(options.key, "request_id", async (requestId) => {
-    const { announce, keep = [] } = options;
+    const { keep = [] } = options;
     const request = {
       store,
       timeline: encodeTimeline(timeline),
       sequenceId: encodeInt64(id, "sequence_id"),
-      announce,
+      announce: encodeAnnounce(options),
       requestId,
     };
     const reply = await (how === "recall"
-      ? caller.call("repeatable", TimelineService.method.recall, { ...request, keepFields: [...keep] }, options)
+      ? caller.call(
+          "repeatable",
+          TimelineService.method.recall,
+          { ...request, keepFields: encodeTexts(keep, "keep") },
+          options,
+        )
       : caller.call("repeatable", TimelineService.method.delete, request, options));
-    const changeId = announce && reply.changeSequenceId !== 0n ? reply.changeSequenceId : undefined;
+    const changeId = reply.changeSequenceId || undefined;
     return { edited: { changeId }, changed: reply.changed };
   });
+}
+
+function encodeAnnounce({ announce }: EditOptions): boolean | undefined {
+  if (announce !== false) return announce;
+  throw invalid("OUT_OF_RANGE", "announce", "false", "left out, because readers hear of every edit");
 }
 
 /** Whether the call removed something. A guess for an older cluster would lose or double what callers pop. */

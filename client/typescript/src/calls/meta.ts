@@ -70,6 +70,8 @@ export class MetaCalls {
     given: readonly MetaItem[],
     options: CallOptions & Pick<MetaUpdateOptions, "key"> = {},
   ): Promise<bigint[]> {
+    checkOptions(options, names.KEYED);
+    checkOptions(given, names.META_ITEMS, "items");
     const { caller, store } = this.#target;
     return withKey(options.key, "request_id", (requestId) => {
       const items = given.map((item, index) =>
@@ -85,7 +87,8 @@ export class MetaCalls {
 
   /** An update that only sets and removes is repeated after an unknown outcome only if it has a `key`. */
   async update(timeline: Timeline, changes: Changes, options: MetaUpdateOptions = {}) {
-    checkOptions(options, names.UPDATE);
+    checkOptions(options, names.META_UPDATE);
+    checkOptions(changes, names.CHANGES, "changes");
     const { caller, store } = this.#target;
     const request = {
       store,
@@ -132,6 +135,7 @@ export class MetaCalls {
 
   /** Whether there was any. The entries stay. */
   async delete(timeline: Timeline, options: CallOptions = {}): Promise<boolean> {
+    checkOptions(options, names.CALL);
     const { caller, store } = this.#target;
     const request = { store, timeline: encodeTimeline(timeline) };
     return (await caller.call("single", method.deleteMeta, request, options)).existed;

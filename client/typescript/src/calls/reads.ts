@@ -1,10 +1,12 @@
 // Reads about many timelines.
 import { type Coverage, decodeCoverage, decodeEntry, decodeHead, type Entry, type Head } from "../data/entries.js";
+import { checkOptions } from "../data/options.js";
 import { encodeOptionalInt64, type Int64 } from "../data/scalars.js";
 import { decodeTimeline, encodeTimeline, encodeTimelines, sizeOf, type Timeline } from "../data/timelines.js";
 import { encodeProjection, type Projection } from "../data/values.js";
 import type { TimelineId } from "../gen/tideline/v1/identifier_pb.js";
 import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
+import * as names from "../option-names.js";
 import { decodePageToken, encodePageToken, type PageOptions, Pages } from "../pages.js";
 import type { Attempt } from "../rpc/attempt.js";
 import { outcomeOf, sendBatch } from "../rpc/batch.js";
@@ -44,10 +46,16 @@ export const TIMELINES_MAX = { itemsMax: 1000, bytesMax: 480 << 10, bytes: sizeO
 const { method } = TimelineService;
 
 export function encodePositions(positions: readonly Position[]) {
-  return positions.map(({ timeline, after }, index) => ({
-    timeline: encodeTimeline(timeline, `positions[${index}].timeline`),
-    afterSequenceId: encodeOptionalInt64(after, `positions[${index}].after_sequence_id`),
-  }));
+  return positions.map((position, index) => {
+    const field = `positions[${index}]`;
+    // A result of `sync` is a position too.
+    const own = { ...position, entries: undefined, coverage: undefined } as Position;
+    const { timeline, after } = checkOptions(own, names.POSITION, field);
+    return {
+      timeline: encodeTimeline(timeline, `${field}.timeline`),
+      afterSequenceId: encodeOptionalInt64(after, `${field}.after_sequence_id`),
+    };
+  });
 }
 
 export function encodeListing({ prefix = [], pageSize }: ListOptions, token: string | undefined) {

@@ -1,4 +1,4 @@
-import { type Coverage, decodeCoverage, decodeEntry, type Entry, type Gap } from "../data/entries.js";
+import { type Coverage, decodeCoverage, decodeEntry, type Entry, type Gap, reportGap } from "../data/entries.js";
 import type { Filter } from "../data/filters.js";
 import { encodeOptionalInt64, encodeTime, type Int64 } from "../data/scalars.js";
 import { decodeTimeline, encodeTimeline, type Timeline } from "../data/timelines.js";
@@ -18,7 +18,7 @@ export interface ScanOptions extends PageOptions, Projection {
   /** Leaves out the entries that announce edits. Recalled messages are returned. */
   messagesOnly?: boolean;
   where?: Filter;
-  /** Hears of entries after `from` that are gone. */
+  /** Hears of entries in the range that are gone. Without it, they fail a forward scan from an id with NOT_RETAINED. */
   onGap?: (gap: Gap) => void;
 }
 
@@ -59,8 +59,9 @@ export function scan<M>({ caller, store }: Target, timeline: Timeline, options: 
     if (token === undefined) told = undefined;
     // Going backward, every page may tell of the same gap.
     if (trimmed && firstRetainedId !== told) {
+      const start = backward || from === undefined || from instanceof Date ? undefined : range.fromSequenceId;
+      reportGap({ timeline: name, firstRetainedId }, start === undefined ? undefined : start - 1n, onGap);
       told = firstRetainedId;
-      onGap?.({ timeline: name, firstRetainedId });
     }
     // The node takes a time or an id, not both.
     const entries = reply.entries.filter(

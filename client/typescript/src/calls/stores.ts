@@ -1,10 +1,14 @@
 import { encodeOptionalInt64, encodeText } from "../data/scalars.js";
-import { invalid, ofOlderNode, promised, unless } from "../errors.js";
+import { hasReason, invalid, ofOlderNode, promised, unless } from "../errors.js";
 import { IndexFieldType } from "../gen/tideline/v1/index_pb.js";
 import { IdentifierType, SequenceMode, StoreService } from "../gen/tideline/v1/store_pb.js";
+import type * as wire from "../gen/tideline/v1/store_pb.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { withKey } from "../rpc/keys.js";
+import { requireAsAsked } from "./store-match.js";
 import type { Target } from "./target.js";
+
+const { method } = StoreService;
 
 const ID_TYPES = { string: IdentifierType.STRING, int64: IdentifierType.INT64, bytes: IdentifierType.BYTES };
 const MODES = { dense: SequenceMode.DENSE, monotonic: SequenceMode.MONOTONIC, manual: SequenceMode.MANUAL };
@@ -57,36 +61,71 @@ export interface StoreOptions extends CallOptions {
   ownedConsumers?: boolean;
   /** Makes the timelines conversations, which the cluster delivers. `Messenger.createStores` sets it. */
   delivery?: DeliveryOptions;
-  /** Accepts a store of this name as it is, whatever its options. */
+  /** Accepts a store of this name if it has this `id` and the other options that are given; else STORE_ALREADY_EXISTS. */
   ifAbsent?: boolean;
 }
 
-export function createStore({ caller, store: name }: Target, options: StoreOptions): Promise<void> {
+/** A rival's store cannot be described until its partitions serve. */
+const CREATION_POLL_MS = 100;
+
+export async function createStore(target: Target, options: StoreOptions): Promise<void> {
+  const asked = { id: encodeIdentifier(options.id), ...encodeOptions(options) };
+  if (options.ifAbsent) requireAsAsked(await createIfAbsent(target, options), asked);
+  else await create(target, options);
+}
+
+/** The store of this name, whatever its options. A dropped one is refused. */
+export async function createIfAbsent(target: Target, options: StoreOptions): Promise<wire.Store> {
+  const deadline = performance.now() + target.caller.timeoutOf(options);
+  for (;;) {
+    try {
+      return await create(target, options);
+    } catch (error) {
+      if (!hasReason(error, "STORE_ALREADY_EXISTS")) throw error;
+      const found = await unless("STORE_NOT_FOUND", describeStore(target, options));
+      if (found) return found;
+      if (performance.now() >= deadline || (await isDropped(target, options))) throw error;
+      await new Promise((resolve) => setTimeout(resolve, CREATION_POLL_MS));
+    }
+  }
+}
+
+export async function describeStore({ caller, store: name }: Target, options: CallOptions): Promise<wire.Store> {
+  return promised((await caller.call("read", method.describeStore, { name, withoutPartitions: true }, options)).store);
+}
+
+async function isDropped({ caller, store }: Target, options: CallOptions): Promise<boolean> {
+  const { stores } = await caller.call("read", method.listStores, { includeDropped: true }, options);
+  return stores.some(({ name, dropTimeMs }) => name === store && dropTimeMs > 0n);
+}
+
+function create({ caller, store: name }: Target, options: StoreOptions): Promise<wire.Store> {
   return withKey(undefined, "request_id", async (requestId) => {
-    const retentionMs = encodeOptionalInt64(options.changeRetentionMs, "changeRetentionMs");
-    const request = {
-      name,
-      requestId,
-      identifierSchema: encodeIdentifier(options.id),
-      options: {
-        sequenceMode: choose(MODES, options.mode ?? "dense", "mode"),
-        ttlMs: encodeOptionalInt64(options.ttlMs, "ttlMs"),
-        coldAfterMs: encodeOptionalInt64(options.coldAfterMs, "coldAfterMs"),
-        messageIndex: options.index && encodeIndex(options.index, "index"),
-        metaIndex: options.metaIndex && encodeIndex(options.metaIndex, "metaIndex"),
-        changes: retentionMs === undefined ? undefined : { retentionMs },
-        ownedConsumers: options.ownedConsumers,
-        delivery: options.delivery,
-      },
-    };
-    const creation = caller.call("repeatable", StoreService.method.createStore, request, options);
-    const reply = await (options.ifAbsent ? unless("STORE_ALREADY_EXISTS", creation) : creation);
+    const { sequenceMode = SequenceMode.DENSE, ...others } = encodeOptions(options);
+    const identifierSchema = encodeIdentifier(options.id);
+    const request = { name, requestId, identifierSchema, options: { sequenceMode, ...others } };
+    const store = promised((await caller.call("repeatable", method.createStore, request, options)).store);
     for (const option of ["changes", "delivery", "coldAfterMs", "ownedConsumers"] as const) {
-      if (reply && request.options[option] && !reply.store?.options?.[option]) {
+      if (others[option] && !store.options?.[option]) {
         throw ofOlderNode(`store ${name} was created without the option ${option}, which`);
       }
     }
+    return store;
   });
+}
+
+export function encodeOptions(options: Omit<StoreOptions, "id">) {
+  const retentionMs = encodeOptionalInt64(options.changeRetentionMs, "changeRetentionMs");
+  return {
+    sequenceMode: options.mode === undefined ? undefined : choose(MODES, options.mode, "mode"),
+    ttlMs: encodeOptionalInt64(options.ttlMs, "ttlMs"),
+    coldAfterMs: encodeOptionalInt64(options.coldAfterMs, "coldAfterMs"),
+    messageIndex: options.index && encodeIndex(options.index, "index"),
+    metaIndex: options.metaIndex && encodeIndex(options.metaIndex, "metaIndex"),
+    changes: retentionMs === undefined ? undefined : { retentionMs },
+    ownedConsumers: options.ownedConsumers,
+    delivery: options.delivery,
+  };
 }
 
 /** What makes a store remove entries by itself. Zero stands for no limit. */
@@ -97,15 +136,15 @@ export interface Retention {
   bytesMax: number;
 }
 
-export async function retention({ caller, store: name }: Target, options: CallOptions): Promise<Retention> {
-  const { store } = await caller.call("read", StoreService.method.describeStore, { name }, options);
-  const { ttlMs, retentionMaxEntries, retentionMaxBytes } = promised(store?.options);
+export async function retention(target: Target, options: CallOptions): Promise<Retention> {
+  const store = await describeStore(target, options);
+  const { ttlMs, retentionMaxEntries, retentionMaxBytes } = promised(store.options);
   return { ttlMs: Number(ttlMs), entriesMax: Number(retentionMaxEntries), bytesMax: Number(retentionMaxBytes) };
 }
 
 export function dropStore({ caller, store: name }: Target, options: CallOptions): Promise<void> {
   return withKey(undefined, "request_id", async (requestId) => {
-    await caller.call("repeatable", StoreService.method.dropStore, { name, requestId }, options);
+    await caller.call("repeatable", method.dropStore, { name, requestId }, options);
   });
 }
 

@@ -1,7 +1,7 @@
-import { type Coverage, decodeCoverage, decodeEntry, type Entry, type Gap } from "../data/entries.js";
+import { type Coverage, decodeCoverage, decodeEntry, type Entry, type Gap, reportGap } from "../data/entries.js";
 import { decodeTimeline, keyOf, type Timeline } from "../data/timelines.js";
 import { encodeProjection, type Projection } from "../data/values.js";
-import { promised, type TidelineError } from "../errors.js";
+import { promised, TidelineError } from "../errors.js";
 import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
 import { CoverageStatus } from "../gen/tideline/v1/types_pb.js";
 import type { CallOptions } from "../rpc/caller.js";
@@ -22,8 +22,13 @@ export interface TailOptions extends StreamOptions, Projection {
    * position, or undefined for a timeline that cannot be read at the moment.
    */
   onHeartbeat?: (coverages: (Coverage | undefined)[]) => void;
-  /** Hears of entries that are gone, before those that follow them. */
+  /** Hears of entries that are gone, before those that follow them. Without it, missing one ends the tail with NOT_RETAINED. */
   onGap?: (gap: Gap) => void;
+  /**
+   * Hears that entries before the position are gone: drop those below `firstRetainedId`. If the coverage is `rewound`, the
+   * timeline has lost its newest ids, so drop all. Without it, such a loss in a restore ends the tail with POSITION_RESET.
+   */
+  onShrink?: (timeline: Timeline, coverage: Coverage) => void;
   /** Hears that a timeline is damaged, while the others go on. Without it, damage ends the tail with that error. */
   onDamage?: (timeline: Timeline, error: TidelineError) => void;
 }
@@ -42,9 +47,13 @@ export async function* tail<M>(
   const positions = encodePositions(given);
   const byKey = new Map(positions.map((position) => [keyOf(position.timeline), position]));
   const projection = encodeProjection(options.fields);
-  const request = () => ({ store, positions: [...byKey.values()], projection, heartbeatIntervalMs });
+  // The positions mean nothing in a later store of the same name.
+  let storeId = 0n;
+  const request = () => ({ store, storeId, positions: [...byKey.values()], projection, heartbeatIntervalMs });
 
-  for await (const { event } of caller.follow(TimelineService.method.tail, request, silenceMs, options)) {
+  for await (const reply of caller.follow(TimelineService.method.tail, request, silenceMs, options)) {
+    const { event } = reply;
+    storeId ||= reply.storeId;
     if (event.case === "heartbeat") {
       const { coverages } = event.value;
       options.onHeartbeat?.(
@@ -59,16 +68,25 @@ export async function* tail<M>(
         options.onDamage(timeline, error);
         continue;
       }
-      const { trimmed, firstRetainedId, nextId } = decodeCoverage(result.coverage);
-      if (trimmed) options.onGap?.({ timeline, firstRetainedId });
+      const position = promised(byKey.get(keyOf(promised(result.timeline))));
+      const after = position.afterSequenceId;
+      const coverage = decodeCoverage(result.coverage);
+      const { trimmed, rewound, firstRetainedId, nextId } = coverage;
+      if (rewound || (!trimmed && result.entries.length === 0)) {
+        if (options.onShrink) options.onShrink(timeline, coverage);
+        else if (rewound && after !== undefined && nextId > after) throw undone(timeline, after);
+      }
+      if (trimmed) reportGap({ timeline, firstRetainedId }, after, options.onGap);
       for (const entry of result.entries) {
         options.signal?.throwIfAborted();
         yield decodeEntry<M>(timeline, entry);
       }
-      const position = promised(byKey.get(keyOf(promised(result.timeline))));
-      if (position.afterSequenceId === undefined || position.afterSequenceId < nextId) {
-        position.afterSequenceId = nextId - 1n;
-      }
+      if (rewound || after === undefined || after < nextId) position.afterSequenceId = nextId - 1n;
     }
   }
+}
+
+function undone(timeline: Timeline, after: bigint): TidelineError {
+  const message = `a restore has undone entry ${after} of timeline ${String(timeline)}; read it anew, or pass onShrink`;
+  return new TidelineError("POSITION_RESET", message, { field: "after", value: String(after) });
 }

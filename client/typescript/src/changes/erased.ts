@@ -14,7 +14,7 @@ export async function erasedAmong<T extends Timeline>(erased: ErasedTimelines, t
   return found;
 }
 
-function isInRange({ start, end }: ErasedTimelines, timeline: Timeline): boolean {
+export function isInRange({ start, end }: Pick<ErasedTimelines, "start" | "end">, timeline: Timeline): boolean {
   // With one character for each byte, strings compare as the keys do.
   const key = String.fromCharCode(...encodeTimeline(timeline).fields.flatMap(encodeField));
   return key >= String.fromCharCode(...start) && (end.length === 0 || key < String.fromCharCode(...end));

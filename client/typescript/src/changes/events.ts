@@ -4,7 +4,7 @@ import { decodeTimeline, type Timeline } from "../data/timelines.js";
 import { decodeMessage, type Fields } from "../data/values.js";
 import * as wire from "../gen/tideline/v1/changes_pb.js";
 import { decodePosition } from "../pages.js";
-import { erasedAmong } from "./erased.js";
+import { erasedAmong, isInRange } from "./erased.js";
 
 /** It carries the present content, so recalled text is never sent, and revisions may be skipped. */
 export interface ChangeEvent<M = Fields> {
@@ -15,6 +15,7 @@ export interface ChangeEvent<M = Fields> {
    * - meta: the meta is `meta`, or undefined if there is none.
    * - cursor, cursorDeleted: the cursor of `reader` is at `id`, or was removed.
    * - erased: see `erasedAmong`.
+   * - expired: the store's TTL has removed the entries from before `expiredBefore`; see `expires`.
    * - other: a kind that this version does not know.
    */
   kind:
@@ -28,8 +29,9 @@ export interface ChangeEvent<M = Fields> {
     | "cursor"
     | "cursorDeleted"
     | "erased"
+    | "expired"
     | "other";
-  /** Undefined in an erasure, because the cluster no longer knows the names. */
+  /** Undefined in an erasure and in an expiry, which concern many. */
   timeline: Timeline | undefined;
   time: Date;
   id: bigint;
@@ -38,6 +40,10 @@ export interface ChangeEvent<M = Fields> {
   reader: string | undefined;
   /** Only in an erasure: picks the timelines that have lost all from before `time`. */
   erasedAmong?: <T extends Timeline>(timelines: readonly T[]) => Promise<T[]>;
+  /** Only in an expiry, as the next. */
+  expiredBefore?: Date;
+  /** Whether an entry with this timeline and time is gone. */
+  expires?: (timeline: Timeline, time: Date) => boolean;
 }
 
 export interface ChangePage<M = Fields> {
@@ -61,6 +67,7 @@ const KINDS: Partial<Record<wire.ChangeEventKind, ChangeEvent["kind"]>> = {
   [wire.ChangeEventKind.CURSOR]: "cursor",
   [wire.ChangeEventKind.CURSOR_DELETED]: "cursorDeleted",
   [wire.ChangeEventKind.ERASED]: "erased",
+  [wire.ChangeEventKind.EXPIRED]: "expired",
 };
 
 export function encodeKind(kind: ChangeEvent["kind"]): wire.ChangeEventKind {
@@ -86,6 +93,7 @@ function decodeEvent<M>({
   meta,
   reader,
   erased,
+  expired,
 }: wire.ChangeEvent): ChangeEvent<M> {
   return {
     kind: KINDS[kind] ?? "other",
@@ -96,5 +104,9 @@ function decodeEvent<M>({
     meta: meta && decodeMessage(meta),
     reader: reader || undefined,
     ...(erased && { erasedAmong: <T extends Timeline>(timelines: readonly T[]) => erasedAmong(erased, timelines) }),
+    ...(expired && {
+      expiredBefore: decodeTime(expired.beforeTimeMs),
+      expires: (one: Timeline, time: Date) => time.getTime() < expired.beforeTimeMs && isInRange(expired, one),
+    }),
   };
 }

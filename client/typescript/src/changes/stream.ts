@@ -40,7 +40,7 @@ export class ChangeStream<M extends object = Fields> {
 
   /** One page, by default of up to 500 events. */
   async read(options: ChangeReadOptions = {}): Promise<ChangePage<M>> {
-    checkOptions(options, names.CHANGES);
+    checkOptions(options, names.CHANGE_READ);
     return read<M>(this.#target, options);
   }
 
@@ -49,7 +49,7 @@ export class ChangeStream<M extends object = Fields> {
    * page, outages are waited out. Leave the loop, or close the client, to end it.
    */
   follow(options: ChangeOptions = {}): AsyncGenerator<ChangePage<M>, void> {
-    checkOptions(options, names.CHANGES);
+    checkOptions(options, names.CHANGE_FOLLOW);
     return interruptible(options.signal, (signal) => follow<M>(this.#target, options, signal));
   }
 
@@ -62,6 +62,9 @@ export class ChangeStream<M extends object = Fields> {
     handler: ChangeHandler<M>,
     options: Readonly<WorkerOptions<M>> = {},
   ): Promise<ChangeWorker> {
+    checkOptions(options, names.WORKER);
+    if (options.retry === false)
+      throw invalid("OUT_OF_RANGE", "retry", "false", "left out, because a worker always retries");
     if (options.patienceMs !== undefined && !(options.patienceMs >= 1 && options.patienceMs < 2 ** 31))
       throw invalid("OUT_OF_RANGE", "patienceMs", String(options.patienceMs), "1..2147483647");
     const lease = new Lease(this.#target, consumer, options.snapshot);
@@ -70,6 +73,7 @@ export class ChangeStream<M extends object = Fields> {
   }
 
   async consumers(options: CallOptions = {}): Promise<ConsumerStatus[]> {
+    checkOptions(options, names.CALL);
     const { caller, store } = this.#target;
     const { consumers } = await caller.call("read", method.listConsumers, { store }, options);
     return consumers.map(({ name, workers, shares, lagMs, slowestPartitionId, expired, inSnapshot }) => {
@@ -79,6 +83,7 @@ export class ChangeStream<M extends object = Fields> {
 
   /** Forgets a consumer and its positions; stop its workers first. Tells whether it existed at the last attempt. */
   async deleteConsumer(consumer: string, options: CallOptions = {}): Promise<boolean> {
+    checkOptions(options, names.CALL);
     const { caller, store } = this.#target;
     return (await caller.call("repeatable", method.deleteConsumer, { store, consumer }, options)).existed;
   }

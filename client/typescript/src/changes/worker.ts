@@ -11,16 +11,13 @@ import { describeFailure, FailedShares } from "./failures.js";
 export type ChangeHandler<M = Fields> = (page: ChangePage<M>) => unknown;
 
 export interface WorkerOptions<M = Fields> {
-  /** A new consumer begins with a snapshot, and not now. */
+  /** The consumer begins with a snapshot, and not now. One that has begun without is CONDITION_FAILED. */
   snapshot?: boolean;
-  /**
-   * Keeps the worker going when the handler throws or hangs. Only the share of that page waits: its events are repeated
-   * one by one, and the one that fails is reported and tried again with growing pauses. Without this, the worker ends.
-   */
+  /** A worker always retries, so false is refused. True makes 30 seconds the default of `patienceMs`. */
   retry?: boolean;
   /**
-   * With `retry`: a call that takes longer counts as failed, and goes on beside its retries and other calls. By default
-   * 30 seconds. Other shares wait this long for a page, but not for the retries of an event on which the handler has hung.
+   * A call that takes longer counts as failed, and goes on beside its retries and other calls. By default a call may take
+   * any time. Other shares wait this long for a page, but not for the retries of an event on which the handler has hung.
    */
   patienceMs?: number;
   /** Hears of each page that fails. By default the console gets a warning that names its first event. */
@@ -30,11 +27,14 @@ export interface WorkerOptions<M = Fields> {
 /**
  * One worker of a named consumer. It awaits its handler for one page at a time, and commits handled pages about once a
  * second. After a crash, another worker gets the rest again. Outages are waited out.
+ *
+ * If the handler throws, only the share of that page waits. Its events are repeated one by one, and the one that fails is
+ * reported and tried again with growing pauses.
  */
 export interface ChangeWorker {
   /**
-   * Settles when the worker has ended. It rejects with what the handler threw, whose page is not committed, with a
-   * refusal such as POSITION_EXPIRED, or if the last commit failed. Closing the client ends it without that commit.
+   * Settles when the worker has ended. It rejects with a refusal such as POSITION_EXPIRED, or if the last commit
+   * failed. Closing the client ends it without that commit.
    */
   readonly done: Promise<void>;
   /** Lets the handler finish its page, commits, and hands the shares to other workers. `done` tells when. */
@@ -96,8 +96,8 @@ export class RunningWorker<M> implements ChangeWorker {
       this.#advance(leaseId, page);
       return;
     }
-    const { retry, patienceMs = PATIENCE_MS } = this.options;
-    const call = new HandlerCall(leaseId, page, this.handler, retry ? patienceMs : Infinity);
+    const { retry, patienceMs = retry ? PATIENCE_MS : Infinity } = this.options;
+    const call = new HandlerCall(leaseId, page, this.handler, patienceMs);
     if (this.#failed.hasHung(leaseId)) {
       this.#failed.retrying(call);
       return;
@@ -112,11 +112,10 @@ export class RunningWorker<M> implements ChangeWorker {
       this.#advance(leaseId, page);
       return;
     }
-    const { retry, onFailure = warn } = this.options;
+    const { onFailure = warn } = this.options;
     const error = call.error();
     this.lease.fail(leaseId, describeFailure(page, error));
     onFailure(error, page);
-    if (!retry) throw error;
     this.#failed.failed(call);
   }
 

@@ -18,13 +18,8 @@ export interface Changes {
 
 type Operation = MessageInitShape<typeof FieldOperationSchema>;
 
-const NAMES = ["set", "remove", "setIfAbsent", "increment", "addToSet", "removeFromSet"];
-
 /** Only what needs them is sent as operations, because a cluster below version 0.4 refuses those. */
 export function encodeChanges(changes: Changes, needsOperations = false) {
-  const misspelt = Object.entries(changes).find(([name, value]) => value !== undefined && !NAMES.includes(name))?.[0];
-  if (misspelt !== undefined) throw invalid("INVALID_NAME", "changes", misspelt, `one of ${NAMES.join(", ")}`);
-
   const removeFields = encodeTexts(changes.remove ?? [], "remove_fields");
   const ofValues = (name: "set" | "setIfAbsent" | "increment") =>
     encodeMap(changes[name] ?? {}, "operations", (value, field): Operation => {

@@ -1,4 +1,4 @@
-import { promised } from "../errors.js";
+import { promised, TidelineError } from "../errors.js";
 import * as wire from "../gen/tideline/v1/types_pb.js";
 import { decodeTime } from "./scalars.js";
 import { decodeTimeline, type Timeline } from "./timelines.js";
@@ -53,7 +53,7 @@ export interface Coverage {
   trimmed: boolean;
   /** Rises when the timeline is deleted or restored. Discard what you have cached of it then. */
   epoch: bigint;
-  /** Whether the read began after an id that the timeline has lost in a restore. */
+  /** Whether the read began after an id that the timeline has lost, as in a restore. Discard what you have of it. */
   rewound: boolean;
 }
 
@@ -61,6 +61,21 @@ export interface Coverage {
 export interface Gap {
   timeline: Timeline;
   firstRetainedId: bigint;
+}
+
+/**
+ * Tells the listener. Without one, it fails a reader who has missed entries after their position.
+ *
+ * @internal
+ */
+export function reportGap(gap: Gap, after: bigint | undefined, onGap: ((gap: Gap) => void) | undefined): void {
+  const { timeline, firstRetainedId } = gap;
+  if (onGap) onGap(gap);
+  else if (after !== undefined && after + 1n < firstRetainedId) {
+    const gone = `the entries ${after + 1n} to ${firstRetainedId - 1n} of timeline ${String(timeline)} are gone`;
+    const facts = { field: "sequence_id", value: String(after + 1n), limit: `at least ${firstRetainedId}` };
+    throw new TidelineError("NOT_RETAINED", `${gone}; begin at ${firstRetainedId}, or pass onGap to go on`, facts);
+  }
 }
 
 /** A timeline's summary, which outlives its entries. */

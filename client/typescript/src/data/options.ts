@@ -1,68 +1,103 @@
-// JavaScript lets a misspelt option pass, and a search or an edit would then run without its condition. But programs
-// also pass objects with members of their own, and share them among calls. So only near-misses are refused.
+// JavaScript lets any option pass, and a call would then run without its condition, key or TTL. So every public call
+// checks its options against a rule from `option-names.ts`. The compiler derives the only rule that fits a parameter's
+// type, so an option can be neither declared without being accepted, nor accepted without being declared.
 import { invalid } from "../errors.js";
+import type { Query } from "../gen/tideline/v1/search_pb.js";
+import type { Filter } from "../gen/tideline/v1/types_pb.js";
 import { describe } from "./scalars.js";
+import type { Typed } from "./values.js";
 
 /**
- * The options without which a call would read, change or allow more, each with the names that are mistaken for it. An
- * older name has the present one instead.
+ * - true: a value without names of options. Its encoder checks it.
+ * - "filter", "query": a result of the functions of that name.
+ * - an object: options with just these names.
+ * - ["each", rule]: an array, or an object with names of the application's choice.
+ * - ["scalarOr", rule]: the rule holds only for an object.
  */
-export type Restrictions<T> = { readonly [Name in keyof T]?: readonly string[] | string };
+type AnyRule = true | "filter" | "query" | readonly ["each" | "scalarOr", AnyRule] | Names;
+interface Names {
+  readonly [name: string]: AnyRule;
+}
 
-/** One letter turns a shorter name into other words, such as "from" into "form". */
-const TYPO_LENGTH_MIN = 5;
+type Rule<T> = [T] extends [Filter]
+  ? "filter"
+  : [T] extends [Query]
+    ? "query"
+    : [WithNames<T>] extends [never]
+      ? true
+      : [T] extends [WithNames<T>]
+        ? RuleOfParts<T>
+        : readonly ["scalarOr", RuleOfParts<WithNames<T>>];
 
-/** Refuses a member that seems meant for a restriction which is not given. */
-export function checkOptions<T extends object>(options: T, known: NoInfer<Restrictions<T>>, field = "options"): T {
-  const members = membersOf(options, field);
-  const restrictions: Restrictions<typeof members> = known;
-  const present = (one: string) => (typeof restrictions[one] === "string" ? restrictions[one] : one);
-  const isGiven = (one: string) =>
-    Object.keys(restrictions).some((any) => present(any) === one && members[any] !== undefined);
-  for (const name of Object.keys(members)) {
-    if (members[name] === undefined || Object.hasOwn(restrictions, name)) continue;
-    const meant = Object.entries(restrictions)
-      .filter(([one, mistaken]) => resembles(name, one) || (typeof mistaken === "object" && mistaken.includes(name)))
-      .map(([one]) => present(one));
-    if (meant.length > 0 && !meant.some(isGiven)) {
-      throw invalid("INVALID_NAME", field, name, `${meant.join(" or ")}, or left out`);
-    }
-  }
+/** A `message` has the application's type, whose fields are no options. */
+type RuleOfParts<T> = [ElementOf<T>] extends [never]
+  ? { readonly [Name in keyof Required<T>]: Name extends "message" ? true : Rule<NonNullable<T[Name]>> }
+  : readonly ["each", Rule<ElementOf<T>>];
+
+type ElementOf<T> = T extends readonly (infer Element)[] ? Element : string extends keyof T ? T[keyof T] : never;
+
+type Value =
+  string | number | bigint | boolean | Uint8Array | Date | AbortSignal | Typed | ((...all: never) => unknown);
+
+/** The alternatives of a type that have names of options, at any depth. */
+type WithNames<T> = T extends Value
+  ? never
+  : [keyof T] extends [never]
+    ? never
+    : [ElementOf<T>] extends [never]
+      ? T
+      : [WithNames<ElementOf<T>>] extends [never]
+        ? never
+        : T;
+
+const TYPE_NAMES = { filter: "tideline.v1.Filter", query: "tideline.v1.Query" };
+
+/** Refuses each name that the rule lacks, unless its value is undefined. */
+export function checkOptions<T, const R extends AnyRule>(
+  options: T,
+  rule: R & NoInfer<[R, Rule<T>] extends [Rule<T>, R] ? unknown : { mustBe: Rule<T> }>,
+  field = "options",
+): T {
+  check(options, rule, field);
   return options;
 }
 
-/** Refuses the restrictions of a similar call, which this one cannot obey. */
-export function refuseOptions(options: object, names: readonly string[]): void {
-  const members = membersOf(options, "options");
-  const name = names.find((one) => members[one] !== undefined);
-  if (name) throw invalid("INVALID_NAME", "options", name, "left out, because this call cannot obey it");
-}
-
-/** For calls whose members are all conditions or effects, so that none may be lost to a typo. */
-export function refuseUnknown(options: object, names: readonly string[], field: string): void {
-  const members = membersOf(options, field);
-  const unknown = Object.keys(members).find((name) => members[name] !== undefined && !names.includes(name));
-  if (unknown !== undefined) throw invalid("INVALID_NAME", field, unknown, `one of ${names.join(", ")}`);
-}
-
-function membersOf(options: unknown, field: string): Record<string, unknown> {
-  if (options === undefined || options === null || typeof options === "string" || Array.isArray(options)) {
-    throw invalid("MALFORMED_REQUEST", field, describe(options), "an object of options");
+function check(value: unknown, rule: AnyRule, field: string): void {
+  if (rule === true) return;
+  const isObject = typeof value === "object" && value !== null;
+  if (typeof rule === "string") {
+    if (isObject && "$typeName" in value && value.$typeName === TYPE_NAMES[rule]) return;
+    throw invalid("MALFORMED_REQUEST", field, describe(value), `made by a function of \`${rule}\``);
   }
-  return options as Record<string, unknown>;
+  if (!isWrapper(rule)) {
+    if (!isObject || Symbol.iterator in value) throw notOptions(value, field);
+    checkNames(value as Record<string, unknown>, rule, field);
+  } else if (rule[0] === "scalarOr") {
+    if (isObject) check(value, rule[1], field);
+  } else if (Array.isArray(value)) {
+    for (const [index, element] of value.entries()) check(element, rule[1], `${field}[${index}]`);
+  } else {
+    if (!isObject || Symbol.iterator in value) throw notOptions(value, field);
+    for (const [name, element] of Object.entries(value)) {
+      if (element !== undefined) check(element, rule[1], `${field}.${name}`);
+    }
+  }
 }
 
-/** Whether they differ only in case, in separators between words, and by one typo. */
-function resembles(given: string, option: string): boolean {
-  const a = given.toLowerCase().replace(/[_-]/g, "");
-  const b = option.toLowerCase();
-  if (given.startsWith("_")) return false;
-  if (a === b || b.length < TYPO_LENGTH_MIN) return a === b;
-  let at = 0;
-  while (a[at] === b[at]) at++;
-  // Another first letter makes another word, such as "header" of "reader".
-  if (at === 0) return false;
-  const agreeAfter = (inA: number, inB: number) => a.slice(at + inA) === b.slice(at + inB);
-  const isSwapped = a[at] === b[at + 1] && a[at + 1] === b[at];
-  return agreeAfter(1, 1) || agreeAfter(1, 0) || agreeAfter(0, 1) || (isSwapped && agreeAfter(2, 2));
+function checkNames(options: Record<string, unknown>, names: Names, field: string): void {
+  // Also the inherited ones, because calls read those.
+  for (const name in options) {
+    if (options[name] === undefined) continue;
+    const rule = Object.hasOwn(names, name) ? names[name] : undefined;
+    if (!rule) throw invalid("INVALID_NAME", field, name, `one of ${Object.keys(names).sort().join(", ")}`);
+    if (rule !== true) check(options[name], rule, `${field}.${name}`);
+  }
+}
+
+function isWrapper(rule: AnyRule): rule is readonly ["each" | "scalarOr", AnyRule] {
+  return Array.isArray(rule);
+}
+
+function notOptions(value: unknown, field: string) {
+  return invalid("MALFORMED_REQUEST", field, describe(value), "an object of options");
 }

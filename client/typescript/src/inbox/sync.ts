@@ -1,3 +1,5 @@
+import { checkOptions } from "../data/options.js";
+import * as names from "../option-names.js";
 import { encodePositions, sync } from "../calls/reads.js";
 import { type StreamOptions, timing } from "../calls/tail.js";
 import type { Fields } from "../data/values.js";
@@ -38,6 +40,7 @@ export class InboxSync {
 
   /** Reads what comes next. A pull that fails changes nothing. */
   async pull(options: CallOptions = {}): Promise<InboxBatch> {
+    checkOptions(options, names.CALL);
     const conversations = { caller: this.#caller, store: this.#options.conversationStore };
     const pull = new Pull(conversations, this.#options, structuredClone(this.#state), options);
     let hasMore = true;
@@ -64,6 +67,7 @@ export class InboxSync {
 
   /** Catches up, and again whenever the inbox has news. It outlasts temporary failures, as a tail does. */
   follow(options: StreamOptions = {}): AsyncGenerator<InboxBatch, void> {
+    checkOptions(options, names.STREAM);
     return interruptible(options.signal, (signal) => this.#follow({ ...options, signal }));
   }
 

@@ -22,7 +22,7 @@ export interface DeviceOptions extends Pick<CallOptions, "signal" | "traceparent
 }
 
 export interface StateOptions extends DeviceOptions {
-  /** Also brings the user's list, and all that is removed. Any position will do. Needs cluster version 0.6. */
+  /** Also brings the user's list, for a `DeviceState`. Any position will do. Needs cluster version 0.6. */
   state: true;
   /**
    * For a quick first screen, 0 to 1,000. A device that is new or far behind gets the newest conversations first, each
@@ -33,21 +33,23 @@ export interface StateOptions extends DeviceOptions {
   whereMessage?: Filter;
 }
 
+export type AnyOptions = Omit<StateOptions, "state"> & { state?: boolean };
+
 export interface DeviceEvent<M = Fields> {
   /**
    * - message: `entry` is new. It may be edited, recalled or withheld already.
    * - changed: `entry` is the present state of an earlier message. It may repeat.
-   * - deleted: the message `id` is gone.
-   * - rewound: a restore has lost messages. Forget those after `id`.
+   * - deleted: the message `id` is gone, for whatever reason. It may repeat, or name one that the device never had.
+   * - rewound: drop the conversation's messages after `id`; without a conversation, all messages. What remains comes again.
    * - direct: the application has appended `entry` to the inbox itself.
    * - other: a kind that this version does not know.
    */
   kind: "message" | "changed" | "deleted" | "rewound" | "direct" | "other";
-  /** Undefined in a direct event. */
+  /** Undefined in a direct event, and in a rewind of all conversations. */
   conversation: string | undefined;
   id: bigint;
   entry: Entry<M> | undefined;
-  /** When the device should remove the message, by its own TTL or the conversation's. */
+  /** When the device should remove the message, by its own TTL, the conversation's or the store's. */
   expires: Date | undefined;
   /** Set if `entry` does not match `whereMessage`. It is then neither a last message nor unread. */
   filteredOut?: true;
@@ -78,7 +80,7 @@ const KINDS: Partial<Record<wire.DeviceEventKind, DeviceEvent["kind"]>> = {
 export async function sync<M>(
   { caller, store }: Target,
   user: string,
-  options: Partial<StateOptions> & CallOptions,
+  options: AnyOptions & CallOptions,
 ): Promise<StatePage<M>> {
   const request = encode(store, user, options);
   return advance(user, request, await caller.call("read", method.syncInbox, request, options));
@@ -87,7 +89,7 @@ export async function sync<M>(
 export async function* tail<M>(
   { caller, store }: Target,
   user: string,
-  options: Partial<StateOptions>,
+  options: AnyOptions,
 ): AsyncGenerator<StatePage<M>, void> {
   const request = encode(store, user, options);
   for await (const reply of caller.follow(method.tailInbox, () => request, timing({}).silenceMs, options)) {
@@ -95,7 +97,7 @@ export async function* tail<M>(
   }
 }
 
-function encode(store: string, user: string, options: Partial<StateOptions>) {
+function encode(store: string, user: string, options: AnyOptions) {
   const { position, fromNow, pageSize, state, recent, whereMessage } = options;
   return {
     store,
@@ -104,11 +106,9 @@ function encode(store: string, user: string, options: Partial<StateOptions>) {
     fromNow,
     limit: pageSize,
     positionPatches: true,
-    // A shared object of options may have a `state` of another meaning, such as that of `inboxSync`.
-    withState: state === true,
+    withState: state,
     recent,
-    // Without state there are no rows to filter, and a shared object may have the filter of a list.
-    messageFilter: state === true ? whereMessage : undefined,
+    messageFilter: whereMessage,
   };
 }
 

@@ -40,7 +40,9 @@ export interface MemberUpdateOptions extends CallOptions {
 export interface RosterOptions extends PageOptions {
   /** Those who were members when the message with this id was sent, instead of the present ones. */
   at?: Int64;
-  /** Only members whose fields match. */
+  /** Only members whose shared fields match, such as a role. Needs cluster version 0.8. */
+  whereShared?: Filter;
+  /** Only members whose own fields match, such as "muted". */
   whereMember?: Filter;
   /** @deprecated Use `whereMember`. */
   where?: Filter;
@@ -54,13 +56,13 @@ export interface RosterOptions extends PageOptions {
 
 export interface RosterMember {
   user: string;
-  /** The application's fields, such as "muted", without those that the cluster keeps. */
+  /** Their own fields, which `updateMember` sets, such as "muted". An end user sees none. */
   fields: Fields;
   /** The id through which they have read; 0 without a cursor. */
   cursor: bigint;
   /** False if they have left since the message `at`. */
   present: boolean;
-  /** Those of `fields` that `change` has shared, such as a role. Set if there are any. */
+  /** The fields that `change` has shared, such as a role. Set if there are any. */
   shared?: Fields;
   /** Set while `change` has banned them. */
   banned?: true;
@@ -163,6 +165,7 @@ export function roster({ caller, store }: Target, conversation: string, options:
     atSequenceId: encodeOptionalInt64(options.at, "at"),
     // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
     filter: both(options.whereMember, options.where),
+    sharedFilter: options.whereShared,
     unreadOnly: options.unread,
     withoutSender: options.withoutSender,
     banned: options.banned,
@@ -173,6 +176,7 @@ export function roster({ caller, store }: Target, conversation: string, options:
     const reply = await caller.call("read", method.queryMembers, page, options);
     if (options.banned && reply.members.some(({ banned }) => !banned))
       throw ofOlderNode("the option banned", undefined, "0.7");
+    if (options.whereShared && !reply.testedShared) throw ofOlderNode("the option whereShared", undefined, "0.8");
     const items = reply.members.map(({ user, fields, cursorSequenceId, present, shared, banned }) => ({
       user: String(user?.kind.value),
       fields: decodeMessage(fields),

@@ -6,7 +6,7 @@ import type { StreamOptions } from "../calls/tail.js";
 import type { Target } from "../calls/target.js";
 import type { Changes } from "../data/changes.js";
 import type { Entry } from "../data/entries.js";
-import { checkOptions, refuseOptions } from "../data/options.js";
+import { checkOptions } from "../data/options.js";
 import { type Query, query } from "../data/queries.js";
 import type { Int64 } from "../data/scalars.js";
 import { encodeUser } from "../data/timelines.js";
@@ -58,23 +58,27 @@ export class Messenger<M extends object = Fields> {
    * taken over with the members of their membership records; stop the programs that write those first.
    */
   async createStores(options: MessengerOptions = {}): Promise<this> {
+    checkOptions(options, names.MESSENGER);
     await new Setup(this.#target.caller, options).run(this.#prefix);
     return this;
   }
 
   /** Replaces the rules of all conversations; `{}` removes them. Needs the right to manage, and cluster version 0.7. */
   async setRules(rules: MessengerRules, options: CallOptions = {}): Promise<void> {
-    refuseOptions(options, names.NOT_OF_RULE_OPTIONS);
+    checkOptions(options, names.CALL);
+    checkOptions(rules, names.RULES, "rules");
     return setRules(this.#target, rules, options);
   }
 
   /** A conversation begins with its first join. */
   async join(conversation: string, join: readonly string[], options: members.MemberOptions<Partial<M>> = {}) {
+    checkOptions(options, names.MEMBERS);
     return this.changeMembers(conversation, { ...options, join, leave: [] });
   }
 
   /** Former members may still read what they could. */
   async leave(conversation: string, leave: readonly string[], options: members.MemberOptions<Partial<M>> = {}) {
+    checkOptions(options, names.MEMBERS);
     return this.changeMembers(conversation, { ...options, join: [], leave });
   }
 
@@ -82,9 +86,14 @@ export class Messenger<M extends object = Fields> {
    * Joins and removes users, in order with the messages. Up to 1,000 change atomically. More take several steps, and
    * no message; after a failure, repeat the call with the error's `key`.
    */
-  async changeMembers(conversation: string, change: members.MemberChange<Partial<M>>): Promise<members.MembersChanged> {
-    checkOptions(change, names.MEMBER_CHANGE);
-    return members.change(this.#target, conversation, change);
+  async changeMembers(
+    conversation: string,
+    change: members.MemberChange<Partial<M>>,
+    options: CallOptions = {},
+  ): Promise<members.MembersChanged> {
+    checkOptions(options, names.CALL);
+    checkOptions(change, names.MEMBER_CHANGE, "change");
+    return members.change(this.#target, conversation, { ...change, ...options });
   }
 
   /**
@@ -96,12 +105,14 @@ export class Messenger<M extends object = Fields> {
     change: steps.ConversationChange<Partial<M>>,
     options: CallOptions = {},
   ): Promise<steps.ConversationChanged> {
-    refuseOptions(options, names.NOT_OF_STEP_OPTIONS);
+    checkOptions(options, names.CALL);
+    checkOptions(change, names.STEP, "change");
     return steps.change(this.#target, conversation, change, options);
   }
 
   /** The present members, by name. */
   members(conversation: string, options: PageOptions = {}): Pages<string> {
+    checkOptions(options, names.PAGE);
     return members.list(this.#target, conversation, options);
   }
 
@@ -115,7 +126,8 @@ export class Messenger<M extends object = Fields> {
     changes: Changes,
     options: members.MemberUpdateOptions = {},
   ): Promise<void> {
-    refuseOptions(options, names.NOT_OF_MEMBER_UPDATE);
+    checkOptions(options, names.KEYED);
+    checkOptions(changes, names.CHANGES, "changes");
     return members.update(this.#target, conversation, user, changes, options);
   }
 
@@ -127,10 +139,12 @@ export class Messenger<M extends object = Fields> {
 
   /** Counts a message's recipients, and those who have read it. Needs cluster version 0.6. */
   async readBy(conversation: string, id: Int64, options: CallOptions = {}): Promise<members.ReadBy> {
+    checkOptions(options, names.CALL);
     return members.readBy(this.#target, conversation, id, options);
   }
 
   async describe(conversation: string, options: CallOptions = {}): Promise<members.ConversationInfo> {
+    checkOptions(options, names.CALL);
     return members.describe(this.#target, conversation, options);
   }
 
@@ -140,11 +154,13 @@ export class Messenger<M extends object = Fields> {
     ttlMs: number,
     options: CallOptions & { removeOlder?: boolean } = {},
   ): Promise<void> {
+    checkOptions(options, names.TTL);
     return members.setTtl(this.#target, conversation, ttlMs, options);
   }
 
   /** Later messages disappear at this age; 0 switches it off. Earlier ones keep theirs. Needs cluster version 0.6. */
   async setTimer(conversation: string, timerMs: number, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
     return members.setTimer(this.#target, conversation, timerMs, options);
   }
 
@@ -155,25 +171,29 @@ export class Messenger<M extends object = Fields> {
     message: M | Omit<M, "sender">,
     options: sends.SendOptions = {},
   ): Promise<sends.Sent> {
+    checkOptions(options, names.SEND);
     return sends.send(this.#target, conversation, sender, message, options);
   }
 
   /** Waits until all through this id is delivered; without one, all that the conversation has now, edits included. */
   async awaitDelivery(conversation: string, id: Int64 = 0, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
     return sends.awaitDelivery(this.#target, conversation, id, options);
   }
 
-  /** Sets these fields of a message, whoever has sent it. `change` can check that. */
+  /** Sets these fields of any message, as the system. For a user, take a step with `by`. */
   async edit(conversation: string, id: Int64, fields: Partial<M>, options: EditOptions = {}): Promise<Updated> {
+    checkOptions(options, names.MESSAGE_EDIT);
     return this.store.update(conversation, id, { set: fields }, { ...options, announce: true });
   }
 
-  /** Removes a message's content, also from the inboxes. Undefined if another call was first. */
+  /** Removes any message's content as the system, also from the inboxes. Undefined if another call was first. */
   async recall(
     conversation: string,
     id: Int64,
     options: Omit<RecallOptions, "announce"> = {},
   ): Promise<Edited | undefined> {
+    checkOptions(options, names.MESSAGE_RECALL);
     return this.store.tryRecall(conversation, id, { ...options, announce: true });
   }
 
@@ -221,6 +241,7 @@ export class Messenger<M extends object = Fields> {
     reaction: string,
     options: EditOptions = {},
   ): Promise<Updated> {
+    checkOptions(options, names.MESSAGE_EDIT);
     const addToSet = { [REACTION_PREFIX + reaction]: [user] };
     return this.store.update(conversation, id, { addToSet }, { ...options, announce: true });
   }
@@ -233,6 +254,7 @@ export class Messenger<M extends object = Fields> {
     reaction: string,
     options: EditOptions = {},
   ): Promise<Updated> {
+    checkOptions(options, names.MESSAGE_EDIT);
     const removeFromSet = { [REACTION_PREFIX + reaction]: [user] };
     return this.store.update(conversation, id, { removeFromSet }, { ...options, announce: true });
   }
@@ -244,16 +266,19 @@ export class Messenger<M extends object = Fields> {
 
   /** Deletes up to 1,000 messages for this user alone. Needs cluster version 0.6, as the next two do. */
   async hide(conversation: string, user: string, ids: readonly Int64[], options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
     return users.hide(this.#target, conversation, user, { ids }, options);
   }
 
   /** Hides all messages through this id. */
   async clear(conversation: string, user: string, throughId: Int64, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
     return users.hide(this.#target, conversation, user, { through: throughId }, options);
   }
 
   /** Makes a former member a stranger, who has nothing of the conversation. CONDITION_FAILED for a present one. */
   async forget(conversation: string, user: string, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
     return users.forget(this.#target, conversation, user, options);
   }
 
@@ -261,18 +286,21 @@ export class Messenger<M extends object = Fields> {
    * Shows that a member types, for six seconds. Call it again every three while they do. It is the signal "typing".
    * Signals live only in memory, and need cluster version 0.7.
    */
-  typing(conversation: string, user: string, options: CallOptions = {}): Promise<void> {
+  async typing(conversation: string, user: string, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
     return this.signal(conversation, user, "typing", { ...options, text: "", ttlMs: TYPING_TTL_MS });
   }
 
   /** Sets a member's signal, such as "here" for presence. A user may have 4 in a conversation, and all members 200. */
   async signal(conversation: string, user: string, name: string, options: signals.SignalOptions = {}): Promise<void> {
+    checkOptions(options, names.SIGNAL);
     const { text, ttlMs } = options;
     await signals.change(this.#target, { conversation, user, name }, { text, ttlMs }, options);
   }
 
   /** Ends a signal before its time. */
   async clearSignal(conversation: string, user: string, name: string, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
     await signals.change(this.#target, { conversation, user, name }, { clear: true }, options);
   }
 
@@ -282,6 +310,7 @@ export class Messenger<M extends object = Fields> {
     conversations: readonly string[],
     options: StreamOptions = {},
   ): AsyncGenerator<signals.ConversationSignals, void> {
+    checkOptions(options, names.STREAM);
     return interruptible(options.signal, (signal) =>
       signals.tail(this.#target, user, conversations, { ...options, signal }),
     );
@@ -291,12 +320,13 @@ export class Messenger<M extends object = Fields> {
    * Shows an answer while its pieces come, and then sends it as one message with the field "text". Meanwhile it is a
    * signal, which the message names in its field "draft". If the pieces throw, that is cleared and nothing is sent.
    */
-  streamAnswer(
+  async streamAnswer(
     conversation: string,
     sender: string,
     pieces: AsyncIterable<string> | Iterable<string>,
     options: AnswerOptions<M> = {},
   ): Promise<sends.Sent> {
+    checkOptions(options, names.ANSWER);
     return streamAnswer(this.#target, conversation, sender, pieces, options);
   }
 
@@ -304,7 +334,7 @@ export class Messenger<M extends object = Fields> {
   sync(user: string, options: WithoutState & CallOptions): Promise<devices.DevicePage<M>>;
   sync(user: string, options: devices.StateOptions & CallOptions): Promise<devices.StatePage<M>>;
   sync(user: string, options?: devices.DeviceOptions & CallOptions): Promise<devices.DevicePage<M>>;
-  async sync(user: string, options: devices.DeviceOptions & CallOptions = {}): Promise<devices.StatePage<M>> {
+  async sync(user: string, options: devices.AnyOptions & CallOptions = {}): Promise<devices.StatePage<M>> {
     checkOptions(options, names.DEVICE_SYNC);
     return devices.sync<M>(this.#target, user, options);
   }
@@ -316,8 +346,8 @@ export class Messenger<M extends object = Fields> {
   tail(user: string, options: WithoutState): AsyncGenerator<devices.DevicePage<M>, void>;
   tail(user: string, options: devices.StateOptions): AsyncGenerator<devices.StatePage<M>, void>;
   tail(user: string, options?: devices.DeviceOptions): AsyncGenerator<devices.DevicePage<M>, void>;
-  tail(user: string, options: devices.DeviceOptions = {}): AsyncGenerator<devices.StatePage<M>, void> {
-    checkOptions(options, names.DEVICE_SYNC);
+  tail(user: string, options: devices.AnyOptions = {}): AsyncGenerator<devices.StatePage<M>, void> {
+    checkOptions(options, names.DEVICE_TAIL);
     return interruptible(options.signal, (signal) => devices.tail<M>(this.#target, user, { ...options, signal }));
   }
 
@@ -352,14 +382,15 @@ export class Messenger<M extends object = Fields> {
 
   /** The number for a badge. The user's own messages are not unread. */
   async unread(user: string, options: users.UserListOptions & CallOptions = {}): Promise<users.UnreadTotal> {
-    checkOptions(options, names.USER_LIST);
+    checkOptions(options, names.UNREAD);
     return users.unread(this.#target, user, options);
   }
 
   /** Searches what the user may see. A string is what was typed into a search box, for the field "text". */
   search(user: string, wanted: string | Query, options: SearchOptions = {}) {
     checkOptions(options, names.SEARCH);
-    const sought = typeof wanted === "string" ? query.searchBox("text", wanted) : wanted;
+    const sought =
+      typeof wanted === "string" ? query.searchBox("text", wanted) : checkOptions(wanted, "query", "query");
     return search<M>(this.#target, sought, options, encodeUser(user));
   }
 
@@ -374,11 +405,13 @@ export class Messenger<M extends object = Fields> {
     conversation: string,
     options: CallOptions & { key?: string } = {},
   ): Promise<users.ErasureReport> {
+    checkOptions(options, names.KEYED);
     return users.eraseConversation(this.#target, conversation, options);
   }
 
   /** What waits for delivery, for each partition. */
   async backlog(options: CallOptions = {}): Promise<sends.PartitionBacklog[]> {
+    checkOptions(options, names.CALL);
     return sends.backlog(this.#target, options);
   }
 }

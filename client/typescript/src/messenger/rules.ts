@@ -1,6 +1,5 @@
 import type { Target } from "../calls/target.js";
 import type { Filter } from "../data/filters.js";
-import { refuseUnknown } from "../data/options.js";
 import { ofOlderNode, TidelineError } from "../errors.js";
 import { StoreService } from "../gen/tideline/v1/store_pb.js";
 import type { CallOptions } from "../rpc/caller.js";
@@ -17,7 +16,6 @@ export interface MessengerRules {
 }
 
 export async function setRules({ caller, store }: Target, given: MessengerRules, options: CallOptions): Promise<void> {
-  refuseUnknown(given, ["ifMember", "ifMeta"], "rules");
   const rules = { memberFilter: given.ifMember, metaFilter: given.ifMeta };
   const request = { name: store, updateFields: ["rules"], options: { rules } };
   try {

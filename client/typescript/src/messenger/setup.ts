@@ -1,8 +1,11 @@
 // Creates a messenger's stores, or takes over existing ones. Several programs may do so at once, in any language, and
 // each resumes what another has begun.
 import { equals } from "@bufbuild/protobuf";
+import { requireAsAsked } from "../calls/store-match.js";
 import {
-  createStore,
+  createIfAbsent,
+  describeStore,
+  encodeOptions,
   type DeliveryLimits,
   type DeliveryOptions,
   type IndexSchema,
@@ -14,7 +17,7 @@ import { MemberService } from "../gen/tideline/v1/members_pb.js";
 import { type Store, StoreSchema, StoreService } from "../gen/tideline/v1/store_pb.js";
 import type { Caller, CallOptions } from "../rpc/caller.js";
 
-/** What new stores get. The timeout holds for each step. */
+/** Stores that exist must have the settings that are given; else STORE_ALREADY_EXISTS. The timeout holds for each step. */
 export interface MessengerOptions extends CallOptions, DeliveryLimits {
   /** By default 14 days. A device that stays away for longer is served from the conversations, which costs more. */
   inboxTtlMs?: number;
@@ -22,7 +25,7 @@ export interface MessengerOptions extends CallOptions, DeliveryLimits {
   index?: IndexSchema | false;
   /**
    * Switches on the change stream of the conversations, also if the stores exist. Its readers may fall so far behind. A
-   * stream that is on keeps its retention.
+   * stream that is on keeps a longer retention.
    */
   changeRetentionMs?: number;
 }
@@ -31,7 +34,10 @@ const INBOX_TTL_MS = 14 * 86_400_000;
 const INDEX: IndexSchema = { sender: "keyword", text: "text" };
 
 /** The annotation of a conversation store that has delivery, but not yet all of its members. */
-const ADOPTING = { key: "adopting", value: new TextEncoder().encode("1") };
+const ADOPTING = "adopting";
+/** The annotation of a conversation store whose conversations are authors. */
+export const FEED = "tideline.feed";
+const MARK = new TextEncoder().encode("1");
 
 export const conversationStoreOf = (prefix: string) => `${prefix}_conversations`;
 
@@ -52,7 +58,9 @@ export class Setup {
       fanOutMembersMax,
       backlogEntriesMax,
     };
-    await this.#ensure(delivery.inboxStore, { id: { user: "string" }, ttlMs: inboxTtlMs });
+    if (found) this.#requireAsAsked(found);
+    const inboxes = await this.#ensure(delivery.inboxStore, { id: { user: "string" }, ttlMs: inboxTtlMs });
+    requireAsAsked(inboxes, { ttlMs: encodeOptionalInt64(this.options.inboxTtlMs, "inboxTtlMs") });
     const memberships = await this.#ensure(delivery.membershipStore, {
       id: { user: "string", conversation: "string" },
     });
@@ -61,19 +69,37 @@ export class Setup {
     while (!store.options?.delivery) {
       requireNotSwitchedOff(store);
       [store, memberships].forEach(requireLoaded);
-      store = await this.#alter(store, delivery);
+      store = await this.#alter(store, ADOPTING, true, delivery);
     }
-    if (isAdopting(store)) await this.#adoptMembers(name);
-    while (isAdopting(store)) store = await this.#alter(store, undefined);
+    // A rival may have created the store, or taken it over.
+    this.#requireAsAsked(store);
+    if (hasMark(store, ADOPTING)) await this.#adoptMembers(name);
+    while (hasMark(store, ADOPTING)) store = await this.#alter(store, ADOPTING, false);
     if (retentionMs !== undefined && !store.options?.changes) {
       const request = { name, updateFields: ["changes"], options: { changes: { retentionMs } } };
       await this.caller.call("repeatable", StoreService.method.alterStore, request, this.options);
     }
   }
 
-  async #describe(name: string): Promise<Store> {
-    const request = { name, withoutPartitions: true };
-    return promised((await this.caller.call("read", StoreService.method.describeStore, request, this.options)).store);
+  /** A node refuses it for a store that holds a chat. */
+  async markAsFeed(name: string): Promise<void> {
+    let store = await this.#describe(name);
+    while (!hasMark(store, FEED)) store = await this.#alter(store, FEED, true);
+  }
+
+  /** Delivery and a change stream that the store lacks are not compared, because it gets them. */
+  #requireAsAsked(store: Store): void {
+    const { index, changeRetentionMs, fanOutMembersMax, backlogEntriesMax } = this.options;
+    const { messageIndex, changes } = encodeOptions({ index: index === false ? {} : index, changeRetentionMs });
+    requireAsAsked(store, {
+      messageIndex,
+      changes: store.options?.changes && changes,
+      delivery: store.options?.delivery && { fanOutMembersMax, backlogEntriesMax },
+    });
+  }
+
+  #describe(store: string): Promise<Store> {
+    return describeStore({ caller: this.caller, store }, this.options);
   }
 
   /** It describes first, because that needs no right to manage. */
@@ -81,20 +107,19 @@ export class Setup {
     const found = await unless("STORE_NOT_FOUND", this.#describe(store));
     if (found) return found;
     const { signal, timeoutMs, traceparent } = this.options;
-    await createStore({ caller: this.caller, store }, { ...options, signal, timeoutMs, traceparent, ifAbsent: true });
-    return this.#describe(store);
+    return createIfAbsent({ caller: this.caller, store }, { ...options, signal, timeoutMs, traceparent });
   }
 
-  /** Begins a take-over, or without `delivery` ends it. Returns the store after this, or after a rival's alteration. */
-  async #alter(store: Store, delivery: DeliveryOptions | undefined): Promise<Store> {
+  /** Sets or removes a mark. Returns the store after this, or after a rival's alteration. */
+  async #alter(store: Store, mark: string, isSet: boolean, delivery?: DeliveryOptions): Promise<Store> {
     const values = store.options?.annotations?.values ?? [];
-    const others = values.filter(({ key }) => key !== ADOPTING.key);
+    const others = values.filter(({ key }) => key !== mark);
     const request = {
       name: store.name,
       storeId: store.storeId,
       expectedAnnotations: { values },
       updateFields: delivery ? ["annotations", "delivery"] : ["annotations"],
-      options: { delivery, annotations: { values: delivery ? [...others, ADOPTING] : others } },
+      options: { delivery, annotations: { values: isSet ? [...others, { key: mark, value: MARK }] : others } },
     };
     try {
       return promised(
@@ -119,8 +144,8 @@ export class Setup {
   }
 }
 
-function isAdopting({ options }: Store): boolean {
-  return options?.annotations?.values.some(({ key }) => key === ADOPTING.key) ?? false;
+export function hasMark({ options }: Store, mark: string): boolean {
+  return options?.annotations?.values.some(({ key }) => key === mark) ?? false;
 }
 
 /** A program's start must not undo an operator's decision. */

@@ -3,7 +3,6 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { Target } from "../calls/target.js";
 import { type Changes, encodeChanges } from "../data/changes.js";
 import type { Filter } from "../data/filters.js";
-import { refuseUnknown } from "../data/options.js";
 import { decodeTime, encodeInt64, encodeOptionalInt64, encodeText, encodeTexts, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { decodeMessage, encodeMessage, type Fields } from "../data/values.js";
@@ -17,9 +16,9 @@ import { withKey } from "../rpc/keys.js";
 export interface MessageTarget {
   id: Int64;
   onlyIf?: Filter;
-  /** The user `by` must have sent it. */
+  /** With `by`, only that user's messages change, except for counters and their own reactions. This forbids those too. */
   onlyOwn?: boolean;
-  /** As `onlyOwn`, unless the shared fields of `by` match, as an admin's do. Needs cluster version 0.7. */
+  /** Lets `by` change the messages of others if their shared fields match, as an admin's do. Needs cluster version 0.7. */
   onlyOwnOr?: Filter;
 }
 
@@ -111,9 +110,6 @@ const OF_MESSAGE = [
   "purge",
   "reaction",
 ] as const;
-const GUARDS = ["by", "ifMember", "ifMeta", "ifNew", "ifTargets", "ignoreRules"];
-const OF_MEMBERS = ["unban", "join", "withHistory", "share", "members", "leave", "ban"];
-const PARTS = [...OF_MEMBERS, "meta", ...OF_MESSAGE, "message", "ttlMs", "end", "key"];
 const ENDINGS = new Map([
   [undefined, Ending.UNSPECIFIED],
   ["close", Ending.CLOSE],
@@ -144,7 +140,6 @@ export async function change(
 }
 
 function encodeStep(given: ConversationChange<object>) {
-  refuseUnknown(given, [...GUARDS, ...PARTS], "change");
   const ending = ENDINGS.get(given.end);
   if (ending === undefined) throw invalid("OUT_OF_RANGE", "end", String(given.end), "close or dissolve");
   const users = (names: readonly string[] = [], field: string) =>
@@ -194,30 +189,29 @@ function encodeUpdate(given: ConversationChange<object>): MessageInitShape<typeo
   // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
   const { edit, recall, purge, reaction } = given;
   if (edit) {
-    const { id, onlyIf, onlyOwn, onlyOwnOr, keepEarlier, purgeEarlier, ...changes } = edit;
-    const { operations } = encodeChanges(changes, true);
-    return { ...encodeTarget({ id, onlyIf, onlyOwn, onlyOwnOr }, "edit"), operations, keepEarlier, purgeEarlier };
+    const { keepEarlier, purgeEarlier } = edit;
+    const { operations } = encodeChanges(edit, true);
+    return { ...encodeTarget(edit, "edit"), operations, keepEarlier, purgeEarlier };
   }
   if (given.purgeEarlier) return { ...encodeTarget(given.purgeEarlier, "purgeEarlier"), purgeEarlier: true };
   if (purge) return { ...encodeTarget(purge, "purge"), purgeEarlier: true };
   if (recall) {
     const keepFields = encodeTexts(recall.keep ?? [], "recall.keep");
-    return { ...encodeTarget(recall, "recall", "keep"), recall: true, keepFields };
+    return { ...encodeTarget(recall, "recall"), recall: true, keepFields };
   }
   if (given.addReaction) return encodeReaction(given.addReaction, "addReaction", false);
   if (given.removeReaction) return encodeReaction(given.removeReaction, "removeReaction", true);
-  if (reaction) return encodeReaction(reaction, "reaction", reaction.remove, "remove");
+  if (reaction) return encodeReaction(reaction, "reaction", reaction.remove);
   return given.delete && { ...encodeTarget(given.delete, "delete"), delete: true };
 }
 
-function encodeReaction(target: ReactionTarget, field: string, remove: boolean | undefined, ...others: string[]) {
+function encodeReaction(target: ReactionTarget, field: string, remove: boolean | undefined) {
   const user = "user" in target ? encodeUser(encodeText(target.user, `${field}.user`)) : undefined;
   const reaction = { kind: encodeText(target.kind, `${field}.kind`), user, remove };
-  return { ...encodeTarget(target, field, "kind", "user", ...others), reaction };
+  return { ...encodeTarget(target, field), reaction };
 }
 
-function encodeTarget(target: MessageTarget, field: string, ...others: string[]) {
-  refuseUnknown(target, ["id", "onlyIf", "onlyOwn", "onlyOwnOr", ...others], field);
+function encodeTarget(target: MessageTarget, field: string) {
   return {
     sequenceId: encodeInt64(target.id, `${field}.id`),
     condition: target.onlyIf,

@@ -51,11 +51,11 @@ export interface EraseUserOptions extends CallOptions {
 export interface ErasureReport {
   /** The targets whose restores leave the user out. */
   backupTargets: string[];
-  /** Targets that could not be updated, with the reasons. A restore into another cluster brings the user back. */
+  /** Targets that a node before 0.8 could not update, with the reasons. Later nodes fail with ERASURE_BLOCKED instead. */
   missedBackupTargets: Record<string, string>;
   /** Backups until this time may be in targets that neither list has. */
   unlistedBackupsUntil: Date | undefined;
-  /** Restored copies of the stores, or their origins. Nothing was erased in them. */
+  /** After an erasure in a restored copy: its origin, and the other copies of that. Nothing was erased in them. */
   relatedStores: string[];
 }
 

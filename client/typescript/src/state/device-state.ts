@@ -1,4 +1,5 @@
 import type { Entry } from "../data/entries.js";
+import { checkOptions } from "../data/options.js";
 import type { Fields } from "../data/values.js";
 import { invalid, TidelineError } from "../errors.js";
 import type { StatePage } from "../messenger/devices.js";
@@ -52,6 +53,8 @@ export class DeviceState<M extends object = Fields> {
         for (const [name, { unconfirmed }] of this.#held) if (unconfirmed) this.#held.delete(name);
       } else if (event.kind === "gone") {
         this.#held.delete(event.conversation);
+      } else if (event.kind === "rewound" && event.conversation === undefined) {
+        for (const held of this.#held.values()) applyEvent(held, this.#user, event);
       } else if (event.conversation !== undefined) {
         const held = this.#held.get(event.conversation) ?? { messages: [], unconfirmed: false };
         this.#held.set(event.conversation, held);
@@ -97,7 +100,8 @@ export class DeviceState<M extends object = Fields> {
    *
    * @param options.messagesMax saves only so many of the newest messages, for a storage with a quota
    */
-  save({ messagesMax = Infinity }: { messagesMax?: number } = {}): string {
+  save(options: { messagesMax?: number } = {}): string {
+    const { messagesMax = Infinity } = checkOptions(options, { messagesMax: true });
     if (!(messagesMax >= 0)) throw invalid("OUT_OF_RANGE", "messagesMax", String(messagesMax), "0 or more");
     const held = withNewest(this.#unexpired(), messagesMax);
     const saved: Saved<M> = { version: VERSION, user: this.#user, position: this.#position, held };

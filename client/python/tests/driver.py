@@ -119,6 +119,7 @@ class Driver:
                 return shown(await done(store.get(timeline, r["id"])))
             case "scan":
                 options = given(r, start="from", backward="backward", limit="limit", where="where")
+                options["skip_gaps"] = r.get("skipGaps", False)
                 return list(map(shown, await collect(store.scan(timeline, **options, **paged))))
             case "update":
                 options = given(r, announce="announce")
@@ -164,7 +165,9 @@ class Driver:
                 hits = await collect(store.search(typed, timelines=timelines(r), **paged))
                 return [shown(hit.item) for hit in hits]
             case "tail":
-                self.entries = store.tail(positions(r["timelines"]))
+                self.entries = store.tail(
+                    positions(r["timelines"]), skip_gaps=r.get("skipGaps", False)
+                )
             case "next":
                 return [shown(await take(self.entries)) for _ in range(r["count"])]
             case "tailCursors":

@@ -60,7 +60,10 @@ def test_no_timelines_give_no_results(store):
 def test_reads_tell_what_is_gone(store, room):
     store.append_all([(room, {"i": i}) for i in range(5)])
     store.trim(room, 2)
-    for scan in (store.scan(room, start=1), store.scan(room, start=1, backward=True, page_size=1)):
+    with pytest.raises(tideline.TidelineError, match=r"NOT_RETAINED.* 1 to 2 "):
+        next(store.scan(room, start=1))
+    for options in ({"skip_gaps": True}, {"backward": True, "page_size": 1}):
+        scan = store.scan(room, start=1, **options)
         assert sorted(ids(scan)) == [3, 4, 5]
         assert scan.gaps == [Gap(room, 3)]
     [synced] = store.sync({room: 0}, limit=2)
@@ -142,9 +145,11 @@ def test_edits_and_deletions(store, test, room):
     store.append_all([(room, {"text": "a", "draft": True})] * 2)
     with pytest.raises(tideline.ConflictError):
         store.update(room, 1, {"text": "b"}, only_if={"draft": False})
-    assert store.update(room, 1, {"draft": Remove()}, expected_revision=0).change_id is None
-    assert store.delete(room, 2, announce=True) == 3
-    kept, change = store.scan(room)
+    assert store.update(room, 1, {"draft": Remove()}, expected_revision=0).change_id == 3
+    with pytest.raises(tideline.InvalidRequestError, match="announce"):
+        store.delete(room, 2, announce=False)
+    assert store.delete(room, 2, announce=True) == 4
+    kept, _, change = store.scan(room)
     assert list(store.scan(room, backward=True, limit=1, messages_only=True)) == [kept]
     assert (kept.message, change.change, change.target_id) == ({"text": "a"}, "deleted", 2)
 
@@ -158,9 +163,9 @@ def test_edits_and_deletions(store, test, room):
 
 def test_the_second_removal_can_tell(store, room):
     store.append_all([(room, {"text": "a", "replies": 1})] * 2)
-    won = tideline.Removed()
+    won = tideline.Removed(3)
     assert [store.try_delete(room, 2, key=key) for key in "abab"] == [won, None, won, None]
-    assert store.try_recall(room, 1, keep=["replies"], announce=True).change_id == 3
+    assert store.try_recall(room, 1, keep=["replies"]).change_id == 4
     assert store.try_recall(room, 1, keep="replies") is None
     assert store.get(room, 1).message == {"replies": 1}
     assert [store.try_delete_timeline(room), store.try_delete_timeline(room)] == [True, False]

@@ -48,6 +48,7 @@ def test_the_next_worker_gets_the_page_that_has_failed_and_none_that_was_handled
 ):
     def fail_at_the_second(page):
         if page.events[0].entry.id == 2:
+            worker.stop()
             raise KeyError("the handler fails")
         rooms.append("jobs", {"n": 2})
 
@@ -62,15 +63,14 @@ def test_the_next_worker_gets_the_page_that_has_failed_and_none_that_was_handled
     changes = client.changes(rooms.name)
     worker = changes.consume("push", fail_at_the_second)
     rooms.append("jobs", {"n": 1})
-    with pytest.raises(KeyError, match="the handler fails"):
-        worker.wait()
+    worker.wait()
 
     assert [event.entry.id for event in asyncio.run(next_page()).events] == [2]
     assert ("push", 0) in [(each.name, each.workers) for each in changes.consumers()]
     assert changes.delete_consumer("push")
 
 
-def test_a_failed_last_commit_does_not_hide_the_error_of_the_handler(client, rooms):
+def test_a_worker_ends_when_the_cluster_refuses_it(client, rooms):
     changes = client.changes(rooms.name)
 
     def delete_and_fail(_):
@@ -79,7 +79,7 @@ def test_a_failed_last_commit_does_not_hide_the_error_of_the_handler(client, roo
 
     worker = changes.consume("doomed", delete_and_fail)
     rooms.append("doomed", {"n": 1})
-    with pytest.raises(KeyError, match="CONSUMER_NOT_FOUND"):
+    with pytest.raises(tideline.NotFoundError, match="CONSUMER_NOT_FOUND"):
         worker.wait()
 
 
@@ -123,7 +123,7 @@ def test_an_erasure_matches_identifiers_by_their_leading_fields():
     assert not other.erases(fields)
 
 
-def test_with_retry_only_the_event_that_fails_waits(client):
+def test_a_worker_outlives_its_handler_and_only_the_event_that_fails_waits(client):
     jobs = client.create_store(
         f"python-{secrets.token_hex(4)}", {"name": str}, change_retention=timedelta(hours=1)
     )
@@ -141,9 +141,24 @@ def test_with_retry_only_the_event_that_fails_waits(client):
             raise KeyError("no such template")
         told.put(ids)
 
-    with changes.consume("push", fail_twice_at_the_second, retry=True):
+    with changes.consume("push", fail_twice_at_the_second):
         assert [told.get(timeout=120) for _ in range(3)] == [[1], [2], [3]]
     assert failures == [[1, 2, 3], [2]]
+    with pytest.raises(tideline.InvalidRequestError, match="retry"):
+        changes.consume("push", print, retry=False)
+
+
+def test_an_expiry_tells_which_entries_are_gone(client):
+    name, second = f"python-{secrets.token_hex(4)}", timedelta(seconds=1)
+    brief = client.create_store(name, {"name": str}, ttl=second, change_retention=3600 * second)
+    position = client.changes(name).read().position
+    sent = brief.append("team", {"text": "a"})
+
+    events = (event for page in client.changes(name).follow(position) for event in page.events)
+    expiry = next(event for event in events if event.expires("team", sent.time))
+
+    assert expiry.kind == "expired"
+    assert not expiry.expires("team", expiry.expired_before)
 
 
 def test_an_event_whose_handler_hangs_once_is_tried_again(client, rooms):

@@ -32,8 +32,10 @@ def test_a_step_checks_its_guard_and_changes_all_or_nothing(chat):
     with pytest.raises(tideline.TidelineError, match=r"guard\.member_filter"):
         chat.change("team", by="bob", **step)
     with pytest.raises(tideline.TidelineError, match=r"update\.only_own"):
-        chat.change("team", by="bob", delete=Delete(1, only_own=True))
+        chat.change("team", by="bob", delete=Delete(1))
     assert [each.shared for each in chat.roster("team")] == [IS_ADMIN, {}]
+    admins = chat.roster("team", where_shared=IS_ADMIN)
+    assert [(each.user, each.fields) for each in admins] == [("ana", {})]
 
     assert chat.change("team", by="ana", **step).meta_sums == {"renames": 1}
     assert chat.change("team", by="ana", **step).duplicate
@@ -79,6 +81,19 @@ def test_a_visitor_reads_an_authors_page_until_the_author_is_erased(client):
 
     feed.erase_user("ida")
     assert list(feed.posts("kim", "ida")) == []
+
+
+def test_a_chat_is_no_feed(client, chat):
+    create(chat, "private", "bob")
+    wrong = client.feed(chat.store.name.removesuffix("_conversations"))
+
+    with pytest.raises(tideline.ConflictError, match="not a feed"):
+        wrong.follow("eve", "private")
+    with pytest.raises(tideline.ConflictError, match="not a feed"):
+        list(wrong.posts("eve", "private"))
+    with pytest.raises(tideline.ConflictError):
+        wrong.create_stores()
+    assert list(chat.members("private")) == ["ana", "bob"]
 
 
 def test_a_recall_removes_edit_history_and_reactions(chat):

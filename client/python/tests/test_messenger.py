@@ -6,7 +6,7 @@ import pytest
 
 import tideline
 from tideline.messenger import ConversationInfo, MembersChanged, RosterMember, UnreadTotal
-from tideline.v1.store_pb2 import AlterStoreRequest, AlterStoreResponse
+from tideline.v1.store_pb2 import DescribeStoreResponse
 
 PREFIX = f"python-{secrets.token_hex(4)}"
 
@@ -133,10 +133,12 @@ def test_stores_are_taken_over_and_a_user_is_erased(client):
     assert list(old.members("team")) == []
     assert old.store.get("team", 1).recalled
 
-    off = AlterStoreRequest(name=old.store.name, update_fields=["delivery"], options={})
-    client._caller.call(off, AlterStoreResponse)
+
+def test_delivery_that_is_off_as_in_a_restored_copy_stays_off(client, monkeypatch):
+    reply = DescribeStoreResponse(store={"options": {"delivery_id": 7}})
+    monkeypatch.setattr(client._caller, "call", lambda *_: reply)
     with pytest.raises(tideline.ConflictError, match="was switched off"):
-        old.create_stores()
+        client.messenger("copy").create_stores()
 
 
 def test_creating_stores_switches_the_change_stream_on_also_if_they_exist(client):

@@ -45,6 +45,7 @@ def as_iterable(result: object) -> Iterable[object]:
 
 def calls(client: tideline.Client) -> dict[str, Call]:
     chat, feed, rooms = client.messenger("chat"), client.feed("feed"), client.store("rooms")
+    feed._is_known_as_feed = True
     return {
         "history": lambda **o: chat.history("ana", "team", **o),
         "around": lambda **o: chat.around("ana", "team", 1, **o),

@@ -5,7 +5,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import tideline
-from tideline import Cursor, CursorsReset, Entry, Gap, Heartbeat
+from tideline import Cursor, CursorsReset, Entry, Gap, Heartbeat, Shrunk
+from tideline.v1.timeline_pb2 import TailResponse
 
 
 def test_events_tell_the_gap_and_the_end_of_the_backlog(store, room):
@@ -18,6 +19,43 @@ def test_events_tell_the_gap_and_the_end_of_the_backlog(store, room):
         assert tail.positions == {room: 3}
         assert next(events).id == 4
         assert isinstance(next(events), Heartbeat)
+
+
+def test_a_loop_raises_for_entries_that_it_has_missed_and_can_go_on(store, room):
+    store.append_all([(room, {"text": "a"})] * 3)
+    store.trim(room, 2)
+    with store.tail({room: 1}) as tail:
+        with pytest.raises(tideline.TidelineError, match=r"NOT_RETAINED.* 2 to 2 "):
+            next(tail)
+        assert next(tail).id == 3
+    for tail in (store.tail({room: None}), store.tail({room: 1}, skip_gaps=True)):
+        with tail:
+            assert next(tail).id == 3
+
+
+def test_events_tell_of_a_trim_behind_the_position(store, room):
+    store.append_all([(room, {"text": "a"})] * 2)
+    with store.tail({room: 1}) as tail:
+        assert next(tail).id == 2
+        store.trim(room, 1)
+        shrunk = next(event for event in tail.events() if isinstance(event, Shrunk))
+        assert (shrunk.coverage.first_retained_id, tail.positions) == (2, {room: 2})
+
+
+def test_a_loop_raises_if_a_restore_has_undone_its_position_and_names_its_store(store):
+    entries = {
+        "timeline": {"fields": [{"string_value": "team"}]},
+        "entries": [{"sequence_id": 100}],
+        "coverage": {"next_sequence_id": 101, "rewound": True},
+    }
+    with store.tail({"team": 3}) as tail:
+        reply = TailResponse(store_id=7, entries=entries).SerializeToString()
+        tail._events.extend(tail._decode(reply))
+
+        with pytest.raises(tideline.ConflictError, match="POSITION_RESET"):
+            next(tail)
+        assert next(tail).id == 100
+        assert tail._request().store_id == 7
 
 
 def test_cursor_events_begin_with_a_reset(store, room):

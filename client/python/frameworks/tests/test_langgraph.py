@@ -53,7 +53,7 @@ def stored_bytes(store, name):
     return sum(
         len(field) + len(value if isinstance(value, bytes | str) else repr(value))
         for part in ("steps.py", "values.py")
-        for entry in store.scan((name, part))
+        for entry in store.scan((name, part), messages_only=True)
         for field, value in entry.message.items()
     )
 

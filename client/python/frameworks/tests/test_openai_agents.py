@@ -139,6 +139,15 @@ def test_a_window_has_no_result_without_its_call(sessions):
     assert asyncio.run(session.get_items(5)) == items[1:]
 
 
+def test_a_long_turn_is_kept_whole(sessions):
+    session = sessions.session("long")
+    turn = [user(str(number)) for number in range(1_100)]
+
+    asyncio.run(session.add_items(turn))
+
+    assert asyncio.run(session.get_items()) == turn
+
+
 def test_concurrent_turns_of_several_megabytes_do_not_mix(sessions):
     turns = [[result(f"{turn}-{n}", "x" * 400_000) for n in range(10)] for turn in range(4)]
     session = sessions.session("ana")
@@ -161,7 +170,7 @@ def test_concurrent_pops_get_different_items_and_free_their_pieces(client, name,
         return await asyncio.gather(*(session.pop_item() for _ in range(8)))
 
     assert sorted(item["content"] for item in asyncio.run(pop()) if item) == texts
-    assert list(client.store(name).scan(("ana", "items-values.py"))) == []
+    assert list(client.store(name).scan(("ana", "items-values.py"), messages_only=True)) == []
 
 
 def test_a_missing_piece_is_an_error(client, name, sessions):

@@ -31,6 +31,7 @@ from tideline._model import (
     ReactionCount,
     Removed,
     Retention,
+    Shrunk,
     Synced,
     Updated,
 )
@@ -91,6 +92,7 @@ __all__ = [
     "Retention",
     "Scan",
     "SetIfAbsent",
+    "Shrunk",
     "SignalTail",
     "StateTail",
     "Store",

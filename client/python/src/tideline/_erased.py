@@ -1,6 +1,8 @@
 """An erasure names timelines by a salted hash of their identifiers, as the nodes store them."""
 
 import hashlib
+from collections.abc import Iterator
+from itertools import accumulate
 
 from tideline._values import TimelineId, encode_id
 
@@ -11,17 +13,24 @@ _TAG_ZERO = 0x14
 
 def matches(salt: bytes, hashed: bytes, start: bytes, end: bytes, timeline: TimelineId) -> bool:
     """Whether the identifier is in [start, end), and the hash is of it or of leading fields."""
-    key = b""
-    found = False
+    keys = accumulate(_fields(timeline))
+    found = any(hashlib.sha256(salt + key).digest().startswith(hashed) for key in keys)
+    return found and is_in(start, end, timeline)
+
+
+def is_in(start: bytes, end: bytes, timeline: TimelineId) -> bool:
+    key = b"".join(_fields(timeline))
+    return start <= key and (not end or key < end)
+
+
+def _fields(timeline: TimelineId) -> Iterator[bytes]:
     for field in encode_id(timeline).fields:
         if field.HasField("int64_value"):
-            key += _number(field.int64_value)
+            yield _number(field.int64_value)
         elif field.HasField("bytes_value"):
-            key += _content(_TAG_BYTES, field.bytes_value)
+            yield _content(_TAG_BYTES, field.bytes_value)
         else:
-            key += _content(_TAG_TEXT, field.string_value.encode())
-        found = found or hashlib.sha256(salt + key).digest().startswith(hashed)
-    return found and start <= key and (not end or key < end)
+            yield _content(_TAG_TEXT, field.string_value.encode())
 
 
 def _number(number: int) -> bytes:

@@ -150,6 +150,23 @@ def older_node(what: str, version: str = "0.5") -> TidelineError:
     return error
 
 
+def conflict(text: str, reason: str = "CONDITION_FAILED") -> ConflictError:
+    """A state of the cluster in which the client does not go on."""
+    error = ConflictError(text)
+    error.reason, error.status = reason, "FAILED_PRECONDITION"
+    return error
+
+
+def missed(timeline: object, first_id: int, first_retained_id: int) -> TidelineError:
+    error = TidelineError(
+        f"the entries {first_id} to {first_retained_id - 1} of timeline {timeline!r} are gone;"
+        f" begin at {first_retained_id}, or pass skip_gaps=True"
+    )
+    error.reason, error.status, error.field = "NOT_RETAINED", "FAILED_PRECONDITION", "sequence_id"
+    error.value, error.limit = str(first_id), f"at least {first_retained_id}"
+    return error
+
+
 def closed() -> TidelineError:
     error = TidelineError("the client is closed")
     error.reason, error.status = "CLIENT_CLOSED", "CANCELLED"

@@ -69,7 +69,7 @@ class Coverage:
     epoch: int
     """If it changes, the timeline was deleted or restored: discard what you cached of it."""
     rewound: bool
-    """Whether the read began after an id that a restore has undone."""
+    """Whether the read began after an id that the timeline has lost, as in a restore."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,6 +78,17 @@ class Gap:
 
     timeline: TimelineId
     first_retained_id: int
+
+
+@dataclass(frozen=True, slots=True)
+class Shrunk:
+    """Entries before a tail's position are gone: drop those below `first_retained_id`.
+
+    If the coverage is `rewound`, the timeline has lost its newest ids, so drop all.
+    """
+
+    timeline: TimelineId
+    coverage: Coverage
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,13 +143,13 @@ class Updated:
     values: dict[str, Any]
     """The new values of the fields that were incremented, changed as sets or set if absent."""
     change_id: int | None = None
-    """The id of the CHANGE entry, if the update was announced."""
+    """The id of the CHANGE entry. A MANUAL store has none."""
 
 
 @dataclass(frozen=True, slots=True)
 class Removed:
     change_id: int | None = None
-    """The id of the CHANGE entry, if the removal was announced."""
+    """The id of the CHANGE entry. A MANUAL store has none."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -76,7 +76,7 @@ def synced(wire: timeline_pb2.SyncResult, after: int | None) -> Synced:
     read = coverage(wire.coverage)
     if wire.HasField("error"):
         return Synced(timeline, [], after, read, _errors.of_item(wire.error, Kind.READ))
-    position = read.next_id - 1 if after is None else max(after, read.next_id - 1)
+    position = read.next_id - 1 if after is None or read.rewound else max(after, read.next_id - 1)
     return Synced(timeline, [entry(timeline, each) for each in wire.entries], position, read, None)
 
 

@@ -19,6 +19,7 @@ ChangeEventKind: TypeAlias = Literal[
     "cursor",
     "cursor_deleted",
     "erased",
+    "expired",
     "other",
 ]
 
@@ -33,6 +34,7 @@ class ChangeEvent:
     - meta: the meta is `meta`, or None if there is none.
     - cursor, cursor_deleted: the cursor of `reader` is at `id`, or was removed.
     - erased: it has no `timeline`, because the cluster no longer knows the names. See `erases`.
+    - expired: the store's TTL has removed entries from before `expired_before`. See `expires`.
     - other: a kind that this version does not know.
     """
 
@@ -46,6 +48,12 @@ class ChangeEvent:
     _salt: bytes = field(default=b"", repr=False)
     _hash: bytes = field(default=b"", repr=False)
     _range: tuple[bytes, bytes] = field(default=(b"", b""), repr=False)
+    expired_before: datetime | None = field(default=None, kw_only=True, repr=False)
+
+    def expires(self, timeline: TimelineId, time: datetime) -> bool:
+        """Whether this tells that an entry with this timeline and time has expired."""
+        before = self.expired_before
+        return before is not None and time < before and _erased.is_in(*self._range, timeline)
 
     def erases(self, timeline: TimelineId) -> bool:
         """Whether this is an erasure of what the timeline had before `time`."""

@@ -54,9 +54,9 @@ class MessageChange:
     where: Where | None = None
     """Deprecated: use `only_if`."""
     only_own: bool = False
-    """The user `by` must have sent it; else CONDITION_FAILED."""
+    """`by` can change others' messages only by counters and own reactions. This forbids those."""
     only_own_or: Where | None = field(default=None, repr=False)
-    """As `only_own`, unless the shared fields of `by` match. Needs cluster version 0.7."""
+    """Lets `by` change the messages of others if their shared fields match, as an admin's do."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -149,13 +149,13 @@ class ReadBy:
 class RosterMember:
     user: str
     fields: dict[str, Any]
-    """The application's fields, such as "muted", without those that the cluster keeps."""
+    """Their own fields, which `update_member` sets, such as "muted". An end user sees none."""
     cursor: int
     """The id through which they have read; 0 without a cursor."""
     present: bool
     """False if they have left since the message `at`."""
     shared: dict[str, Any] = field(default_factory=dict, kw_only=True, repr=False)
-    """Those of `fields` that `change` has shared, such as a role."""
+    """The fields that `change` has shared, such as a role."""
     banned: bool = field(default=False, kw_only=True, repr=False)
 
 
@@ -175,8 +175,9 @@ class DeviceEvent:
 
     - message: `entry` is new. It may be edited, recalled or withheld already.
     - changed: `entry` is the present state of an earlier message. It may repeat.
-    - deleted: the message `id` is gone.
-    - rewound: a restore has lost messages. Forget those after `id`.
+    - deleted: the message `id` is gone. It may repeat, or name one that the device never had.
+    - rewound: drop the conversation's messages after `id`; without a conversation, all messages.
+      What remains comes again.
     - direct: the application has appended `entry` to the inbox itself, without a conversation.
     - other: a kind that this version does not know.
     """
@@ -186,7 +187,7 @@ class DeviceEvent:
     id: int
     entry: Entry | None
     expires: datetime | None
-    """When the device should remove the message, by its own TTL or the conversation's."""
+    """When the device should remove the message, by its TTL, the conversation's or the store's."""
     filtered_out: bool = field(default=False, kw_only=True, repr=False)
     """Whether `entry` does not match `where_message`. It is then neither last nor unread."""
 
@@ -297,8 +298,8 @@ class ErasureReport:
     backup_targets: list[str]
     """The targets whose restores leave the user out."""
     missed_backup_targets: dict[str, str]
-    """With the reasons. A restore from them into another cluster brings the user back."""
+    """With the reasons. Only from a node before 0.8; later ones fail with ERASURE_BLOCKED."""
     unlisted_backups_until: datetime | None
     """Backups until this time may be in targets that neither list has."""
     related_stores: list[str]
-    """Restored copies of the stores, or their origins. Nothing was erased in them."""
+    """After an erasure in a restored copy: its origin and the other copies, which are untouched."""

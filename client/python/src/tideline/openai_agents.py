@@ -81,7 +81,11 @@ class TidelineSession:
 
     def _get(self, limit: int | None) -> list[Any]:
         store = self._threads.store
-        entries = list(store.scan(self._timeline, backward=True, limit=limit, page_size=1_000))
+        entries = list(
+            store.scan(
+                self._timeline, backward=True, limit=limit, page_size=1_000, messages_only=True
+            )
+        )
         items = [item for entry in reversed(entries) if (item := self._item(entry)) is not None]
         return _without_lone_results(items) if len(entries) == limit else items
 
@@ -92,7 +96,7 @@ class TidelineSession:
 
     def _pop(self) -> TResponseInputItem | None:
         store = self._threads.store
-        for entry in store.scan(self._timeline, backward=True, page_size=1):
+        for entry in store.scan(self._timeline, backward=True, page_size=1, messages_only=True):
             item = self._item(entry)
             if item is not None and delete_entry(store, self._timeline, entry.id):
                 if "pieces" in entry.message:
@@ -105,7 +109,8 @@ class TidelineSession:
         try:
             item: TResponseInputItem = self._values.unpack(entry.message)
         except NotFoundError:
-            if any(self._threads.store.scan(self._timeline, start=entry.id, stop=entry.id + 1)):
+            store = self._threads.store
+            if any(store.scan(self._timeline, start=entry.id, stop=entry.id + 1, skip_gaps=True)):
                 raise
             return None
         return item

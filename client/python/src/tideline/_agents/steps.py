@@ -55,6 +55,7 @@ class Steps:
             backward=True,
             where={"namespace": child.message["namespace"]},
             page_size=_ANCESTOR_PAGE_ENTRIES,
+            messages_only=True,
         )
         checkpoints: dict[str, Entry] = {}
         writes: dict[str, list[Entry]] = defaultdict(list)
@@ -127,15 +128,24 @@ class Steps:
             where=(Field("namespace") == namespace) & (Field("checkpoint") >= checkpoint),
             fields=["kind"],
             limit=1,
+            messages_only=True,
+            skip_gaps=True,
         )
         return next(early, parent).id
 
     def _last(self, where: Mapping[str, object]) -> Entry | None:
-        return next(self._store.scan(self._timeline, backward=True, where=where, limit=1), None)
+        return next(self._scan(where, backward=True, limit=1), None)
 
     def _scan(
         self, where: Mapping[str, object] | None, fields: list[str] | None = None, **bounds: Any
     ) -> Scan:
+        """A floor may lie among the ids of the thread's earlier life, which are gone."""
         return self._store.scan(
-            self._timeline, where=where, fields=fields, page_size=1_000, **bounds
+            self._timeline,
+            where=where,
+            fields=fields,
+            page_size=1_000,
+            messages_only=True,
+            skip_gaps=True,
+            **bounds,
         )

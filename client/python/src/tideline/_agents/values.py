@@ -134,6 +134,8 @@ class Values:
                 where={"label": reference["label"]},
                 fields=fields,
                 page_size=1_000,
+                messages_only=True,
+                skip_gaps=True,
             )
         }
         pieces = []

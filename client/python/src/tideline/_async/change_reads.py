@@ -34,6 +34,7 @@ _KINDS: dict[int, ChangeEventKind] = {
     wire.CHANGE_EVENT_KIND_CURSOR: "cursor",
     wire.CHANGE_EVENT_KIND_CURSOR_DELETED: "cursor_deleted",
     wire.CHANGE_EVENT_KIND_ERASED: "erased",
+    wire.CHANGE_EVENT_KIND_EXPIRED: "expired",
 }
 
 
@@ -109,6 +110,8 @@ def encode_start(snapshot: bool) -> wire.ChangeStart:
 
 def _event(event: wire.ChangeEvent) -> ChangeEvent:
     timeline = decode_id(event.timeline)
+    is_expiry = event.HasField("expired")
+    concerned = event.expired if is_expiry else event.erased
     return ChangeEvent(
         kind=_KINDS.get(event.kind, "other"),
         timeline=timeline if event.HasField("timeline") else None,
@@ -119,5 +122,6 @@ def _event(event: wire.ChangeEvent) -> ChangeEvent:
         reader=event.reader or None,
         _salt=event.erased.salt,
         _hash=event.erased.hash,
-        _range=(event.erased.start, event.erased.end),
+        _range=(concerned.start, concerned.end),
+        expired_before=decode_time(event.expired.before_time_ms) if is_expiry else None,
     )

@@ -12,6 +12,8 @@ from tideline._errors import Kind, invalid
 from tideline.changes import ChangePage, ConsumerStatus
 from tideline.v1 import changes_pb2 as wire
 
+_PATIENCE_SECONDS = 30
+
 
 class ChangeStream(ChangeReads):
     """A store's changes: at least once, in order within each timeline, never with a silent gap.
@@ -25,8 +27,8 @@ class ChangeStream(ChangeReads):
         handler: Callable[[ChangePage], object],
         *,
         snapshot: bool = False,
-        retry: bool = False,
-        patience: float = 30,
+        retry: bool | None = None,
+        patience: float | None = None,
     ) -> ChangeWorker:
         """Starts a worker. Those of one consumer share the store, and the cluster keeps positions.
 
@@ -34,12 +36,18 @@ class ChangeStream(ChangeReads):
         handler gets the pages that have events, and may take long. Under asyncio it may be a
         coroutine function, and must not block.
 
-        A handler that raises ends the worker. With `retry`, only the share of that page waits: its
-        events are repeated one by one, and the one that fails is reported and tried again with
-        growing pauses. A call also fails after `patience` seconds, and goes on beside its retries.
+        If the handler raises, only the share of that page waits. Its events are repeated one by
+        one, and the one that fails is reported and tried again with growing pauses.
+
+        With a `patience`, a call also fails after so many seconds, and goes on beside its retries.
         Other shares wait that long for a page, but not for the retries of an event that has hung.
+        `retry=True` makes 30 the default of `patience`, and False is refused.
         """
-        if not 0 < patience < math.inf:
+        if retry is False:
+            raise invalid("OUT_OF_RANGE", "retry", retry, "left out: a worker always retries")
+        if patience is None:
+            patience = _PATIENCE_SECONDS if retry else None
+        elif not 0 < patience < math.inf:
             raise invalid("OUT_OF_RANGE", "patience", patience, "a positive number of seconds")
         identity = wire.LeaseSharesRequest(
             store=self._store, consumer=consumer, worker=new_key(), start=encode_start(snapshot)
@@ -47,7 +55,7 @@ class ChangeStream(ChangeReads):
         lease = Lease(self._caller, identity)
         await lease.acquire()
         reads = ShareReads(self._try_read)
-        return ChangeWorker(self._caller, lease, reads, handler, patience if retry else None)
+        return ChangeWorker(self._caller, lease, reads, handler, patience)
 
     async def consumers(self) -> list[ConsumerStatus]:
         request = wire.ListConsumersRequest(store=self._store)

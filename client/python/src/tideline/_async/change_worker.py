@@ -2,6 +2,7 @@
 
 import inspect
 import logging
+import math
 from collections.abc import Callable
 from typing import Self, TypeVar
 
@@ -38,7 +39,7 @@ class ChangeWorker:
         handler: Callable[[ChangePage], object],
         patience: float | None = None,
     ) -> None:
-        self._patience = patience  # None if a failure of the handler ends the worker.
+        self._patience = patience  # None if a call may take any time.
         self._failed = FailedShares()
         self._caller = caller
         self._lease = lease
@@ -61,8 +62,7 @@ class ChangeWorker:
     async def wait(self) -> None:
         """Waits until the worker has ended.
 
-        Raises what the handler has raised, whose page is not committed, a refusal such as
-        POSITION_EXPIRED, or the error of the last commit.
+        Raises a refusal such as POSITION_EXPIRED, or the error of the last commit.
         """
         await wait_any([self._task], None)
         self._task.result()
@@ -106,14 +106,12 @@ class ChangeWorker:
 
     async def _handle(self, lease_id: int, page: ChangePage) -> None:
         if self._patience is None:
-            error, keeping = await self._keep_lease(lambda: self._try(page))
-            if error is not None:
-                self._report(lease_id, page, error)
-                raise error
+            # On the worker's own thread, so that the handler may keep connections there.
+            ended, keeping = await self._keep_lease(lambda: self._call_here(page))
             keeping.result()
-            self._advance(lease_id, page)
+            self._settle(HandlerCall(lease_id, page, ended, math.inf))
             return
-        call = HandlerCall(lease_id, page, self._call, self._patience)
+        call = HandlerCall(lease_id, page, spawn(lambda: self._call(page)), self._patience)
         if self._failed.has_hung(lease_id):
             self._failed.retrying(call)
             return
@@ -131,12 +129,15 @@ class ChangeWorker:
             done.set_result(None)
             await wait_any([keeping], None)
 
-    async def _try(self, page: ChangePage) -> Exception | None:
+    async def _call_here(self, page: ChangePage) -> Task[None]:
+        ended = promise()
         try:
             await self._call(page)
-        except Exception as raised:  # noqa: BLE001 (it is reported, and raised again)
-            return raised
-        return None
+        except Exception as raised:  # noqa: BLE001 (it is reported, and the page is tried again)
+            ended.set_exception(raised)
+        else:
+            ended.set_result(None)
+        return ended
 
     async def _call(self, page: ChangePage) -> None:
         if inspect.iscoroutine(await resolve(self._handler(page))):

@@ -85,7 +85,7 @@ class Client:
         name: str,
         identifier: Mapping[str, type[str | int | bytes | UUID]],
         *,
-        sequence_mode: Literal["dense", "monotonic", "manual"] = "dense",
+        sequence_mode: Literal["dense", "monotonic", "manual"] | None = None,
         ttl: timedelta | None = None,
         max_entries: int | None = None,
         replicas: int | None = None,
@@ -100,7 +100,8 @@ class Client:
     ) -> Store:
         """Creates a store whose timelines are named by fields, such as `{"user": str}`.
 
-        With `exist_ok`, a store of this name is returned as it is, whatever its options.
+        The default `sequence_mode` is "dense". With `exist_ok`, a store of this name is returned
+        if it has this identifier and the options that are given; else STORE_ALREADY_EXISTS.
         With a `language` such as "en", text fields find word forms: "fail" finds "failed".
         `change_retention` switches the change stream on, whose readers may fall so far behind.
         `cold_after` moves older entries to HDD; each replica needs a node with both SSD and HDD.
@@ -108,7 +109,7 @@ class Client:
         """
         require_text_for(language, message_index, meta_index)
         options = wire.StoreOptions(
-            sequence_mode=encode_sequence_mode(sequence_mode),
+            sequence_mode=None if sequence_mode is None else encode_sequence_mode(sequence_mode),
             ttl_ms=encode_retention(ttl, "ttl"),
             cold_after_ms=encode_retention(cold_after, "cold_after"),
             owned_consumers=owned_consumers,

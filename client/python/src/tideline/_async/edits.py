@@ -7,7 +7,7 @@ from tideline import _changes
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._deprecation import deprecated
-from tideline._errors import InvalidRequestError, Kind, TidelineError
+from tideline._errors import InvalidRequestError, Kind, TidelineError, invalid
 from tideline._filters import Where, both, encode_filter
 from tideline._model import Removed, Updated
 from tideline._values import Name, TimelineLike, decode_message, encode_id, encode_message
@@ -42,7 +42,7 @@ class Edits(StoreCalls):
         *,
         only_if: Where | None = None,
         expected_revision: int | None = None,
-        announce: bool = False,
+        announce: bool | None = None,
         key: Name | None = None,
     ) -> Updated: ...
 
@@ -56,7 +56,7 @@ class Edits(StoreCalls):
         *,
         only_if: Where | None = None,
         expected_revision: int | None = None,
-        announce: bool = False,
+        announce: bool | None = None,
         key: Name | None = None,
         where: Where | None = None,
     ) -> Updated: ...
@@ -69,14 +69,14 @@ class Edits(StoreCalls):
         *,
         only_if: Where | None = None,
         expected_revision: int | None = None,
-        announce: bool = False,
+        announce: bool | None = None,
         key: Name | None = None,
         where: Where | None = None,
     ) -> Updated:
         """Gives each field a new value or a change, such as `Increment(1)`: all of them or none.
 
-        The message must match `only_if`; else CONDITION_FAILED. `announce` also appends a CHANGE
-        entry, so that tails and syncs learn of the edit.
+        The message must match `only_if`; else CONDITION_FAILED. Except in a MANUAL store, a
+        CHANGE entry tells readers of the edit. Before cluster version 0.8 that needs `announce`.
         """
         request = wire.UpdateRequest(
             store=self._store,
@@ -84,7 +84,7 @@ class Edits(StoreCalls):
             sequence_id=entry_id,
             condition=encode_filter(both(only_if, where)),
             expected_revision=expected_revision,
-            announce=announce,
+            announce=_encode_announce(announce),
             request_id=key_or_new(key),
         )
         if _changes.needs_operations(changes):
@@ -102,7 +102,7 @@ class Edits(StoreCalls):
         return Updated(reply.revision, decode_message(reply.values), change_id)
 
     async def recall(
-        self, timeline: TimelineLike, entry_id: int, *, announce: bool = False
+        self, timeline: TimelineLike, entry_id: int, *, announce: bool | None = None
     ) -> int | None:
         """Removes the content and keeps the id. Returns the id of the CHANGE entry, if any."""
         reply = await self._recall(timeline, entry_id, (), announce, None)
@@ -114,7 +114,7 @@ class Edits(StoreCalls):
         entry_id: int,
         *,
         keep: Sequence[str] = (),
-        announce: bool = False,
+        announce: bool | None = None,
         key: Name | None = None,
     ) -> Removed | None:
         """As `recall`, but None if another call was first. Needs cluster version 0.5.
@@ -129,7 +129,7 @@ class Edits(StoreCalls):
         timeline: TimelineLike,
         entry_id: int,
         keep: Sequence[str],
-        announce: bool,
+        announce: bool | None,
         key: Name | None,
     ) -> wire.RecallResponse:
         request = wire.RecallRequest(
@@ -137,7 +137,7 @@ class Edits(StoreCalls):
             timeline=encode_id(timeline),
             sequence_id=entry_id,
             keep_fields=[keep] if isinstance(keep, str) else keep,
-            announce=announce,
+            announce=_encode_announce(announce),
             request_id=key_or_new(key),
         )
         return await self._caller.call(
@@ -145,7 +145,7 @@ class Edits(StoreCalls):
         )
 
     async def delete(
-        self, timeline: TimelineLike, entry_id: int, *, announce: bool = False
+        self, timeline: TimelineLike, entry_id: int, *, announce: bool | None = None
     ) -> int | None:
         """Removes the entry. Returns the id of the CHANGE entry, if any."""
         reply = await self._delete(timeline, entry_id, announce, None)
@@ -156,7 +156,7 @@ class Edits(StoreCalls):
         timeline: TimelineLike,
         entry_id: int,
         *,
-        announce: bool = False,
+        announce: bool | None = None,
         key: Name | None = None,
     ) -> Removed | None:
         """As `delete`, but None if another call was first. A repeated `key` gets its first answer.
@@ -167,13 +167,13 @@ class Edits(StoreCalls):
         return Removed(reply.change_sequence_id or None) if _has_changed(reply) else None
 
     async def _delete(
-        self, timeline: TimelineLike, entry_id: int, announce: bool, key: Name | None
+        self, timeline: TimelineLike, entry_id: int, announce: bool | None, key: Name | None
     ) -> wire.DeleteResponse:
         request = wire.DeleteRequest(
             store=self._store,
             timeline=encode_id(timeline),
             sequence_id=entry_id,
-            announce=announce,
+            announce=_encode_announce(announce),
             request_id=key_or_new(key),
         )
         return await self._caller.call(
@@ -197,6 +197,12 @@ class Edits(StoreCalls):
         request = wire.DeleteTimelineRequest(store=self._store, timeline=encode_id(timeline))
         reply = await self._caller.call(request, wire.DeleteTimelineResponse, Kind.ONCE)
         return _has_changed(reply)
+
+
+def _encode_announce(announce: bool | None) -> bool:
+    if announce is False:
+        raise invalid("OUT_OF_RANGE", "announce", announce, "left out: readers hear of every edit")
+    return bool(announce)
 
 
 def _has_changed(

@@ -5,10 +5,11 @@ from datetime import datetime, timedelta
 from typing import Self, cast, overload
 
 from tideline._async.appends import key_or_new
-from tideline._async.messenger import INDEX, Messenger
+from tideline._async.messenger import INBOX_TTL, INDEX, Messenger
 from tideline._async.pages import Listing
+from tideline._async.store_setup import FEED, MessengerSetup, describe_store
 from tideline._deprecation import deprecated
-from tideline._errors import TidelineError
+from tideline._errors import TidelineError, conflict
 from tideline._filters import Where, both
 from tideline._model import Entry
 from tideline._schemas import Index
@@ -17,16 +18,20 @@ from tideline.messenger import ConversationChanged, ErasureReport, Posted, React
 
 
 class Feed:
-    """Get it from `Client.feed`. It keeps no state, and needs cluster version 0.6."""
+    """Get it from `Client.feed`. Its `create_stores` marks the stores as those of a feed.
+
+    Without that mark, calls are CONDITION_FAILED: following a chat would open it to a stranger.
+    """
 
     def __init__(self, messenger: Messenger) -> None:
         self.messenger = messenger
         """Each author is a conversation of it. Use it for edits, recalls, search and devices."""
+        self._is_known_as_feed = False
 
     async def create_stores(
         self,
         *,
-        inbox_ttl: timedelta | None = timedelta(days=14),
+        inbox_ttl: timedelta | None = INBOX_TTL,
         index: Index | None = INDEX,
         language: str | None = None,
         fan_out_members_max: int | None = None,
@@ -40,15 +45,18 @@ class Feed:
             fan_out_members_max=fan_out_members_max,
             change_retention=change_retention,
         )
+        await MessengerSetup(self.messenger._caller, self.messenger.store.name).mark_as_feed()
         return self
 
     async def follow(self, user: Name, author: Name) -> None:
         """Adds the author's posts to the user's home feed, the earlier ones too."""
+        await self._require_feed()
         await self.messenger.change(author, join=[user], with_history=True)
         await self.messenger.await_delivery(author)
 
     async def unfollow(self, user: Name, author: Name) -> None:
         """Takes the author's posts out of the user's home feed. It may be repeated."""
+        await self._require_feed()
         await self.messenger.change(author, leave=[user])
         await self.messenger.forget(author, user)
 
@@ -56,6 +64,7 @@ class Feed:
         self, author: Name, post: Mapping[str, object], *, key: Name | None = None
     ) -> Posted:
         """The post gets the field "sender". It reaches the author's own home feed too."""
+        await self._require_feed()
         key = key_or_new(key)
         try:
             done = await self.messenger.change(author, by=author, message=post, key=key)
@@ -145,7 +154,7 @@ class Feed:
 
         It is for accounts, and needs cluster version 0.7.
         """
-        return self.messenger.history(
+        entries = self.messenger.history(
             user,
             author,
             before=before,
@@ -153,11 +162,13 @@ class Feed:
             where_message=both(where_message, where),
             as_visitor=True,
         )
+        return self._if_feed(entries)
 
     async def add_reaction(
         self, author: Name, entry_id: int, user: Name, kind: str
     ) -> ConversationChanged:
         """As the messenger's, but the user need not follow the author."""
+        await self._require_feed()
         return await self.messenger.change(author, add_reaction=React(entry_id, user, kind))
 
     async def remove_reaction(
@@ -167,5 +178,24 @@ class Feed:
 
     async def erase_user(self, user: Name) -> ErasureReport:
         """Erases a user as a follower and as an author: also their posts, profile and followers."""
+        await self._require_feed()
         await self.messenger.erase_conversation(user)
         return await self.messenger.erase_user(user, with_messages=True)
+
+    async def _if_feed(self, entries: AsyncIterator[Entry]) -> AsyncIterator[Entry]:
+        await self._require_feed()
+        async for entry in entries:
+            yield entry
+
+    async def _require_feed(self) -> None:
+        if self._is_known_as_feed:
+            return
+        store = await describe_store(self.messenger._caller, self.messenger.store.name)
+        if FEED not in store.options.annotations.values:
+            error = conflict(
+                f"store {store.name} is not a feed; if it is meant to be one, call the feed's"
+                f" create_stores, or run: tideline messenger create {self.messenger._prefix} --feed"
+            )
+            error.field, error.value = "store", store.name
+            raise error
+        self._is_known_as_feed = True

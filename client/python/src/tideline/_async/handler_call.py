@@ -1,9 +1,8 @@
 """One call of a worker's handler. All durations are in seconds."""
 
 import time
-from collections.abc import Callable
 
-from tideline._io_async import Pending, spawn, wait_any
+from tideline._io_async import Task, wait_any
 from tideline.changes import ChangePage
 
 
@@ -14,14 +13,14 @@ class HandlerCall:
         self,
         lease_id: int,
         page: ChangePage,
-        handle: Callable[[ChangePage], Pending[None]],
+        task: Task[None],
         patience: float,
     ) -> None:
         self.lease_id = lease_id
         self.page = page
         self._patience = patience
         self._deadline = time.monotonic() + patience
-        self._task = spawn(lambda: handle(page))
+        self._task = task
 
     async def wait(self) -> None:
         """Returns when the call has ended, or the patience is over."""

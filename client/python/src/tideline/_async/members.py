@@ -144,6 +144,7 @@ class Members(StoreCalls):
         page_size: int = PAGE_SIZE_MAX,
         without_sender: bool = False,
         banned: bool = False,
+        where_shared: Where | None = None,
     ) -> Listing[RosterMember]: ...
 
     @overload
@@ -158,6 +159,7 @@ class Members(StoreCalls):
         page_size: int = PAGE_SIZE_MAX,
         without_sender: bool = False,
         banned: bool = False,
+        where_shared: Where | None = None,
         where: Where | None = None,
     ) -> Listing[RosterMember]: ...
 
@@ -171,17 +173,26 @@ class Members(StoreCalls):
         page_size: int = PAGE_SIZE_MAX,
         without_sender: bool = False,
         banned: bool = False,
+        where_shared: Where | None = None,
         where: Where | None = None,
     ) -> Listing[RosterMember]:
         """The present members with their fields and cursors, by name. Needs cluster version 0.6.
 
         `at` lists those who were members when that message was sent.
-        `where_member` tests their fields.
+        `where_member` tests their own fields, such as "muted".
+        `where_shared` tests their shared fields, such as a role, and needs cluster version 0.8.
         `unread` keeps those who got that message, or else the newest, and have not read it.
         `without_sender` leaves out who has sent the message `at`, which gives its recipients.
         `banned` lists the banned users instead, and needs cluster version 0.7.
         """
         condition = encode_filter(both(where_member, where))
+        of_shared = encode_filter(where_shared)
+
+        def members(reply: wire.QueryMembersResponse) -> list[RosterMember]:
+            if of_shared is not None and not reply.tested_shared:
+                raise older_node("where_shared", "0.8")
+            return [_decode_member(member, banned) for member in reply.members]
+
         return Listing(
             self._caller,
             lambda token: wire.QueryMembersRequest(
@@ -189,6 +200,7 @@ class Members(StoreCalls):
                 timeline=encode_id(conversation),
                 at_sequence_id=at,
                 filter=condition,
+                shared_filter=of_shared,
                 unread_only=unread,
                 without_sender=without_sender,
                 banned=banned,
@@ -196,7 +208,7 @@ class Members(StoreCalls):
                 page_token=token,
             ),
             wire.QueryMembersResponse,
-            lambda reply: (_decode_member(member, banned) for member in reply.members),
+            members,
         )
 
     async def read_by(self, conversation: Name, entry_id: int) -> ReadBy:

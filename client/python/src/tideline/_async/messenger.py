@@ -22,9 +22,11 @@ from tideline._model import Entry, Hit, Removed, Updated
 from tideline._schemas import Index, encode_index, require_text_for
 from tideline._values import Name, encode_retention, encode_text
 from tideline.query import Query, search_box
+from tideline.v1.index_pb2 import IndexSchema
 from tideline.v1.store_pb2 import DeliveryOptions, StoreOptions
 
 INDEX: Index = MappingProxyType({"sender": "keyword", "text": "text"})
+INBOX_TTL = timedelta(days=14)
 _REACTION_PREFIX = "reaction:"
 
 
@@ -43,7 +45,7 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
     async def create_stores(
         self,
         *,
-        inbox_ttl: timedelta | None = timedelta(days=14),
+        inbox_ttl: timedelta | None = INBOX_TTL,
         index: Index | None = INDEX,
         language: str | None = None,
         fan_out_members_max: int | None = None,
@@ -56,7 +58,9 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         membership records. Stop the programs that write those records first.
 
         `change_retention` switches on the change stream of the conversations, also if the stores
-        exist. Its readers may fall so far behind. A stream that is on keeps its retention.
+        exist. Its readers may fall so far behind. A longer retention stays.
+
+        Stores that exist must have the settings that are given; else STORE_ALREADY_EXISTS.
         """
         require_text_for(language, index)
         delivery = DeliveryOptions(
@@ -65,12 +69,20 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
             fan_out_members_max=fan_out_members_max,
             backlog_entries_max=backlog_entries_max,
         )
+        asked = StoreOptions()
+        asked.delivery.fan_out_members_max = delivery.fan_out_members_max
+        asked.delivery.backlog_entries_max = delivery.backlog_entries_max
+        asked.changes.retention_ms = encode_retention(change_retention, "change_retention")
+        # By identity, because a default is no request.
+        if index is not INDEX or language:
+            asked.message_index.CopyFrom(encode_index(index, language) or IndexSchema())
         await MessengerSetup(self._caller, self._store).run(
             conversations=StoreOptions(
                 message_index=encode_index(index, language), delivery=delivery
             ),
             inboxes=StoreOptions(ttl_ms=encode_retention(inbox_ttl, "inbox_ttl")),
-            change_retention_ms=encode_retention(change_retention, "change_retention"),
+            asked=asked,
+            is_inbox_ttl_asked=inbox_ttl is not INBOX_TTL,
         )
         return self
 
@@ -108,7 +120,7 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         key: Name | None = None,
         where: Where | None = None,
     ) -> Updated:
-        """As `Store.update`, whoever has sent the message. `change` can check that."""
+        """As `Store.update`, for any message. For a user, take a step with `by`."""
         return await self.store.update(
             conversation, entry_id, changes, only_if=both(only_if, where), announce=True, key=key
         )
@@ -121,7 +133,7 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         keep: Sequence[str] = (),
         key: Name | None = None,
     ) -> Removed | None:
-        """Removes a message's content, also from the inboxes. None if another call was first."""
+        """Removes any message's content, also from the inboxes. None if another call was first."""
         return await self.store.try_recall(
             conversation, entry_id, keep=keep, announce=True, key=key
         )

@@ -5,7 +5,7 @@ from typing import Any, Generic, TypeVar
 
 from google.protobuf.message import Message
 
-from tideline import _replies
+from tideline import _errors, _replies
 from tideline._async.caller import Caller
 from tideline._model import Coverage, Entry, Gap, Page
 from tideline._values import decode_id
@@ -56,7 +56,11 @@ class Scan:
     """The entries of a range. After an error, iterating again goes on where it stopped."""
 
     def __init__(
-        self, caller: Caller, request: timeline_pb2.ScanRequest, limit: int | None
+        self,
+        caller: Caller,
+        request: timeline_pb2.ScanRequest,
+        limit: int | None,
+        skip_gaps: bool = False,
     ) -> None:
         self.gaps: list[Gap] = []
         """The parts of the range that were found to be gone, so far."""
@@ -65,6 +69,11 @@ class Scan:
         self._caller = caller
         self._request = request
         self._left = limit
+        self._needs_all = (
+            not skip_gaps
+            and request.direction == timeline_pb2.SCAN_DIRECTION_FORWARD
+            and request.HasField("from_sequence_id")
+        )
         self._fetched: list[Entry] = []  # The next entry is the last.
 
     def __aiter__(self) -> "Scan":
@@ -74,8 +83,12 @@ class Scan:
         while not self._fetched:
             if self._left == 0 or (self.coverage is not None and not self.coverage.has_more):
                 raise StopAsyncIteration
-            entries, _ = await self._next_page()
+            start = self._request.from_sequence_id
+            entries, coverage = await self._next_page()
             self._fetched = entries[::-1]
+            if self._needs_all and coverage.trimmed and start < coverage.first_retained_id:
+                timeline = decode_id(self._request.timeline)
+                raise _errors.missed(timeline, start, coverage.first_retained_id)
         return self._fetched.pop()
 
     async def _next_page(self) -> tuple[list[Entry], Coverage]:

@@ -56,10 +56,12 @@ class Reads(StoreCalls):
         fields: Sequence[str] | None = None,
         page_size: int = 100,
         messages_only: bool = False,
+        skip_gaps: bool = False,
     ) -> Scan:
         """The entries with `start <= id < stop`, at most `limit`. `start` may be a time.
 
         `messages_only` leaves out the entries that announce edits, but not recalled messages.
+        A forward scan from an id raises NOT_RETAINED for entries that are gone, unless `skip_gaps`.
         """
         request = wire.ScanRequest(
             store=self._store,
@@ -73,7 +75,7 @@ class Reads(StoreCalls):
             filter=encode_filter(where),
             projection=encode_projection(fields),
         )
-        return Scan(self._caller, request, limit)
+        return Scan(self._caller, request, limit, skip_gaps)
 
     async def sync(
         self,
@@ -97,10 +99,18 @@ class Reads(StoreCalls):
         return [_replies.synced(*pair) for pair in zip(reply.results, afters, strict=True)]
 
     def tail(
-        self, positions: Mapping[TimelineKey, int | None], *, fields: Sequence[str] | None = None
+        self,
+        positions: Mapping[TimelineKey, int | None],
+        *,
+        fields: Sequence[str] | None = None,
+        skip_gaps: bool = False,
     ) -> Tail:
-        """The entries after the positions of up to 1,000 timelines, then new ones as they come."""
-        return Tail(self._caller, self._store, positions, encode_projection(fields))
+        """The entries after the positions of up to 1,000 timelines, then new ones as they come.
+
+        None stands for the first entry that is left. Entries that are gone after a position raise
+        NOT_RETAINED, unless `skip_gaps`.
+        """
+        return Tail(self._caller, self._store, positions, encode_projection(fields), skip_gaps)
 
     async def heads(self, timelines: Iterable[TimelineLike]) -> list[Head]:
         batch: Batch[identifier_pb2.TimelineId, Head]

@@ -16,13 +16,13 @@ from tideline._async.connections import AnyReplies
 from tideline._attempts import Attempts
 from tideline._errors import Kind
 from tideline._io_async import sleep
-from tideline._model import Cursor, CursorsReset, Damaged, Entry, Gap, Heartbeat
+from tideline._model import Cursor, CursorsReset, Damaged, Entry, Gap, Heartbeat, Shrunk
 from tideline._values import TimelineId, TimelineKey, canonical, decode_id, decode_time, encode_id
 from tideline.v1 import cursor_pb2, timeline_pb2, types_pb2
 
 Event = TypeVar("Event")
 
-TailEvent: TypeAlias = Entry | Gap | Damaged | Heartbeat
+TailEvent: TypeAlias = Entry | Gap | Shrunk | Damaged | Heartbeat
 CursorEvent: TypeAlias = Cursor | CursorsReset | Damaged | Heartbeat
 
 _LOG = logging.getLogger("tideline")
@@ -149,7 +149,11 @@ class _Events(Generic[Event]):
 
 
 class Tail(_Stream[TailEvent]):
-    """Yields each entry once and in order. It raises for a damaged timeline, and can go on."""
+    """Yields each entry once and in order.
+
+    It raises for a damaged timeline, NOT_RETAINED for entries that it has missed, and
+    POSITION_RESET if a restore has undone some. It can go on after each. `events` raises none.
+    """
 
     def __init__(
         self,
@@ -157,6 +161,7 @@ class Tail(_Stream[TailEvent]):
         store: str,
         positions: Mapping[TimelineKey, int | None],
         projection: types_pb2.Projection,
+        skip_gaps: bool = False,
     ) -> None:
         super().__init__(caller)
         self.positions = {canonical(timeline): after for timeline, after in positions.items()}
@@ -164,15 +169,25 @@ class Tail(_Stream[TailEvent]):
         self.gaps: list[Gap] = []
         """What the loop has passed over because it had expired or was trimmed."""
         self._store = store
+        self._store_id = 0  # The positions mean nothing in a later store of the same name.
         self._projection = projection
+        self._skip_gaps = skip_gaps
+        self._after: int | None = None  # The position to which the queued events answer.
 
     async def __anext__(self) -> Entry:
         while (event := await self._next_event()) is not None:
+            after = self._after
             match event:
                 case Entry():
                     return event
-                case Gap():
+                case Gap(timeline, first_retained_id):
                     self.gaps.append(event)
+                    if not self._skip_gaps and after is not None and after + 1 < first_retained_id:
+                        raise _errors.missed(timeline, after + 1, first_retained_id)
+                case Shrunk(timeline, coverage):
+                    if coverage.rewound and after is not None and coverage.next_id > after:
+                        text = f"a restore has undone entry {after} of timeline {timeline!r}"
+                        raise _errors.conflict(f"{text}; read it anew", "POSITION_RESET")
                 case Damaged():
                     raise event.error
         raise StopAsyncIteration
@@ -186,20 +201,26 @@ class Tail(_Stream[TailEvent]):
     def _request(self) -> Message:
         return timeline_pb2.TailRequest(
             store=self._store,
+            store_id=self._store_id,
             positions=encode_positions(self.positions),
             projection=self._projection,
         )
 
     def _decode(self, reply: bytes) -> Iterable[TailEvent]:
         wire = timeline_pb2.TailResponse.FromString(reply)
+        self._store_id = self._store_id or wire.store_id
         if wire.HasField("heartbeat"):
             statuses = [coverage.status for coverage in wire.heartbeat.coverages]
             yield _heartbeat(wire.heartbeat.time_ms, self.positions, statuses)
         elif wire.HasField("entries"):
-            news = _replies.synced(wire.entries, self.positions[decode_id(wire.entries.timeline)])
+            self._after = self.positions[decode_id(wire.entries.timeline)]
+            news = _replies.synced(wire.entries, self._after)
             if news.error is not None:
                 yield Damaged(news.timeline, news.error)
-            elif news.coverage.trimmed:
+                return
+            if news.coverage.rewound or not (news.coverage.trimmed or news.entries):
+                yield Shrunk(news.timeline, news.coverage)
+            if news.coverage.trimmed:
                 yield Gap(news.timeline, news.coverage.first_retained_id)
             if not news.entries:
                 self.positions[news.timeline] = news.position

@@ -28,12 +28,12 @@ a scan repeats only the page that failed:
     gives: {$each: {id: <n>}, to: 5}
   - calls: {Scan: 4}
 
-a scan goes on behind trimmed entries:
+a scan that accepts gaps goes on behind trimmed entries:
   - parallel: {$each: {op: append, timeline: [~room], message: {text: hi}}, to: 7}
     by: java
   - trim: {timeline: [~room], id: 2}
     by: java
-  - scan: {timeline: [~room], from: 1, pageSize: 2}
+  - scan: {timeline: [~room], from: 1, pageSize: 2, skipGaps: true}
     gives: {$each: {id: <n>}, from: 3, to: 7}
 
 a filter compares fields and paths in JSON:

@@ -8,14 +8,28 @@ a tail gives the backlog, then what is new:
   - next: {count: 1}
     gives: [{timeline: [~z], id: 1, message: {text: new}}]
 
-a tail goes on behind trimmed entries:
+a tail that accepts gaps goes on behind trimmed entries:
   - parallel: {$each: {op: append, timeline: [~room], message: {text: hi}}, to: 3}
     by: java
   - trim: {timeline: [~room], id: 2}
     by: java
-  - tail: {timelines: [{timeline: [~room], after: 0}]}
+  - tail: {timelines: [{timeline: [~room], after: 0}], skipGaps: true}
   - next: {count: 1}
     gives: [{id: 3}]
+
+a tail whose position is of an earlier store begins with the first entry:
+  - parallel: {$each: {op: append, timeline: [~room], message: {text: hi}}, to: 2}
+    by: java
+  - tail: {timelines: [{timeline: [~room], after: 3}]}
+  - next: {count: 2}
+    gives: [{id: 1}, {id: 2}]
+
+a tail hears of an edit of an entry that it has passed:
+  - append: {timeline: [~room], message: {text: hi}}
+  - tail: {timelines: [{timeline: [~room], after: 1}]}
+  - recall: {timeline: [~room], id: 1}
+  - next: {count: 1}
+    gives: [{id: 2, target: 1}]
 
 a broken tail resumes with nothing lost or doubled:
   - append: {timeline: [~a], message: {text: one}}

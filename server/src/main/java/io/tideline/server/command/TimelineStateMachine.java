@@ -14,7 +14,6 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.changes.ConsumerRecords;
 import io.tideline.server.command.changes.RecentChanges;
-import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.delivery.UnexpiredView;
 import io.tideline.server.command.format.DedupRecord;
@@ -69,7 +68,7 @@ public final class TimelineStateMachine implements StateMachine {
   private volatile IdFloor floor;
   private volatile long newestRowMillis;
 
-  /** As {@link ExpiryRecords#areUsed}. Restored and loaded copies have TTLs without delivery. */
+  /** Restored and loaded copies have conversations with TTLs, but no delivery. */
   private volatile boolean hasExpiries;
 
   /** Of an entry that is applied, but whose trims could not be completed yet. */
@@ -99,7 +98,7 @@ public final class TimelineStateMachine implements StateMachine {
 
   private static boolean storesExpiries(Engine engine) throws IOException {
     try (ReadView view = engine.view()) {
-      return ExpiryRecords.areUsed(view);
+      return UnexpiredView.isNeededFor(view);
     }
   }
 
@@ -277,7 +276,7 @@ public final class TimelineStateMachine implements StateMachine {
       change = plan(position, batch, configuration);
     }
     if (!hasExpiries) {
-      hasExpiries = ExpiryRecords.beginIn(out);
+      hasExpiries = UnexpiredView.isNeededAfter(out);
     }
     // Without a view: it keeps the memtables whose memory this may wait for.
     engine.apply(out);

@@ -39,7 +39,7 @@ public final class ExpiryRecords {
   }
 
   /** Whether a batch makes {@link #areUsed} true. */
-  public static boolean beginIn(WriteBatch out) {
+  static boolean beginIn(WriteBatch out) {
     for (int i = 0; i < out.size(); i++) {
       if (out.type(i) == WriteBatch.Type.PUT_RECORD
           && out.tag(i) == RecordTables.PARTITION

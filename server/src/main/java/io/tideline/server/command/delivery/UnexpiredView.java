@@ -10,6 +10,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.TimelineBounds;
 import io.tideline.lsm.TimelineCursor;
 import io.tideline.lsm.TimelineHead;
+import io.tideline.lsm.WriteBatch;
 import io.tideline.server.command.format.Revision;
 import java.io.IOException;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A view of conversations without the messages that have ended. The courier removes those a moment
- * later, so this makes every read exact.
+ * later, or never in a store without delivery. So this makes every read exact.
  *
  * <p>Threading: as {@link ReadView}.
  */
@@ -32,6 +33,16 @@ public final class UnexpiredView implements ReadView {
   public UnexpiredView(ReadView view, long nowMillis) {
     this.view = view;
     this.nowMillis = nowMillis;
+  }
+
+  /** False if no conversation of the partition has ever had an expiry. */
+  public static boolean isNeededFor(ReadView view) throws IOException {
+    return ExpiryRecords.areUsed(view);
+  }
+
+  /** Whether a batch gives a partition its first expiry. */
+  public static boolean isNeededAfter(WriteBatch out) {
+    return ExpiryRecords.beginIn(out);
   }
 
   /** With the rows that have ended. To close either is to close both. */

@@ -68,7 +68,8 @@ final class Contributions {
     conversation.removeEnded();
     conversation.sweepReactions();
     if (wasMember || hasFoundAny) {
-      // A cap removes entries and leaves their copies, and nothing tells whose these are.
+      // Before cluster version 0.8 a cap has left the copies of its entries, and nothing tells
+      // whose these are.
       copies.withdrawThrough(covered.getFirstRetainedSequenceId() - 1);
     }
   }

@@ -38,12 +38,16 @@ final class VersionChanges {
     int guarded = ClusterVersion.V0_6.number();
     boolean beginsToGuardMemberships = nodes.getActiveVersion() < guarded && version >= guarded;
     boolean keptNames = !edit.isActive(ClusterVersion.V0_8);
+    boolean keepsCounts = version >= ClusterVersion.V0_8.number() && hasOnlyChosenCounts(activate);
     edit.setNodes(nodes.setActiveVersion(version).build());
     if (keptNames && edit.isActive(ClusterVersion.V0_8)) {
       new IssuerChanges(edit, timeMillis).hashRevocations();
     }
     for (StoreDescriptor store : edit.stores()) {
       var facts = store.facts().toBuilder();
+      if (keepsCounts) {
+        facts.setReplicasGoal(store.options().getReplicas());
+      }
       if (beginsToGuardMemberships && store.options().hasDelivery()) {
         facts.setMembershipRepairs(1);
       }
@@ -52,5 +56,15 @@ final class VersionChanges {
               facts.setClusterVersion(version).setOptionsRevision(store.optionsRevision() + 1)));
     }
     return Outcomes.nodes(edit.nodes());
+  }
+
+  /**
+   * A new cluster serves for a moment at the first version, which can neither load nor restore. If
+   * it has had three nodes from the start, a store has one replica only because that was asked for.
+   */
+  private boolean hasOnlyChosenCounts(ActivateVersion activate) {
+    return !edit.isActive(ClusterVersion.V0_3)
+        && activate.getNodesCount() >= ReplicaCounts.DEFAULT
+        && edit.nodes().getLastIncarnation() <= PartitionMembers.FIRST_INCARNATION;
   }
 }

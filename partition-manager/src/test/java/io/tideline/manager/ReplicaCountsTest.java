@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.TextFormat;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CatalogOutcome;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class ReplicaCountsTest {
@@ -12,7 +13,7 @@ final class ReplicaCountsTest {
 
   @Test
   void anUnsetCountRisesWithTheThirdNodeAndAChosenOneStays() throws Exception {
-    activate("n1");
+    activate(ClusterVersion.V0_8, "n1");
     create("unset", "replicas_goal: 3");
     create("chosen", "");
 
@@ -29,20 +30,29 @@ final class ReplicaCountsTest {
 
   @Test
   void aStoreOfAnEarlierVersionFollowsFromFinalizeOn() throws Exception {
+    foundWithThree();
+    activate(ClusterVersion.V0_7, "n1", "n2", "n3");
     create("old", "");
-    for (String founder : new String[] {"n1", "n2", "n3"}) {
-      apply("new_disk { disk { node_id: '%s' data_id: 'd' } }".formatted(founder));
-    }
     assertThat(replicas("old")).isOne();
 
-    activate("n1");
+    activate(ClusterVersion.V0_8, "n1", "n2", "n3");
 
     assertThat(replicas("old")).isEqualTo(3);
   }
 
   @Test
+  void aCountThatIsChosenInTheFirstMomentOfANewClusterStays() throws Exception {
+    foundWithThree();
+    create("early", "");
+
+    activate(ClusterVersion.V0_8, "n1", "n2", "n3");
+
+    assertThat(replicas("early")).isOne();
+  }
+
+  @Test
   void anAlterationChoosesTheCountOrLetsItFollowAgain() throws Exception {
-    activate("n1");
+    activate(ClusterVersion.V0_8, "n1");
     create("chat", "replicas_goal: 3");
     String alter = "alter_store { name: 'chat' options { replicas: 1 } update_fields: '%s' %s }";
     apply(alter.formatted("replicas", ""));
@@ -58,7 +68,7 @@ final class ReplicaCountsTest {
 
   @Test
   void drainedNodesDoNotCountAndARestoredStoreReachesItsFormerCount() throws Exception {
-    activate("n1");
+    activate(ClusterVersion.V0_8, "n1");
     join("n2");
     apply("drain_node { node_id: 'n2' drain: true nodes: ['n1', 'n2'] }");
     join("n3");
@@ -81,7 +91,7 @@ final class ReplicaCountsTest {
 
   @Test
   void nodesWithoutTheStoresDisksDoNotCount() throws Exception {
-    activate("n1");
+    activate(ClusterVersion.V0_8, "n1");
     create("cold", "replicas_goal: 3");
     apply(
         "alter_store { name: 'cold' options { storage_type: STORAGE_TYPE_HDD }"
@@ -97,10 +107,16 @@ final class ReplicaCountsTest {
     assertThat(replicas("cold")).isEqualTo(3);
   }
 
-  private void activate(String node) throws Exception {
+  private void foundWithThree() throws Exception {
+    for (String founder : List.of("n1", "n2", "n3")) {
+      apply("new_disk { disk { node_id: '%s' data_id: 'd' } }".formatted(founder));
+    }
+  }
+
+  private void activate(ClusterVersion version, String... nodes) throws Exception {
     apply(
-        "activate_version { version: %d nodes: '%s' }"
-            .formatted(ClusterVersion.V0_8.number(), node));
+        "activate_version { version: %d nodes: ['%s'] }"
+            .formatted(version.number(), String.join("', '", nodes)));
   }
 
   private void create(String name, String goal) throws Exception {

@@ -168,7 +168,7 @@ public final class CertsCommands {
       description = "Make a certificate for one more node, all nodes, or an account.",
       footer = {
         "",
-        "A certificate only says who calls. It cannot be revoked, other than by a new CA.",
+        "A certificate only says who calls. Dropping its account, or removing its node, revokes it.",
         "",
         "Examples:",
         "  tideline certs add node node-4 --host 10.0.0.4",

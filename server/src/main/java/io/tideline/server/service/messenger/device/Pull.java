@@ -11,9 +11,11 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.tail.InboxFeed;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -217,10 +219,19 @@ final class Pull {
   /** Moves the fall-back past them. */
   List<ByteString> nextConversations() throws Exception {
     int count = SmallLimit.FALL_BACK_CONVERSATIONS.or(CONVERSATIONS_PER_STEP);
-    List<ByteString> listed = sources.memberships(position.fallBackFrom(), count + 1);
-    if (removals != null) {
-      listed = removals.withNamed(listed, position.fallBackFrom(), count + 1);
-    }
+    ByteString from = position.fallBackFrom();
+    Comparator<ByteString> order = ByteString.unsignedLexicographicalComparator();
+    // The device may have conversations whose membership records are gone, or yet to be written.
+    Stream<ByteString> held =
+        removals != null
+            ? removals.named(from, count + 1)
+            : position.followed().stream().filter(group -> order.compare(group, from) >= 0);
+    List<ByteString> listed =
+        Stream.concat(sources.memberships(from, count + 1).stream(), held)
+            .distinct()
+            .sorted(order)
+            .limit(count + 1L)
+            .toList();
     if (listed.size() <= count) {
       position.endFallBack();
       return listed;

@@ -81,18 +81,9 @@ final class RemovalPull {
     }
   }
 
-  /**
-   * The conversations of one step of a fall-back, with those that only the position names.
-   *
-   * @param listed the user's membership records from {@code from} on, in order
-   * @param limit how many were asked for, and are returned at most
-   */
-  List<ByteString> withNamed(List<ByteString> listed, ByteString from, int limit) {
-    return Stream.concat(listed.stream(), state.names().tailSet(from).stream().limit(limit))
-        .distinct()
-        .sorted(ByteString.unsignedLexicographicalComparator())
-        .limit(limit)
-        .toList();
+  /** The first conversations from one on that the position names. */
+  Stream<ByteString> named(ByteString from, int limit) {
+    return state.names().tailSet(from).stream().limit(limit);
   }
 
   /** After {@link #look}. Whether the device then has all removals that were found. */

@@ -210,6 +210,16 @@ final class ArchiveMaker {
         TextFormat.escapeBytes(
             ByteString.copyFromUtf8(IssuerKeys.toPem(keys.generateKeyPair().getPublic()))));
     call("RevokeUser", "issuer: '?' user: 'ana'", name);
+    // These leave records of retired credentials.
+    call(
+        "AlterIssuer",
+        "name: '?' add_keys { key_id: '2' public_key_pem: '?' }",
+        name,
+        TextFormat.escapeBytes(
+            ByteString.copyFromUtf8(IssuerKeys.toPem(keys.generateKeyPair().getPublic()))));
+    call("AlterIssuer", "name: '?' remove_key_ids: '2'", name);
+    call("CreateAccount", "name: 'gone_?' kind: ACCOUNT_KIND_SERVICE", name);
+    call("DropAccount", "name: 'gone_?'", name);
   }
 
   private void write(String timeline) throws IOException {

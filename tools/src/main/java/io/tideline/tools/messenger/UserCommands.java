@@ -159,7 +159,7 @@ public final class UserCommands {
 
     @Option(
         names = "--as-author",
-        description = "In a feed: also their profile and their followers.")
+        description = "Also the meta and members of the conversation of this name, as in a feed.")
     private boolean isAuthor;
 
     public Export(ToolContext context) {
@@ -183,7 +183,8 @@ public final class UserCommands {
         }
         output.list(
             COLUMNS,
-            new UserExport(client, chat, store.delivery().get(), user).records(isAuthor),
+            new UserExport(client, chat, store.delivery().get(), user)
+                .records(isAuthor || chat.isFeed()),
             "Nothing is stored about " + user + ".");
       }
       return ExitCode.OK;
@@ -220,7 +221,7 @@ public final class UserCommands {
     @Option(
         names = "--as-author",
         description =
-            "In a feed: also erase the conversation of this name, with posts, profile and followers.")
+            "Also erase the conversation of this name. In a feed, that happens without it.")
     private boolean isAuthor;
 
     @Option(names = "--yes", description = "Required to confirm.")
@@ -247,24 +248,20 @@ public final class UserCommands {
               output.note(waitsFor);
             }
           };
-      if (isAuthor) {
+      boolean erasesPage = isAuthor || chat.isFeed();
+      if (erasesPage) {
         var _ = chat.eraseConversation(user, progress);
       }
       ErasureReport report = chat.eraseUser(user, withMessages, progress);
-      if (!isAuthor) {
-        // A look for that conversation would put the erased name into the audit log.
-        output.note(
-            "If the user is an author in a feed, repeat this with --as-author: else the next owner of the name gets their followers.");
-      }
       EraseCommand.print(
           report,
           "Erased the user on all nodes, "
-              + (withMessages ? "with" : "but not")
+              + (withMessages || erasesPage ? "with" : "but not")
               + " their messages.",
           Json.object()
               .put("store", chat.store())
               .put("with_messages", withMessages)
-              .put("as_author", isAuthor),
+              .put("as_author", erasesPage),
           output);
       return missedTargets.exitCode(report);
     }

@@ -10,15 +10,19 @@ import com.google.protobuf.TextFormat;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.AppendResponse;
 import io.tideline.proto.v1.DescribeStoreResponse;
+import io.tideline.proto.v1.DeviceEvent;
+import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SearchMessagesResponse;
+import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.TextFolding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -114,6 +118,11 @@ final class UpgradeTest {
         assertThat(text(reply))
             .as("%s: %s { %s }", archive, method, parts.get(2))
             .isEqualTo(text(SampleNode.reply(method, parts.get(3))));
+        if (reply instanceof SyncInboxResponse page) {
+          assertThat(deletions(page))
+              .containsAll(deletions((SyncInboxResponse) SampleNode.reply(method, parts.get(3))))
+              .allMatch(event -> event.getSequenceId() == 1, "is of the hidden message");
+        }
       }
       assertMonotonicIdsGoOn(node);
     }
@@ -260,7 +269,30 @@ final class UpgradeTest {
   }
 
   private static String text(Message reply) {
-    return TextFormat.printer().printToString(compared(reply));
+    return TextFormat.printer()
+        .printToString(
+            compared(reply instanceof SyncInboxResponse page ? byConversation(page) : reply));
+  }
+
+  /**
+   * A device is promised no order between conversations. Releases before 0.8 sent no DELETED for
+   * what its user has hidden, so {@link #deletions} compares those apart.
+   */
+  private static SyncInboxResponse byConversation(SyncInboxResponse page) {
+    return page.toBuilder()
+        .clearEvents()
+        .addAllEvents(
+            page.getEventsList().stream()
+                .filter(event -> !deletions(page).contains(event))
+                .sorted(Comparator.comparing(event -> event.getConversation().toString()))
+                .toList())
+        .build();
+  }
+
+  private static List<DeviceEvent> deletions(SyncInboxResponse page) {
+    return page.getEventsList().stream()
+        .filter(event -> event.getKind() == DeviceEventKind.DEVICE_EVENT_KIND_DELETED)
+        .toList();
   }
 
   private static Message compared(Message message) {

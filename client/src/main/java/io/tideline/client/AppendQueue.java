@@ -177,12 +177,21 @@ final class AppendQueue {
         bytes += item.wireBytes();
         item.inFlight = true;
         batch.add(item);
+        if (isConditional(item)
+            && !queue.items.isEmpty()
+            && !isConditional(queue.items.element())) {
+          break; // The node would write the next one even if this one fails.
+        }
       }
     }
     if (lane.inFlight++ == 0) {
       lanesInFlight++;
     }
     return new Batch(this, lane, batch);
+  }
+
+  private static boolean isConditional(PendingAppend item) {
+    return item.item.expectedLastSequenceId().isPresent();
   }
 
   /** A batch is not on its way any more. */

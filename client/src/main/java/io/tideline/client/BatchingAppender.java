@@ -30,9 +30,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Order.</b> Items of one timeline are written in the order of {@code add}, with several
  * batches in flight and under retries: while items of a timeline are on their way, its later ones
- * wait. An item that fails for good does not stop those behind it, unless {@link
- * BatchingOptions#withStopAtFailure} says so. The order between threads that add to the same
- * timeline at the same time is theirs to settle.
+ * wait. The order between threads that add to the same timeline at the same time is theirs to
+ * settle.
+ *
+ * <p><b>No gaps.</b> An item that fails for good stops its timeline: the later items fail with the
+ * same code, for as long as this appender lives. So the rest can be added to a new one, in order.
+ * An item that has only found no room may be added again, and its timeline then goes on. Other
+ * timelines go on anyway, unless {@link BatchingOptions#withStopAtFailure} says otherwise. An item
+ * whose key has another message (MESSAGE_KEY_REUSED) cannot stop those in its own batch, and one
+ * with an expected last id cannot stop others with one. Their futures tell what was written.
  *
  * <p><b>When a batch is sent.</b> When the items that may be sent fill one, or when the first of
  * them has lingered, provided that fewer than {@link BatchingOptions#maxInFlight} batches of the
@@ -91,6 +97,8 @@ public final class BatchingAppender implements AutoCloseable {
   /** Why it sends nothing more although nobody closed it; see {@code stopAtFailure}. */
   private @Nullable Failure stopped;
 
+  private final StoppedTimelines stoppedTimelines = new StoppedTimelines();
+
   private long timerNanos = AppendQueue.NEVER;
   private ClientClock.@Nullable Timer timer;
 
@@ -130,8 +138,8 @@ public final class BatchingAppender implements AutoCloseable {
 
   /**
    * As {@link #add(AppendItem)}, for an item whose key may have been used for another version of
-   * its message. It then fails with MESSAGE_KEY_REUSED, but that does not {@linkplain
-   * BatchingOptions#withStopAtFailure stop} the appender.
+   * its message. It then fails with MESSAGE_KEY_REUSED, but that stops neither its timeline nor the
+   * appender.
    */
   public CompletableFuture<AppendResult> addUnlessKeyIsTaken(AppendItem item) {
     PendingAppend append = new PendingAppend(core.prepare(item));
@@ -146,6 +154,10 @@ public final class BatchingAppender implements AutoCloseable {
     lock.lock();
     try {
       Failure refusal = awaitRoom(append.cost());
+      append.sequence = nextSequence++;
+      if (refusal == null) {
+        refusal = stoppedTimelines.admit(append);
+      }
       if (refusal == null) {
         enqueue(append);
       } else {
@@ -154,7 +166,8 @@ public final class BatchingAppender implements AutoCloseable {
         if (closed || caller.isClosed()) {
           return result;
         }
-        stopAt(refusal);
+        stoppedTimelines.pauseAt(append, refusal);
+        stopAllAt(refusal);
       }
       sendDue(actions);
     } finally {
@@ -216,7 +229,6 @@ public final class BatchingAppender implements AutoCloseable {
   }
 
   private void enqueue(PendingAppend append) {
-    append.sequence = nextSequence++;
     append.addedNanos = now();
     append.deadlineNanos = append.addedNanos + options.deliveryTimeout().toNanos();
     pending.add(append);
@@ -244,6 +256,9 @@ public final class BatchingAppender implements AutoCloseable {
     if (stopped != null) {
       abandon(stopped, actions);
     }
+    if (stoppedTimelines.takeNews()) {
+      failStopped(actions);
+    }
     long now = now();
     for (int idle = 0; idle < rotation.size(); ) {
       AppendQueue queue = rotation.removeFirst();
@@ -257,6 +272,17 @@ public final class BatchingAppender implements AutoCloseable {
       }
     }
     setTimer();
+  }
+
+  /** Items in flight are answered by their batch, or come here when they are put back. */
+  private void failStopped(Actions actions) {
+    for (PendingAppend item : pending.toList()) {
+      Failure refusal = item.inFlight ? null : stoppedTimelines.refusalOf(item);
+      if (refusal != null) {
+        giveUp(item, item.exception(refusal.withVerdict(false, item.maybeWritten)), actions);
+      }
+    }
+    room.signalAll();
   }
 
   /** For the first of: a linger that ends while a batch may be sent, and a delivery timeout. */
@@ -368,6 +394,7 @@ public final class BatchingAppender implements AutoCloseable {
     List<PendingAppend> again = verdict.again();
     counters.retried(again.size());
     batch.queue().putBack(again);
+    again.forEach(stoppedTimelines::putBack);
     if (verdict.delayNanos() == 0 || again.isEmpty()) {
       batch.queue().release(batch.items());
       return;
@@ -408,7 +435,7 @@ public final class BatchingAppender implements AutoCloseable {
       telling.add(actions.answers());
     } else if (failure != null) {
       if (!item.keyMayBeTaken || failure.code() != ErrorCode.MESSAGE_KEY_REUSED) {
-        stopAt(failure);
+        stopAt(item, failure);
       }
       fail(item, item.exception(failure), actions);
     } else {
@@ -417,7 +444,12 @@ public final class BatchingAppender implements AutoCloseable {
   }
 
   /** Before anything else is sent: what is behind the item must not be written without it. */
-  private void stopAt(Failure failure) {
+  private void stopAt(PendingAppend item, Failure failure) {
+    stoppedTimelines.stopAt(item, failure);
+    stopAllAt(failure);
+  }
+
+  private void stopAllAt(Failure failure) {
     if (options.stopAtFailure() && stopped == null) {
       closed = true;
       room.signalAll();
@@ -445,7 +477,7 @@ public final class BatchingAppender implements AutoCloseable {
         oldest != null && oldest.deadlineNanos <= now;
         oldest = pending.oldest()) {
       TidelineException expired = oldest.expired(options.deliveryTimeout());
-      stopAt(expired.failure());
+      stopAt(oldest, expired.failure());
       giveUp(oldest, expired, actions);
     }
     room.signalAll();

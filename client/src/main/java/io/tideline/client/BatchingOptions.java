@@ -16,7 +16,8 @@ import java.util.function.Consumer;
  * @param maxPendingBytes memory for items added and not yet answered
  * @param maxBlock how long {@code add} waits for memory; zero fails at once
  * @param deliveryTimeout from {@code add} to the answer, retries included
- * @param stopAtFailure whether an item that fails for good fails all that are not written yet
+ * @param stopAtFailure whether an item that fails for good stops all timelines, and not only its
+ *     own
  */
 public record BatchingOptions(
     Duration linger,
@@ -70,7 +71,7 @@ public record BatchingOptions(
   }
 
   /**
-   * Options that go on after a failure.
+   * Options with which a failure stops only its own timeline.
    *
    * @deprecated the form of 0.1; give all components
    */
@@ -138,13 +139,9 @@ public record BatchingOptions(
 
   /**
    * Close the appender when an item fails for good: nothing more is sent, and all that is not
-   * answered fails as with {@link BatchingAppender#closeNow}. What is written of a timeline is then
-   * a prefix of what was added, so that the rest can be added again in order. An item that found no
-   * room (BUFFER_FULL, or CANCELLED while it waited) has failed for good, too.
-   *
-   * <p>Not so behind an item that is refused by itself: for its expected last id (CONDITION_FAILED)
-   * or for a message key that has another message (MESSAGE_KEY_REUSED). Those behind it in the same
-   * batch may be written.
+   * answered fails as with {@link BatchingAppender#closeNow}. Without this, only that item's
+   * timeline stops. An item that found no room (BUFFER_FULL, or CANCELLED while it waited) has
+   * failed for good, too.
    */
   public BatchingOptions withStopAtFailure() {
     return with(draft -> draft.stopAtFailure = true);

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The changes of a whole store: at least once, in order within each timeline, and never with a
@@ -21,6 +20,9 @@ public final class ChangeClient {
 
   /** How often {@link #follow} gives a new position of an idle store. */
   private static final Duration FOLLOW_WAIT = Duration.ofSeconds(5);
+
+  /** A handler that has not asked for it must never run beside itself. */
+  private static final Duration ENDLESS_PATIENCE = Duration.ofNanos(Long.MAX_VALUE);
 
   private final ClientCore core;
   private final StoreCalls calls;
@@ -73,40 +75,38 @@ public final class ChangeClient {
     return page.get();
   }
 
-  /**
-   * Starts a worker of a named consumer, which begins now if it is new. It ends if the handler
-   * throws; prefer {@link WorkerOptions}.
-   */
+  /** Starts a worker of a named consumer, which begins now if it is new. */
   public ChangeWorker consume(String consumer, ChangeWorker.Handler handler) {
     return consume(consumer, ChangePosition.NOW, handler);
   }
 
   /**
    * Starts a worker of a named consumer. The workers of one name share the store's timelines, and
-   * the cluster keeps their positions. The consumer exists when this returns.
+   * the cluster keeps their positions. The consumer exists when this returns. The handler is called
+   * for one page at a time, however long it takes, and again if it throws.
+   *
+   * <p>Errors: PERMISSION_DENIED (the consumer is another account's, or has no owner while this one
+   * may only read), CONDITION_FAILED (SNAPSHOT, but the consumer has begun without one).
    *
    * @param consumer {@code [a-z][a-z0-9_-]{0,62}}
-   * @param start {@link ChangePosition#NOW} or {@link ChangePosition#SNAPSHOT}; counts only if the
-   *     consumer is new
+   * @param start {@link ChangePosition#NOW} or {@link ChangePosition#SNAPSHOT}: where a new
+   *     consumer begins
    */
   public ChangeWorker consume(String consumer, ChangePosition start, ChangeWorker.Handler handler) {
     if (!start.bytes.isEmpty()) {
       throw new IllegalArgumentException("a consumer starts at NOW or SNAPSHOT, not at " + start);
     }
-    return consume(consumer, start, null, handler);
+    return consume(consumer, start, ENDLESS_PATIENCE, handler);
   }
 
-  /** Starts a worker that outlives a handler which throws or hangs. */
+  /** Starts a worker that also outlives a handler which hangs. */
   public ChangeWorker consume(
       String consumer, WorkerOptions options, ChangeWorker.Handler handler) {
     return consume(consumer, options.start, options.patience, handler);
   }
 
   private ChangeWorker consume(
-      String consumer,
-      ChangePosition start,
-      @Nullable Duration patience,
-      ChangeWorker.Handler handler) {
+      String consumer, ChangePosition start, Duration patience, ChangeWorker.Handler handler) {
     ShareLease lease = new ShareLease(calls, consumer, core.requestIds().next(), start);
     lease.acquire();
     return new ChangeWorker(core, lease, new ShareReads(reads), handler, patience).begin();

@@ -2,16 +2,14 @@ package io.tideline.client;
 
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.ErasedTimelines;
+import io.tideline.proto.v1.ExpiredEntries;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
 
-/**
- * One change of a store. It carries the present content, so revisions may be skipped. Expiry by the
- * store's TTL makes no events.
- */
+/** One change of a store. It carries the present content, so revisions may be skipped. */
 public final class ChangeEvent {
 
   /** What has happened. */
@@ -37,7 +35,9 @@ public final class ChangeEvent {
     /** Timelines were erased; {@link ChangeEvent#erases} tells which. */
     ERASED,
     /** A kind that this client is too old to know. */
-    UNKNOWN
+    UNKNOWN,
+    /** Entries have passed the store's TTL; {@link ChangeEvent#expires} tells which. */
+    EXPIRED
   }
 
   private final Kind kind;
@@ -48,6 +48,7 @@ public final class ChangeEvent {
   private final Optional<Message> meta;
   private final String reader;
   private final ErasedTimelines erased;
+  private final ExpiredEntries expired;
   private final int wireKind;
 
   ChangeEvent(io.tideline.proto.v1.ChangeEvent wire) {
@@ -63,6 +64,7 @@ public final class ChangeEvent {
           case CHANGE_EVENT_KIND_CURSOR -> Kind.CURSOR;
           case CHANGE_EVENT_KIND_CURSOR_DELETED -> Kind.CURSOR_DELETED;
           case CHANGE_EVENT_KIND_ERASED -> Kind.ERASED;
+          case CHANGE_EVENT_KIND_EXPIRED -> Kind.EXPIRED;
           case CHANGE_EVENT_KIND_UNSPECIFIED, UNRECOGNIZED -> Kind.UNKNOWN;
         };
     this.timeline =
@@ -78,13 +80,14 @@ public final class ChangeEvent {
     this.reader = wire.getReader();
     this.wireKind = wire.getKindValue();
     this.erased = wire.getErased();
+    this.expired = wire.getExpired();
   }
 
   public Kind kind() {
     return kind;
   }
 
-  /** Empty with ERASED. */
+  /** Empty with ERASED and EXPIRED. */
   public Optional<Identifier> timeline() {
     return timeline;
   }
@@ -136,7 +139,7 @@ public final class ChangeEvent {
 
   /** Whether this event erases what the timeline had before {@link #time}. */
   public boolean erases(Identifier identifier) {
-    if (kind != Kind.ERASED || !isInRange(identifier)) {
+    if (kind != Kind.ERASED || !isInRange(identifier, erased.getStart(), erased.getEnd())) {
       return false;
     }
     ByteString salted = erased.getSalt();
@@ -149,6 +152,23 @@ public final class ChangeEvent {
     return false;
   }
 
+  /** With EXPIRED, the append time before which the entries that it concerns are gone. */
+  public Optional<Instant> expiredBefore() {
+    return kind == Kind.EXPIRED
+        ? Optional.of(Instant.ofEpochMilli(expired.getBeforeTimeMs()))
+        : Optional.empty();
+  }
+
+  /** Whether this event removes a timeline's entry with this {@link Entry#appendTime}. */
+  public boolean expires(Identifier identifier, Instant appendTime) {
+    return expiredBefore().filter(appendTime::isBefore).isPresent()
+        && isInRange(identifier, expired.getStart(), expired.getEnd());
+  }
+
+  ExpiredEntries expired() {
+    return expired;
+  }
+
   /** What tells it from others, without its content. */
   io.tideline.proto.v1.ChangeEvent named() {
     var named =
@@ -159,14 +179,13 @@ public final class ChangeEvent {
     return named.build();
   }
 
-  private boolean isInRange(Identifier identifier) {
+  private static boolean isInRange(Identifier identifier, ByteString start, ByteString end) {
     ByteString key = ByteString.EMPTY;
     for (Value field : identifier.values()) {
       key = key.concat(ByteString.copyFrom(EncodedIdentifier.encode(field)));
     }
     Comparator<ByteString> order = ByteString.unsignedLexicographicalComparator();
-    return order.compare(key, erased.getStart()) >= 0
-        && (erased.getEnd().isEmpty() || order.compare(key, erased.getEnd()) < 0);
+    return order.compare(key, start) >= 0 && (end.isEmpty() || order.compare(key, end) < 0);
   }
 
   private static ByteString sha256(ByteString bytes) {

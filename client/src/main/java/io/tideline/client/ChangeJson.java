@@ -35,6 +35,10 @@ public final class ChangeJson {
               .add("hash", base64(event.erasedHash()))
               .add("start", base64(event.erasedStart()))
               .add("end", base64(event.erasedEnd()));
+      case EXPIRED ->
+          json.add("before_time_ms", event.expired().getBeforeTimeMs())
+              .add("start", base64(event.expired().getStart().toByteArray()))
+              .add("end", base64(event.expired().getEnd().toByteArray()));
       case UNKNOWN -> {}
     }
     event.entry().ifPresent(entry -> json.add("entry", entry(entry)));

@@ -32,8 +32,8 @@ public final class ChangeWorker implements AutoCloseable {
   @FunctionalInterface
   public interface Handler {
     /**
-     * Handles a page that has events. With {@link WorkerOptions}, a page that fails is tried again.
-     * Without them it may take long, and if it throws, the worker ends without committing the page.
+     * Handles a page that has events. If it throws, the worker repeats the events one by one, and
+     * tries the one that fails again with growing pauses. Only that event's share waits.
      */
     void handle(ChangePage page) throws Exception;
   }
@@ -42,7 +42,7 @@ public final class ChangeWorker implements AutoCloseable {
   private final ShareLease lease;
   private final ShareReads reads;
   private final Handler handler;
-  private final @Nullable Duration patience;
+  private final Duration patience;
   private final FailedShares failed;
 
   /** For calls of the handler that the worker may stop waiting for. */
@@ -58,15 +58,8 @@ public final class ChangeWorker implements AutoCloseable {
   private volatile boolean isStopping;
   private volatile boolean isCaughtUp;
 
-  /**
-   * @param patience null if a failure of the handler ends the worker
-   */
   ChangeWorker(
-      ClientCore core,
-      ShareLease lease,
-      ShareReads reads,
-      Handler handler,
-      @Nullable Duration patience) {
+      ClientCore core, ShareLease lease, ShareReads reads, Handler handler, Duration patience) {
     this.patience = patience;
     this.failed = new FailedShares(core.caller().clock());
     this.core = core;
@@ -83,8 +76,8 @@ public final class ChangeWorker implements AutoCloseable {
   }
 
   /**
-   * Completes when the worker has ended. It fails with what the handler threw, with a refusal such
-   * as POSITION_EXPIRED, or if the last commit failed.
+   * Completes when the worker has ended. It fails with a refusal such as POSITION_EXPIRED, or if
+   * the last commit failed.
    */
   public CompletableFuture<Void> done() {
     return done.copy();
@@ -158,16 +151,6 @@ public final class ChangeWorker implements AutoCloseable {
     long leaseId = next.leaseId();
     ChangePage page = next.page();
     if (page.events().isEmpty()) {
-      advance(leaseId, page);
-      return true;
-    }
-    if (patience == null) {
-      try {
-        handler.handle(page);
-      } catch (Exception | Error e) {
-        lease.failPage(leaseId, page, e.toString());
-        throw e;
-      }
       advance(leaseId, page);
       return true;
     }

@@ -14,7 +14,8 @@ package io.tideline.client;
  * @param epoch rises when the timeline is deleted or restored. If it is another one than before,
  *     forget what you have kept of the timeline
  * @param rewound whether a forward read began after an id that the timeline has lost in a restore:
- *     the reader has entries that no longer exist
+ *     the reader has entries that no longer exist. A tail or sync also sets it when it goes back to
+ *     the first entry, because the timeline was erased or its store was made again
  */
 public record Coverage(
     CoverageStatus status,

@@ -50,7 +50,7 @@ public final class EntryUpdate {
     return expectedRevision == null ? OptionalInt.empty() : OptionalInt.of(expectedRevision);
   }
 
-  /** Whether a CHANGE entry is appended as well; default false. */
+  /** Whether it is {@link Builder#announced}. */
   public boolean announce() {
     return announce;
   }
@@ -92,8 +92,8 @@ public final class EntryUpdate {
     }
 
     /**
-     * Also append a CHANGE entry that names the updated one, in the same atomic step, so that every
-     * position learns of the update in order. Not in MANUAL stores.
+     * Insists on the CHANGE entry that tells readers of the update. A MANUAL store then refuses it.
+     * Other stores append that entry anyway, from cluster version 0.8.
      */
     public Builder announced() {
       this.announce = true;

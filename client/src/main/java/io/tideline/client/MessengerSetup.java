@@ -40,17 +40,21 @@ final class MessengerSetup {
   }
 
   void run() {
+    Optional<Store> present = find(calls.store());
+    present.ifPresent(store -> AskedSettings.requireOfConversations(settings, store));
     DeliveryOptions names =
-        find(calls.store())
+        present
             .map(Store::getOptions)
             .filter(options -> options.hasDelivery())
             .map(options -> options.getDelivery())
             .orElse(delivery.toWire());
-    createIfAbsent(spec(names.getInboxStore(), "user").ttl(settings.inboxTtl).build());
+    Store inboxes =
+        createIfAbsent(spec(names.getInboxStore(), "user").ttl(settings.newInboxTtl()).build());
+    AskedSettings.requireOfInboxes(settings, inboxes);
     Store memberships =
         createIfAbsent(spec(names.getMembershipStore(), "user", "conversation").build());
     StoreSpec.Builder spec = spec(calls.store(), "conversation").delivery(delivery);
-    settings.index.ifPresent(spec::messageIndex);
+    settings.newIndex().ifPresent(spec::messageIndex);
     Store store = createIfAbsent(spec.build());
     while (!store.getOptions().hasDelivery()) {
       requireNotSwitchedOff(store);
@@ -58,6 +62,7 @@ final class MessengerSetup {
       requireLoaded(memberships);
       store = alter(store, takeOver(store));
     }
+    AskedSettings.requireOfConversations(settings, store); // Another program may have been faster.
     if (isAdopting(store)) {
       adoptMembers();
     }
@@ -102,6 +107,8 @@ final class MessengerSetup {
       if (raced.code() != ErrorCode.STORE_ALREADY_EXISTS) {
         throw raced;
       }
+      // A dropped store holds its name too, as that refusal tells.
+      return find(spec.name()).orElseThrow(() -> raced);
     }
     return stores.wireStore(spec.name());
   }

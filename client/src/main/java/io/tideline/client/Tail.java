@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A stream that breaks is opened again, on whatever node answers, where this one stood; the
  * application sees a pause at most. No more than a few messages are fetched ahead of {@link #next}:
- * a slow application holds neither its own memory nor the server's.
+ * a slow application holds neither its own memory nor the server's. It fails with STORE_NOT_FOUND
+ * if the store was dropped meanwhile, even if a new one has its name.
  *
  * <p>Threading: safe for many threads, among which the events are shared out.
  */
@@ -79,6 +80,12 @@ public final class Tail implements AutoCloseable {
       this.timeline = timeline;
       this.through = through;
     }
+
+    private long movedFrom(long position) {
+      boolean isRewound =
+          event instanceof TailEvent.Entries news && news.result().coverage().rewound();
+      return isRewound ? through : Math.max(position, through);
+    }
   }
 
   private final ClientCore core;
@@ -95,6 +102,10 @@ public final class Tail implements AutoCloseable {
   private ClientClock.@Nullable Timer timer;
   private @Nullable TidelineException failure;
   private int failedAttempts;
+
+  /** Of the store that the positions are about; 0 until a node has told it. */
+  private long storeId;
+
   private boolean wasOpen;
   private boolean closed;
 
@@ -164,7 +175,7 @@ public final class Tail implements AutoCloseable {
       stream.call.request(1);
     }
     if (next != null && next.timeline != null) {
-      next.timeline.told = Math.max(next.timeline.told, next.through);
+      next.timeline.told = next.movedFrom(next.timeline.told);
     }
     return next;
   }
@@ -172,7 +183,7 @@ public final class Tail implements AutoCloseable {
   /** Moves the position of the event's timeline behind it. */
   synchronized void taken(Fetched event) {
     if (event.timeline != null) {
-      event.timeline.taken = Math.max(event.timeline.taken, event.through);
+      event.timeline.taken = event.movedFrom(event.timeline.taken);
     }
   }
 
@@ -303,6 +314,7 @@ public final class Tail implements AutoCloseable {
     TailRequest.Builder request =
         TailRequest.newBuilder()
             .setStore(spec.store())
+            .setStoreId(storeId)
             .setProjection(WireValues.toWire(spec.projection()));
     spec.heartbeat()
         .ifPresent(interval -> request.setHeartbeatIntervalMs((int) interval.toMillis()));
@@ -393,6 +405,9 @@ public final class Tail implements AutoCloseable {
     }
     from.heardNanoTime = caller.clock().nanoTime();
     settings.saw(message.getSessionToken());
+    if (message.getStoreId() != 0) {
+      storeId = message.getStoreId();
+    }
     from.hasSpoken = true;
     wasOpen = true;
     failedAttempts = 0;
@@ -428,9 +443,10 @@ public final class Tail implements AutoCloseable {
     }
     Coverage coverage = WireEntries.fromWire(result.getCoverage());
     SyncResult news = new SyncResult(timeline, entries, coverage, null);
-    long through = coverage.nextSequenceId() - 1;
-    followed.fetched = Math.max(followed.fetched, through);
-    events.add(new Fetched(new TailEvent.Entries(news), followed, through));
+    Fetched event =
+        new Fetched(new TailEvent.Entries(news), followed, coverage.nextSequenceId() - 1);
+    followed.fetched = event.movedFrom(followed.fetched);
+    events.add(event);
   }
 
   private void heartbeat(Stream from, TailHeartbeat heartbeat) {

@@ -7,7 +7,11 @@ import java.util.Map;
 public sealed interface TailEvent {
 
   /**
-   * New entries of one timeline, right after those told before.
+   * New entries of one timeline, right after those told before. An edit of an earlier entry comes
+   * as a {@link EntryKind#CHANGE} entry that names it.
+   *
+   * <p>It has no entries if it only tells of a removal. Forget the entries below the coverage's
+   * first retained id, and all of them if the coverage is rewound or has another epoch.
    *
    * @param result entries in the order of their ids, and what they cover. Status TRIMMED means that
    *     entries before the first one have expired or were trimmed, and are gone for good. Status

@@ -423,7 +423,7 @@ public final class TidelineClient implements AutoCloseable {
   /**
    * Changes single fields of an appended message; its id and append time stay, its revision rises
    * by one. Retried after an unknown outcome: the server knows a repetition for the store's dedup
-   * window.
+   * window. Like every edit, it appends a CHANGE entry, unless the store is MANUAL.
    *
    * <p>Errors: ENTRY_NOT_FOUND, NOT_RETAINED, CONDITION_FAILED (also if the entry was recalled),
    * SEQUENCE_MODE (announced in a MANUAL store) and others that name what is wrong with the fields.
@@ -455,11 +455,19 @@ public final class TidelineClient implements AutoCloseable {
    * Removes the content of an entry for good; its id stays, marked as recalled. Recalling twice is
    * recalling once.
    *
-   * <p>Errors: ENTRY_NOT_FOUND, NOT_RETAINED, CONDITION_FAILED (a CHANGE entry), SEQUENCE_MODE
-   * (announced in a MANUAL store).
+   * <p>Errors: ENTRY_NOT_FOUND, NOT_RETAINED, CONDITION_FAILED (a CHANGE entry).
    *
-   * @param announce also append a CHANGE entry, so that every position learns of it in order
-   * @return id of the CHANGE entry, if it was announced
+   * @return id of the CHANGE entry that tells readers of it; empty in a MANUAL store
+   */
+  public OptionalLong recall(TimelineKey timeline, long sequenceId) {
+    return recall(timeline, sequenceId, false);
+  }
+
+  /**
+   * As {@link #recall(TimelineKey, long)}.
+   *
+   * @param announce true insists on the CHANGE entry, as {@link EntryUpdate.Builder#announced}
+   *     does; false does not prevent it
    */
   public OptionalLong recall(TimelineKey timeline, long sequenceId, boolean announce) {
     return Caller.await(recallAsync(timeline, sequenceId, announce), true);
@@ -493,10 +501,18 @@ public final class TidelineClient implements AutoCloseable {
    * Removes one entry; its id is never given again. Retried after an unknown outcome: the server
    * knows a repetition for the store's dedup window.
    *
-   * <p>Errors: ENTRY_NOT_FOUND, NOT_RETAINED, SEQUENCE_MODE (announced in a MANUAL store).
+   * <p>Errors: ENTRY_NOT_FOUND, NOT_RETAINED.
    *
-   * @param announce also append a CHANGE entry, so that every position learns of it in order
-   * @return id of the CHANGE entry, if it was announced
+   * @return id of the CHANGE entry that tells readers of it; empty in a MANUAL store
+   */
+  public OptionalLong delete(TimelineKey timeline, long sequenceId) {
+    return delete(timeline, sequenceId, false);
+  }
+
+  /**
+   * As {@link #delete(TimelineKey, long)}.
+   *
+   * @param announce as in {@link #recall(TimelineKey, long, boolean)}
    */
   public OptionalLong delete(TimelineKey timeline, long sequenceId, boolean announce) {
     return Caller.await(deleteAsync(timeline, sequenceId, announce), true);

@@ -3,9 +3,8 @@ package io.tideline.client;
 import java.time.Duration;
 
 /**
- * How a worker of a consumer meets a handler that throws or hangs. Only the share of that page
- * waits: the worker repeats its events one by one, logs and reports the one that fails, and tries
- * that again with growing pauses. The other shares go on. Immutable.
+ * For a worker that treats a handler which hangs like one that throws: it tries the event again,
+ * and lets the other shares go on. Immutable.
  */
 public final class WorkerOptions {
 

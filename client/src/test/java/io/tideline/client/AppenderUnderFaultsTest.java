@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Many threads add to one appender while calls are refused, answers are lost and the server is
@@ -83,16 +84,17 @@ class AppenderUnderFaultsTest {
   /**
    * What a stopped appender leaves can be added again in order: nothing is written behind a gap.
    */
-  @Test
-  void oneThatStopsAtAFailureLeavesAPrefixOfEachTimeline() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFailureLeavesAPrefixOfEachTimeline(boolean stopsAll) throws Exception {
+    BatchingOptions options = BatchingOptions.defaults().withMaxBatchItems(20);
     Random chance = new Random(seed);
     int stops = 0;
     for (int round = 0; round < ROUNDS_WITH_A_STOP; round++) {
       try (FakeServer server = FakeServer.started();
           TidelineClient client = TidelineClient.builder().addresses(server.address()).build();
           BatchingAppender appender =
-              client.batchingAppender(
-                  BatchingOptions.defaults().withMaxBatchItems(20).withStopAtFailure())) {
+              client.batchingAppender(stopsAll ? options.withStopAtFailure() : options)) {
         server.faults().always("BatchAppend", () -> finalFault(chance));
         List<CompletableFuture<AppendResult>> results = new ArrayList<>();
         for (int i = 0; i < ITEMS_PER_THREAD; i++) {
@@ -100,7 +102,7 @@ class AppenderUnderFaultsTest {
         }
         appender.flush();
 
-        stops += results.get(results.size() - 1).isCompletedExceptionally() ? 1 : 0;
+        stops += results.stream().anyMatch(CompletableFuture::isCompletedExceptionally) ? 1 : 0;
         for (int line = 0; line < TIMELINES_PER_THREAD; line++) {
           List<String> stored = stored(server, 0, line);
           assertThat(stored)

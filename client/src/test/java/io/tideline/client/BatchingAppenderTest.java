@@ -146,7 +146,7 @@ class BatchingAppenderTest {
         session.batchingAppender(options.withMaxBatchItems(1).withMaxInFlight(1));
 
     assertThat(failure(appender.add(A, text(1))).isOutcomeUnknown()).isTrue();
-    assertThat(failure(appender.add(A, text(2))).isOutcomeUnknown()).isTrue();
+    assertThat(failure(appender.add(B, text(2))).isOutcomeUnknown()).isTrue();
     assertThat(appender.metrics().pendingBytes()).isZero();
     assertThat(get(session.appendAllAsync(List.of(AppendItem.of(A, text(3))))))
         .singleElement()
@@ -318,6 +318,7 @@ class BatchingAppenderTest {
     server.start();
     advanceUntil(first);
     assertThat(get(first).sequenceId()).isEqualTo(1);
+    assertThat(failure(appender.add(A, text(3)))).hasMessageContaining("add that item again first");
     CompletableFuture<AppendResult> accepted = appender.add(A, kilobyte);
     assertThat(get(accepted).sequenceId()).as("answered items free memory").isEqualTo(2);
   }
@@ -533,12 +534,13 @@ class BatchingAppenderTest {
   }
 
   @Test
-  void onlyTheMalformedItemOfARefusedBatchFails() throws Exception {
+  void aMalformedItemStopsItsTimelineAndNoOther() throws Exception {
     refuseText("bad", "items[%d].message.fields[\"text\"]");
     BatchingAppender appender = client.batchingAppender(options);
     CompletableFuture<AppendResult> before = appender.add(A, text(1));
     CompletableFuture<AppendResult> bad = appender.add(A, Message.of("text", "bad"));
     CompletableFuture<AppendResult> after = appender.add(A, text(2));
+    CompletableFuture<AppendResult> elsewhere = appender.add(B, text(3));
     appender.flush();
 
     TidelineException e = failure(bad);
@@ -546,7 +548,13 @@ class BatchingAppenderTest {
     assertThat(e.field()).isEqualTo("message.fields[\"text\"]");
     assertThat(e.isOutcomeUnknown()).isFalse();
     assertThat(get(before).sequenceId()).isEqualTo(1);
-    assertThat(get(after).sequenceId()).isEqualTo(2);
+    assertThat(get(elsewhere).sequenceId()).isEqualTo(1);
+    for (CompletableFuture<AppendResult> behind : List.of(after, appender.add(A, text(4)))) {
+      assertThat(failure(behind)).hasMessageContaining("an earlier item of this timeline");
+      assertThat(failure(behind).isOutcomeUnknown()).isFalse();
+    }
+    assertThat(stored(A)).containsExactly("message 1");
+    assertThat(appender.metrics().pendingBytes()).isZero();
   }
 
   @Test
@@ -560,8 +568,8 @@ class BatchingAppenderTest {
 
     assertThat(failure(bad).code()).isEqualTo(ErrorCode.INVALID_UTF8);
     assertThat(get(before).sequenceId()).isEqualTo(1);
-    assertThat(get(after).sequenceId()).isEqualTo(2);
-    assertThat(stored(A)).containsExactly("message 1", "message 2");
+    assertThat(failure(after)).hasMessageContaining("an earlier item of this timeline");
+    assertThat(stored(A)).containsExactly("message 1");
   }
 
   /** Refuses whole batches that hold this text, naming the item by the field's format. */
@@ -648,7 +656,7 @@ class BatchingAppenderTest {
   }
 
   @Test
-  void aConditionOfOneItemDoesNotFailTheOthers() throws Exception {
+  void aConditionFailsItsItemAndThoseBehindIt() throws Exception {
     BatchingAppender appender = client.batchingAppender(options);
     CompletableFuture<AppendResult> first = appender.add(A, text(1));
     CompletableFuture<AppendResult> conditional =
@@ -659,7 +667,8 @@ class BatchingAppenderTest {
     assertThat(get(first).sequenceId()).isEqualTo(1);
     assertThat(failure(conditional).code()).isEqualTo(ErrorCode.CONDITION_FAILED);
     assertThat(failure(conditional).value()).isEqualTo("1");
-    assertThat(get(third).sequenceId()).isEqualTo(2);
+    assertThat(failure(third)).hasMessageContaining("an earlier item of this timeline");
+    assertThat(stored(A)).containsExactly("message 1");
   }
 
   @Test

@@ -82,19 +82,26 @@ class ChangeWorkerTest {
   }
 
   @Test
-  void aPageWhoseHandlerFailsIsNotCommitted() {
+  void aPageWhoseHandlerFailsIsTriedAgainAndNotCommitted() {
+    AtomicInteger failures = new AtomicInteger();
     ChangeWorker worker =
         consume(
             1,
             page -> {
               if (page.position().toBytes().length == 4) {
+                failures.incrementAndGet();
                 throw new IllegalStateException("no push");
               }
             });
 
-    assertThatThrownBy(worker.done()::join).hasRootCauseMessage("no push");
+    await().until(() -> failures.get() > 1 || worker.done().isDone());
+    assertThat(worker.done()).isNotDone();
+    worker.close();
+
+    assertThat(worker.done()).isCompleted();
     assertThat(lastLease().getLeave()).isTrue();
     assertThat(lastLease().getShares(0).getPosition()).hasSize(3);
+    assertThat(lastLease().getShares(0).getFailure().getError()).contains("no push");
   }
 
   @Test

@@ -55,6 +55,7 @@ class TailTest {
     List<TailRequest> calls = server.services().received("Tail", TailRequest.class);
     assertThat(calls.stream().map(call -> call.getPositions(0).getAfterSequenceId()))
         .containsExactly(1L, 3L, 3L, 5L);
+    assertThat(calls).map(TailRequest::getStoreId).containsExactly(0L, 1L, 1L, 1L);
   }
 
   /** The next stream asks for what comes after the events of the one before: they have arrived. */

@@ -45,7 +45,7 @@ final class ChangeRecords {
     return new SourceRecord(
         Map.of("store", config.store(), "consumer", config.consumer()),
         null,
-        event.kind() == ChangeEvent.Kind.ERASED ? config.erasuresTopic() : config.topic(),
+        key == null ? config.erasuresTopic() : config.topic(),
         Schema.OPTIONAL_STRING_SCHEMA,
         key,
         Schema.STRING_SCHEMA,

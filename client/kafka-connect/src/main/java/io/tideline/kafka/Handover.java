@@ -57,7 +57,7 @@ final class Handover {
   /** The records that are not yet taken; none if none come in time. */
   @SuppressWarnings("WaitNotInLoop") // Connect polls again.
   synchronized List<SourceRecord> take(Duration patience) throws InterruptedException {
-    pollingThreadId = Thread.currentThread().getId();
+    pollingThreadId = Thread.currentThread().threadId();
     if (progress == Progress.COMMITTED) {
       unconfirmed.clear();
       notifyAll();
@@ -81,7 +81,7 @@ final class Handover {
 
   /** Other workers commit on a thread of their own, and may still have records on their way. */
   synchronized void committed() {
-    if (progress == Progress.SENT && Thread.currentThread().getId() == pollingThreadId) {
+    if (progress == Progress.SENT && Thread.currentThread().threadId() == pollingThreadId) {
       progress = Progress.COMMITTED;
     }
   }

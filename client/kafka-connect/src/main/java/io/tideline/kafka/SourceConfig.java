@@ -69,7 +69,7 @@ final class SourceConfig {
             Type.STRING,
             "",
             Importance.MEDIUM,
-            "The topic for erasures; by default the other's name with \".erasures\".")
+            "The topic for erasures and expiry; by default the other's name with \".erasures\".")
         .define(
             START,
             Type.STRING,

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTask;
@@ -31,6 +32,9 @@ public final class TidelineSourceTask extends SourceTask {
   private static final Duration POLL_WAIT = Duration.ofMillis(250);
 
   private final Handover handover = new Handover();
+
+  /** The worker would try such a record for ever, while Connect shows the task as running. */
+  private volatile @Nullable DataException refusal;
 
   private @Nullable SourceConfig config;
   private @Nullable TidelineClient client;
@@ -62,6 +66,10 @@ public final class TidelineSourceTask extends SourceTask {
       return;
     }
     SourceConfig source = Objects.requireNonNull(config);
+    DataException refused = refusal;
+    if (refused != null) {
+      throw failure(refused, source);
+    }
     try {
       if (worker == null) {
         worker =
@@ -83,7 +91,13 @@ public final class TidelineSourceTask extends SourceTask {
   }
 
   private void deliver(ChangePage page, SourceConfig source) throws InterruptedException {
-    handover.deliver(page.events().stream().map(event -> ChangeRecords.of(event, source)).toList());
+    try {
+      handover.deliver(
+          page.events().stream().map(event -> ChangeRecords.of(event, source)).toList());
+    } catch (DataException e) {
+      refusal = e;
+      throw e;
+    }
   }
 
   private static ConnectException failure(Throwable cause, SourceConfig source) {

@@ -6,8 +6,9 @@ import io.tideline.client.Entry;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.chat.messages.Message;
@@ -38,6 +39,9 @@ public final class TidelineChatMemory implements ChatMemory {
   /** Half of a batch; the rest is for identifiers and message keys. */
   private static final int BATCH_BYTES_MAX = 2 << 20;
 
+  /** A turn that exceeds a small window takes few reads all the same. */
+  private static final int PAGE_ENTRIES_MIN = 20;
+
   private final TidelineClient client;
   private final LastingStore store;
   private final int maxMessages;
@@ -46,7 +50,8 @@ public final class TidelineChatMemory implements ChatMemory {
    * Makes no call.
    *
    * @param store created at the first use if it does not exist; it must have no TTL and no cap
-   * @param maxMessages the size of the window, with the system messages
+   * @param maxMessages the size of the window, with the system messages; only the last turn may
+   *     exceed it
    */
   public TidelineChatMemory(TidelineClient client, String store, int maxMessages) {
     Assert.isTrue(
@@ -92,44 +97,47 @@ public final class TidelineChatMemory implements ChatMemory {
   }
 
   /**
-   * The system messages, then the newest of the others. A window that leaves messages out begins
-   * with a user's message, and no window begins with a tool's result.
+   * The system messages, then the newest turns that fit. A turn begins with a user's message. The
+   * last one is whole even if it exceeds the window. No window begins with a tool's result.
    */
   @Override
   public List<Message> get(String conversationId) {
     requireId(conversationId);
-    List<Message> window = read(conversationId, newest(conversationId, SYSTEM, 1));
-    int room = Math.max(0, maxMessages - window.size());
-    List<Entry> entries = newest(conversationId, MESSAGES, room + 1L);
-    boolean isCut = entries.size() > room;
-    read(conversationId, entries.subList(isCut ? 1 : 0, entries.size())).stream()
-        .dropWhile(
-            message ->
-                isCut
-                    ? message.getMessageType() != MessageType.USER
-                    : message.getMessageType() == MessageType.TOOL)
-        .forEachOrdered(window::add);
+    List<Message> window = new ArrayList<>();
+    for (Entry entry : client.scan(newestFirst(conversationId, SYSTEM).limit(1).build())) {
+      window.addAll(read(conversationId, entry));
+    }
+    window.addAll(newestTurns(conversationId, Math.max(0, maxMessages - window.size())));
     return window;
   }
 
   /** Oldest first. */
-  private List<Entry> newest(String id, String part, long count) {
-    List<Entry> entries = new ArrayList<>();
-    client
-        .scan(ScanSpec.builder(timeline(id, part)).backward().messagesOnly().limit(count).build())
-        .forEach(entries::add);
-    Collections.reverse(entries);
-    return entries;
-  }
-
-  private List<Message> read(String id, List<Entry> entries) {
-    List<Message> messages = new ArrayList<>();
-    for (Entry entry : entries) {
-      if (!entry.recalled()) {
-        messages.addAll(ChatJson.read(pieces(id).read(entry.message())));
+  private List<Message> newestTurns(String id, int room) {
+    Deque<Message> messages = new ArrayDeque<>();
+    int inWholeTurns = 0;
+    int pageSize = Math.min(Math.max(room, PAGE_ENTRIES_MIN), BATCH_MESSAGES_MAX - 1) + 1;
+    for (Entry entry : client.scan(newestFirst(id, MESSAGES).pageSize(pageSize).build())) {
+      if (messages.size() >= room && inWholeTurns > 0) {
+        return messages.stream().skip(messages.size() - inWholeTurns).toList();
+      }
+      for (Message message : read(id, entry)) {
+        messages.addFirst(message);
+        if (message.getMessageType() == MessageType.USER) {
+          inWholeTurns = messages.size();
+        }
       }
     }
-    return messages;
+    return messages.stream()
+        .dropWhile(message -> message.getMessageType() == MessageType.TOOL)
+        .toList();
+  }
+
+  private ScanSpec.Builder newestFirst(String id, String part) {
+    return ScanSpec.builder(timeline(id, part)).backward().messagesOnly();
+  }
+
+  private List<Message> read(String id, Entry entry) {
+    return entry.recalled() ? List.of() : ChatJson.read(pieces(id).read(entry.message()));
   }
 
   @Override

@@ -130,7 +130,7 @@ final class ChatMemoryIT {
     assertThat(memory.get("one").equals(messages)).isTrue();
 
     TimelineKey pieces = TimelineKey.of("large", "one", "pieces");
-    TIDELINE.client().delete(pieces, 1, false);
+    TIDELINE.client().delete(pieces, 1);
     assertThatThrownBy(() -> memory.get("one")).hasMessageContainingAll("piece 1 ", "missing");
     memory.clear("one");
     assertThat(memory.get("one")).isEmpty();
@@ -192,7 +192,21 @@ final class ChatMemoryIT {
     memory.add(
         "one",
         List.of(new UserMessage("go"), call("b"), result("b"), new AssistantMessage("done")));
-    assertThat(memory.get("one")).isEmpty();
+    assertThat(memory.get("one")).hasSize(4).first().isInstanceOf(UserMessage.class);
+  }
+
+  @Test
+  void theLastTurnIsWholeEvenIfItExceedsTheWindow() {
+    ChatMemory memory = memory("long-turn", 20);
+    memory.add("one", List.of(new UserMessage("earlier"), new AssistantMessage("yes")));
+    List<Message> turn =
+        new ArrayList<>(List.of(new SystemMessage("brief"), new UserMessage("go")));
+    IntStream.range(0, 30).forEach(i -> turn.addAll(List.of(call("c" + i), result("c" + i))));
+    memory.add("one", turn);
+    assertThat(memory.get("one")).isEqualTo(turn);
+
+    memory.add("one", new UserMessage("next"));
+    assertThat(memory.get("one")).extracting(Message::getText).containsExactly("brief", "next");
   }
 
   @Test

@@ -256,6 +256,7 @@ final class FakeTimelineService extends TimelineServiceGrpc.TimelineServiceImplB
             if (page.getEntriesCount() > 0) {
               out.onNext(
                   TailResponse.newBuilder()
+                      .setStoreId(1)
                       .setEntries(
                           SyncResult.newBuilder()
                               .setTimeline(position.getTimeline())

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
+import io.tideline.client.ChangeClient;
 import io.tideline.client.ChangeEvent;
+import io.tideline.client.ChangePosition;
 import io.tideline.client.ChangeWorker;
 import io.tideline.client.ConsumerStatus;
 import io.tideline.client.ErrorCode;
@@ -52,6 +54,7 @@ final class OwnedConsumersTest {
   private TidelineClient admin;
   private String stranger;
   private String pusher;
+  private String writer;
   private String manager;
 
   @BeforeAll
@@ -63,6 +66,7 @@ final class OwnedConsumersTest {
     admin = client().tls(TlsOptions.folder(callers.certificates().account("admin"))).build();
     stranger = token("stranger", Role.READER);
     pusher = token("pusher", Role.READER);
+    writer = token("writer", Role.WRITER);
     manager = token("manager", Role.OWNER);
   }
 
@@ -74,9 +78,47 @@ final class OwnedConsumersTest {
   }
 
   @Test
+  void byDefaultNoOtherAccountWorksForTheApplicationsConsumer() {
+    create("plain", "");
+    admin.changes("plain").consumer("unowned").create();
+    for (int node = 0; node < NODES; node++) {
+      String name = "push" + node;
+      for (String free : List.of(name, "unowned")) {
+        assertDenied(
+            node,
+            stranger,
+            request("plain", free).setAccountWrites(true),
+            "consumer own plain " + free + " stranger");
+      }
+      lease(node, writer, request("plain", name));
+      assertDenied(node, stranger, request("plain", name), "belongs to account writer");
+      assertDenied(node, manager, request("plain", name), "belongs to account writer");
+    }
+    lease(0, writer, request("plain", "unowned"));
+    assertDenied(1, manager, request("plain", "unowned"), "belongs to account writer");
+  }
+
+  @Test
+  void aSnapshotIsRefusedOfAConsumerThatHasBegunWithoutOne() {
+    create("started", "");
+    ChangeClient changes = admin.changes("started");
+    changes.consume("now", _ -> {}).close();
+    changes.consume("whole", ChangePosition.SNAPSHOT, _ -> {}).close();
+
+    assertThatThrownBy(() -> changes.consume("now", ChangePosition.SNAPSHOT, _ -> {}))
+        .isInstanceOfSatisfying(
+            TidelineException.class,
+            refused -> assertThat(refused.code()).isEqualTo(ErrorCode.CONDITION_FAILED))
+        .hasMessageContaining("consumer delete started now");
+    assertThat(tideline(1, "consumer own started now pusher --snapshot")).contains("without one");
+    changes.consume("whole", ChangePosition.SNAPSHOT, _ -> {}).close();
+    changes.consume("whole", _ -> {}).close();
+  }
+
+  @Test
   void aReaderWorksOnlyForItsOwnConsumersThroughEveryNode() {
     create("posts", "");
-    lease(0, stranger, request("posts", "unowned"));
+    admin.changes("posts").consumer("unowned").create();
     tideline(0, "consumer own posts push pusher");
     assertThat(tideline(2, "store alter posts --consumers owned")).contains("unowned", "--yes");
     assertThat(tideline(0, "store alter posts --consumers owned --yes --output json"))
@@ -94,7 +136,7 @@ final class OwnedConsumersTest {
             "owned_consumers");
       }
       assertDenied(node, stranger, request("posts", "push"), "belongs to account pusher");
-      assertDenied(node, pusher, request("posts", "new"), "owned_consumers");
+      assertDenied(node, writer, request("posts", "new"), "owned_consumers");
       lease(node, pusher, request("posts", "push"));
       lease(node, manager, request("posts", "managed" + node));
     }
@@ -105,7 +147,7 @@ final class OwnedConsumersTest {
 
     assertThat(tideline(0, "store alter posts --consumers open")).doesNotContain("owned");
     for (int node = 0; node < NODES; node++) {
-      lease(node, stranger, request("posts", "new" + node));
+      lease(node, writer, request("posts", "new" + node));
     }
   }
 

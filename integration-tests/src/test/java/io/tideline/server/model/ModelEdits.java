@@ -122,8 +122,10 @@ final class ModelEdits {
 
   /** Leaves the timeline empty, though nothing is trimmed or has expired; not after a storm. */
   void deleteEach(Node node, ModelStore store, ModelTimeline timeline, Random random) {
-    for (long id : timeline.entries.keySet().stream().limit(100).toList()) {
-      delete(node, store, timeline, id, false, random);
+    for (int round = 0; round < 2; round++) { // The second takes the notices of the first.
+      for (long id : timeline.entries.keySet().stream().limit(100).toList()) {
+        delete(node, store, timeline, id, false, random);
+      }
     }
   }
 

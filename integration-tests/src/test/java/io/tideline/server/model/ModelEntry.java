@@ -41,7 +41,12 @@ record ModelEntry(ModelStore store, ModelTimeline timeline, long id, long now) {
       Map<String, FieldOperation> operations,
       Answer<UpdateResponse> answer) {
     boolean announce = request.getAnnounce();
-    List<?> content = List.of("update", request.getOperationsCount(), operations, announce);
+    List<?> content =
+        List.of(
+            "update",
+            request.getOperationsCount(),
+            operations,
+            announce && request.getOperationsCount() == 0);
 
     Function<UpdateResponse, List<?>> outcome = reply -> outcome(reply, operations);
     boolean isApart = request.getOperationsCount() > 0 && !request.getRequestId().isEmpty();
@@ -70,7 +75,7 @@ record ModelEntry(ModelStore store, ModelTimeline timeline, long id, long now) {
     assertThat(reply.getRevision()).as("revision").isEqualTo(present().getRevision());
     assertThat(reply.getValues()).as("values, after\n%s", fields).isEqualTo(update.values());
     assertThat(reply.getDuplicate()).as("duplicate").isFalse();
-    announced(announce, ChangeType.CHANGE_TYPE_UPDATED, reply.getChangeSequenceId());
+    announced(!store.isManual(), ChangeType.CHANGE_TYPE_UPDATED, reply.getChangeSequenceId());
     return true;
   }
 
@@ -87,7 +92,7 @@ record ModelEntry(ModelStore store, ModelTimeline timeline, long id, long now) {
   boolean checkRecall(RecallRequest request, Answer<RecallResponse> answer) {
     boolean announce = request.getAnnounce();
     Set<String> kept = Set.copyOf(request.getKeepFieldsList());
-    List<?> content = List.of("recall", kept, announce);
+    List<?> content = List.of("recall", kept, announce && kept.isEmpty());
     if (isSettled(request.getRequestId(), content, announce, answer, ModelEntry::outcome)
         || isMissing(answer)) {
       return false;
@@ -111,8 +116,9 @@ record ModelEntry(ModelStore store, ModelTimeline timeline, long id, long now) {
       assertThat(changeId).isEqualTo(last.change());
       return false;
     }
-    announced(announce, ChangeType.CHANGE_TYPE_RECALLED, changeId);
-    if (announce) {
+    boolean isAnnounced = announce || (changed && !store.isManual());
+    announced(isAnnounced, ChangeType.CHANGE_TYPE_RECALLED, changeId);
+    if (isAnnounced) {
       timeline.recalled.put(id, new Edited(changeId, now, 0));
     }
     return changed || announce;
@@ -138,9 +144,11 @@ record ModelEntry(ModelStore store, ModelTimeline timeline, long id, long now) {
     assertThat(answer.due().getChanged()).as("changed by the first delete").isTrue();
     long changeId = answer.due().getChangeSequenceId();
     timeline.deleted.put(id, new Edited(changeId, now, present().getRevision()));
+    boolean isAnnounced =
+        announce || (!store.isManual() && present().getKind() == EntryKind.ENTRY_KIND_MESSAGE);
     timeline.entries.remove(id);
-    announced(announce, ChangeType.CHANGE_TYPE_DELETED, changeId);
-    return announce; // The deletion alone makes room.
+    announced(isAnnounced, ChangeType.CHANGE_TYPE_DELETED, changeId);
+    return isAnnounced; // The deletion alone makes room.
   }
 
   /**

@@ -24,6 +24,7 @@ import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.ScanDirection;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
+import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.SyncResult;
@@ -196,7 +197,7 @@ final class ModelReads {
     int limit = least + random.nextInt(random.nextBoolean() ? 3 : 100) + positions.size() / 10;
     int perTimeline = least + random.nextInt(random.nextBoolean() ? 2 : 50);
     tell.accept("sync %s by %d and %d".formatted(ids(positions), limit, perTimeline));
-    int roundsMax = 2 + entries;
+    int roundsMax = 3 + entries;
     boolean more = true;
     while (more) {
       assertThat(roundsMax--).as("rounds left, at %s", ids(positions)).isPositive();
@@ -232,12 +233,26 @@ final class ModelReads {
     Long after = positions.get(timeline);
     long from = after == null ? Long.MIN_VALUE : after + 1;
     Coverage coverage = result.getCoverage();
+    if (isStale(timeline, after)) {
+      assertThat(coverage.getRewound()).as("rewound from %s", after).isTrue();
+      assertThat(coverage.getNextSequenceId()).isEqualTo(1);
+      assertThat(coverage.getHasMore()).isEqualTo(timeline.exists);
+      assertThat(result.getEntriesList()).isEmpty();
+      positions.put(timeline, 0L);
+      return coverage.getHasMore();
+    }
     timeline.checkForward(
         timeline.entries, from, Long.MAX_VALUE, result.getEntriesList(), coverage, limit);
     if (coverage.getTimelineExists()) {
       positions.put(timeline, coverage.getNextSequenceId() - 1);
     }
     return coverage.getHasMore();
+  }
+
+  private static boolean isStale(ModelTimeline timeline, @Nullable Long after) {
+    return after != null
+        && timeline.mode != SequenceMode.SEQUENCE_MODE_MANUAL
+        && after > (timeline.exists ? timeline.last : 0);
   }
 
   /** History to the first heartbeat, which says that all of it was sent. */
@@ -250,7 +265,7 @@ final class ModelReads {
             due.put(
                 timeline,
                 List.copyOf(
-                    after == null
+                    after == null || isStale(timeline, after)
                         ? timeline.entries.values()
                         : timeline.entries.tailMap(after, false).values())));
     Map<ModelTimeline, List<Entry>> sent = new HashMap<>();
@@ -272,7 +287,7 @@ final class ModelReads {
       Map<ModelTimeline, @Nullable Long> positions,
       Map<ModelTimeline, List<Entry>> sent) {
     int entriesMax = store.timelines().stream().mapToInt(one -> one.entries.size()).sum();
-    int messagesMax = entriesMax + positions.size() + 1;
+    int messagesMax = entriesMax + 2 * positions.size() + 1;
     Context.CancellableContext call = Context.current().withCancellation();
     Context before = call.attach();
     try {

@@ -145,10 +145,15 @@ final class Conversations {
 
   // --- At an edit ---
 
-  /** Of an edit that changes something: the given announcement, or one that delivery needs. */
+  /** Whether edits are announced unasked. A MANUAL store has no id for that. */
+  boolean announceEdits() {
+    return areTracked() || (context.isActive(ClusterVersion.V0_8) && !Edits.isManual(context));
+  }
+
+  /** Of an edit that changes something: the given announcement, or one that readers need. */
   Command.@Nullable Announcement announcement(
       Command.@Nullable Announcement given, long target, ChangeType type) {
-    if (given != null || !areTracked()) {
+    if (given != null || !announceEdits()) {
       return given;
     }
     Entry change =

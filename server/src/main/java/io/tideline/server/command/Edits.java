@@ -223,11 +223,14 @@ final class Edits {
       remember(context, key, 0, 0, Revision.of(row.value()));
       return new EditResult.Done(0, effect);
     }
+    // Unasked, a notice gets no notice: a program that deletes all it finds would never end.
     Command.Announcement announcement =
-        context
-            .conversations()
-            .announcement(
-                delete.announcement(), delete.sequenceId(), ChangeType.CHANGE_TYPE_DELETED);
+        MessageRows.isChange(row.kind()) && !context.conversations().areTracked()
+            ? delete.announcement()
+            : context
+                .conversations()
+                .announcement(
+                    delete.announcement(), delete.sequenceId(), ChangeType.CHANGE_TYPE_DELETED);
     return new EditResult.Done(announceAndRemember(context, timeline, key, announcement), effect);
   }
 

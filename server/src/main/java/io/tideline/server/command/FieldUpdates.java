@@ -347,7 +347,7 @@ public final class FieldUpdates {
     }
     // Of an absent entry there was nothing to announce.
     return update.getAnnouncement().isEmpty()
-        ? first.getChangeSequenceId() == 0 || context.conversations().areTracked()
+        ? first.getChangeSequenceId() == 0 || context.conversations().announceEdits()
         : first.getChangeSequenceId() != 0 || UpdateModes.allowsAbsent(update.getMode());
   }
 

@@ -12,8 +12,10 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.testing.Seeds;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.CommandResult;
@@ -83,7 +85,7 @@ final class EditsTest {
         10, new Command.Append(bytes("a"), new byte[0], OptionalLong.empty(), 0, KIND, edited));
 
     assertThat(fixture.apply(20, recall, recall))
-        .containsExactly(new EditResult.Done(0), new EditResult.Conflict());
+        .containsExactly(new EditResult.Done(2), new EditResult.Conflict());
     try (ReadView view = fixture.engine.view();
         RowCursor row = view.scan(bytes("a"), 1, 2, Direction.FORWARD)) {
       assertThat(row.next()).isTrue();
@@ -101,23 +103,36 @@ final class EditsTest {
             replace("a", 1, "one", "two", null),
             replace("a", 1, "two", "three", null),
             append("a", "", "other"),
-            delete("a", 2, null),
-            replace("a", 2, "other", "x", null),
+            delete("a", 4, null),
+            replace("a", 4, "other", "x", null),
             new Command.DeleteTimeline(bytes("a")),
             replace("a", 1, "three", "x", null),
             append("a", "", "after"));
     assertThat(results)
         .containsExactly(
             new AppendResult.Appended(1, 0, 10, false, 0),
-            new EditResult.Done(0),
-            new EditResult.Done(0),
-            new AppendResult.Appended(2, 1, 10, false, 0),
-            new EditResult.Done(0, CHANGED),
+            new EditResult.Done(2),
+            new EditResult.Done(3),
+            new AppendResult.Appended(4, 3, 10, false, 0),
+            new EditResult.Done(5, CHANGED),
             new EditResult.Missing(),
-            new DeleteTimelineResult.Done(2, CHANGED),
+            new DeleteTimelineResult.Done(5, CHANGED),
             new EditResult.Missing(),
-            new AppendResult.Appended(3, 2, 10, false, 0));
-    assertThat(rows("a")).containsExactly("3@10 after");
+            new AppendResult.Appended(6, 5, 10, false, 0));
+    assertThat(rows("a")).containsExactly("6@10 after");
+  }
+
+  @Test
+  void theLogOfAnEarlierVersionAnnouncesOnlyOnRequest() throws Exception {
+    StoreOptions store =
+        StoreOptions.newBuilder()
+            .setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE)
+            .setDedupWindowMs(DAY)
+            .build();
+    fixture.apply(1, new Command.SetOptions(new PartitionOptions(store, 0, ClusterVersion.V0_7)));
+    fixture.apply(10, append("a", "", "one"), append("a", "", "two"));
+    fixture.apply(20, replace("a", 1, "one", "edited", null), delete("a", 2, null));
+    assertThat(rows("a")).containsExactly("1@10 edited");
   }
 
   @Test
@@ -157,17 +172,20 @@ final class EditsTest {
     fixture.apply(1, options(SequenceMode.SEQUENCE_MODE_DENSE, 0, 1_000));
     fixture.apply(10, append("a", "", "one"), append("a", "", "two"));
     assertThat(fixture.applyOne(20, delete("a", 2, null)))
-        .isEqualTo(new EditResult.Done(0, CHANGED));
-    assertThat(fixture.applyOne(21, delete("a", 2, null)))
-        .isEqualTo(new EditResult.Done(0, UNCHANGED));
-    assertThat(fixture.applyOne(22, delete("a", 1, NOTICE)))
         .isEqualTo(new EditResult.Done(3, CHANGED));
-    assertThat(fixture.applyOne(23, delete("a", 1, NOTICE)))
+    assertThat(fixture.applyOne(21, delete("a", 2, null)))
         .isEqualTo(new EditResult.Done(3, UNCHANGED));
+    assertThat(fixture.applyOne(21, delete("a", 3, null)))
+        .as("a notice gets no notice")
+        .isEqualTo(new EditResult.Done(0, CHANGED));
+    assertThat(fixture.applyOne(22, delete("a", 1, NOTICE)))
+        .isEqualTo(new EditResult.Done(4, CHANGED));
+    assertThat(fixture.applyOne(23, delete("a", 1, NOTICE)))
+        .isEqualTo(new EditResult.Done(4, UNCHANGED));
     assertThat(fixture.applyOne(1_500, delete("a", 1, NOTICE))).isEqualTo(new EditResult.Missing());
     assertThat(fixture.applyOne(1_501, append("a", "", "next")))
-        .isEqualTo(new AppendResult.Appended(4, 3, 1_501, false, 0));
-    assertThat(rows("a")).containsExactly("3@22 notice", "4@1501 next");
+        .isEqualTo(new AppendResult.Appended(5, 4, 1_501, false, 0));
+    assertThat(rows("a")).containsExactly("4@22 notice", "5@1501 next");
   }
 
   @Test
@@ -195,10 +213,10 @@ final class EditsTest {
         .isEqualTo(new EditResult.Missing());
     assertThat(fixture.applyOne(111, delete("a", 2, null))).isEqualTo(new EditResult.Missing());
     // An edit does not put off the expiry of what it edits.
-    assertThat(fixture.applyOne(150, replace("a", 3, "new", "newer", null)))
-        .isEqualTo(new EditResult.Done(0));
+    assertThat(fixture.applyOne(150, replace("a", 3, "new", "newer", NOTICE)))
+        .isEqualTo(new EditResult.Done(4));
     fixture.applyOne(161, new Command.AdvanceTime());
-    assertThat(rows("a")).isEmpty();
+    assertThat(rows("a")).containsExactly("4@150 notice");
   }
 
   @Test
@@ -262,15 +280,15 @@ final class EditsTest {
     for (String secret : secrets) {
       assertThat(fixture.filesContain(secret)).as("before").isTrue();
     }
-    fixture.applyOne(20, replace("replaced", 1, secrets.get(0), "recalled", null));
-    fixture.applyOne(20, delete("deleted", 1, null));
+    fixture.applyOne(20, replace("replaced", 1, secrets.get(0), "recalled", NOTICE));
+    fixture.applyOne(20, delete("deleted", 1, NOTICE));
     fixture.applyOne(20, new Command.DeleteTimeline(bytes("dropped")));
     fixture.engine.flush().get();
     fixture.engine.compactAll().get();
     fixture.reopen();
     assertThat(secrets.stream().map(this::isOnDisk)).containsExactly(false, false, false, true);
-    assertThat(rows("replaced")).containsExactly("1@10 recalled", "2@10 other");
-    assertThat(rows("deleted")).containsExactly("2@10 other");
+    assertThat(rows("replaced")).containsExactly("1@10 recalled", "2@10 other", "3@20 notice");
+    assertThat(rows("deleted")).containsExactly("2@10 other", "3@20 notice");
     assertThat(rows("dropped")).isEmpty();
   }
 

@@ -4,6 +4,9 @@ import static io.tideline.server.command.MachineFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.lsm.testing.Seeds;
+import io.tideline.proto.v1.ChangeType;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.result.AppendResult;
@@ -634,12 +637,19 @@ final class TimelineModelTest {
             .put(replace.sequenceId(), new Row(row.time(), replace.kind(), text(replace.value())));
         note(request, result);
         Announced first = edits.get(edited);
-        if (replace.announcement() == null) {
+        boolean changes = row.kind() != replace.kind() || !row.text().equals(text(replace.value()));
+        ChangeType type =
+            replace.announceOnce()
+                ? ChangeType.CHANGE_TYPE_RECALLED
+                : ChangeType.CHANGE_TYPE_UPDATED;
+        Command.Announcement announcement =
+            announcement(replace.announcement(), changes, replace.sequenceId(), type);
+        if (announcement == null) {
           assertThat(result).as(how).isEqualTo(new EditResult.Done(0));
         } else if (replace.announceOnce() && first != null && first.expires() > time) {
           assertThat(result).as(how).isEqualTo(new EditResult.Done(first.id()));
         } else {
-          long id = checkAnnounced(how, timeline, replace.announcement(), result);
+          long id = checkAnnounced(how, timeline, announcement, result);
           if (replace.announceOnce()) {
             edits.put(edited, new Announced(id, bears + window + 1));
           }
@@ -668,8 +678,14 @@ final class TimelineModelTest {
       } else if (present(timeline, delete.sequenceId()) != null) {
         note(request, result);
         deletedRevisions.put(edited, revisionOf(rowsOf(timeline).get(delete.sequenceId()).text()));
-        rowsOf(timeline).remove(delete.sequenceId());
-        long id = checkAnnounced(how, timeline, delete.announcement(), result);
+        boolean isMessage = rowsOf(timeline).remove(delete.sequenceId()).kind() != 2;
+        Command.Announcement announcement =
+            announcement(
+                delete.announcement(),
+                isMessage,
+                delete.sequenceId(),
+                ChangeType.CHANGE_TYPE_DELETED);
+        long id = checkAnnounced(how, timeline, announcement, result);
         assertThat(result).as(how).isEqualTo(new EditResult.Done(id, Effect.CHANGED));
         edits.put(edited, new Announced(id, bears + window + 1));
       } else if (first != null && first.id() != PUT_SINCE && first.expires() > time) {
@@ -678,6 +694,21 @@ final class TimelineModelTest {
       } else {
         assertThat(result).as(how).isEqualTo(new EditResult.Missing());
       }
+    }
+
+    /** The given one, or else the one that a changed message gets outside MANUAL stores. */
+    private Command.@Nullable Announcement announcement(
+        Command.@Nullable Announcement given, boolean changes, long target, ChangeType type) {
+      if (given != null || !changes || mode == SequenceMode.SEQUENCE_MODE_MANUAL) {
+        return given;
+      }
+      Entry change =
+          Entry.newBuilder()
+              .setKind(EntryKind.ENTRY_KIND_CHANGE)
+              .setTargetSequenceId(target)
+              .setChangeType(type)
+              .build();
+      return new Command.Announcement(2, change.toByteArray());
     }
 
     /** The id of the announcement, which comes right after the timeline's last; 0 without one. */

@@ -76,8 +76,7 @@ final class EditsEndToEndTest {
     node.append("im", "u1", "second");
     Entry before = get("u1", 1);
     UpdateResponse updated =
-        node.timelines()
-            .update(update("u1", 1).putSetFields("edited", text("yes")).setAnnounce(true).build());
+        node.timelines().update(update("u1", 1).putSetFields("edited", text("yes")).build());
     assertThat(updated.getRevision()).isEqualTo(1);
     assertThat(updated.getChangeSequenceId()).isEqualTo(3);
     Entry after = get("u1", 1);
@@ -99,9 +98,9 @@ final class EditsEndToEndTest {
     UpdateResponse second =
         node.timelines().update(update("u1", 1).addRemoveFields("text").build());
     assertThat(second.getRevision()).isEqualTo(2);
-    assertThat(second.getChangeSequenceId()).isZero();
+    assertThat(second.getChangeSequenceId()).isEqualTo(4);
     assertThat(get("u1", 1).getMessage().getFieldsMap()).containsOnlyKeys("edited");
-    assertThat(node.append("im", "u1", "next")).isEqualTo(4);
+    assertThat(node.append("im", "u1", "next")).isEqualTo(5);
   }
 
   @Test
@@ -226,14 +225,17 @@ final class EditsEndToEndTest {
     for (int i = 1; i <= 4; i++) {
       node.append("im", "d1", "m" + i);
     }
-    assertThat(node.timelines().delete(delete("im", "d1", 1)).getChangeSequenceId()).isZero();
-    DeleteRequest announced = delete("im", "d1", 3).toBuilder().setAnnounce(true).build();
-    assertThat(node.timelines().delete(announced).getChangeSequenceId()).isEqualTo(5);
+    assertThat(node.timelines().delete(delete("im", "d1", 1)).getChangeSequenceId()).isEqualTo(5);
+    DeleteRequest announced = delete("im", "d1", 3);
+    assertThat(node.timelines().delete(announced).getChangeSequenceId()).isEqualTo(6);
     assertThat(node.timelines().delete(announced).getChangeSequenceId())
         .as("a repetition")
-        .isEqualTo(5);
+        .isEqualTo(6);
+    assertThat(node.timelines().delete(delete("im", "d1", 5)).getChangeSequenceId())
+        .as("of a CHANGE entry")
+        .isZero();
     ScanResponse page = scan("d1");
-    assertThat(page.getEntriesList()).extracting(Entry::getSequenceId).containsExactly(2L, 4L, 5L);
+    assertThat(page.getEntriesList()).extracting(Entry::getSequenceId).containsExactly(2L, 4L, 6L);
     assertThat(page.getEntries(2).getChangeType()).isEqualTo(ChangeType.CHANGE_TYPE_DELETED);
     assertThat(page.getCoverage().getStatus())
         .as("deleted, not expired or trimmed")
@@ -244,11 +246,11 @@ final class EditsEndToEndTest {
     Refusals.assertRefused(
         ErrorReason.ERROR_REASON_ENTRY_NOT_FOUND,
         () -> node.timelines().delete(delete("im", "d1", 99)));
-    assertThat(node.append("im", "d1", "next")).isEqualTo(6);
+    assertThat(node.append("im", "d1", "next")).isEqualTo(7);
     // The last entry, too: its number is not given again.
-    var unused = node.timelines().delete(delete("im", "d1", 6));
-    assertThat(node.append("im", "d1", "after")).isEqualTo(7);
-    assertThat(head("im", "d1").getAppendedCount()).isEqualTo(7);
+    var unused = node.timelines().delete(delete("im", "d1", 7));
+    assertThat(node.append("im", "d1", "after")).isEqualTo(9);
+    assertThat(head("im", "d1").getAppendedCount()).isEqualTo(9);
   }
 
   @Test
@@ -355,7 +357,7 @@ final class EditsEndToEndTest {
     assertThat(scan("x2").getCoverage().getEpoch()).isEqualTo(head("im", "x2").getEpoch());
     await()
         .atMost(Duration.ofSeconds(30))
-        .until(() -> tail.next().getHeartbeat().getCoverages(0).getEpoch() == 1);
+        .until(() -> tail.next().getEntries().getCoverage().getEpoch() == 1);
   }
 
   @Test
@@ -416,10 +418,10 @@ final class EditsEndToEndTest {
                         .setTimeline(timeline(conversation))
                         .build())
                 .getEntriesList();
-        assertThat(entries).extracting(Entry::getSequenceId).containsExactly(1L, 2L, 4L);
+        assertThat(entries).extracting(Entry::getSequenceId).containsExactly(1L, 2L, 4L, 5L, 6L);
         assertThat(entries.get(0).getMessage().getFieldsOrThrow("text")).isEqualTo(text("edited"));
         assertThat(entries.get(1).getRecalled()).isTrue();
-        assertThat(entries.get(2).getTargetSequenceId()).isEqualTo(2);
+        assertThat(entries.get(3).getTargetSequenceId()).isEqualTo(2);
       }
     }
   }
@@ -439,9 +441,9 @@ final class EditsEndToEndTest {
                         .setAnnounce(true)
                         .build())
                 .getChangeSequenceId())
-        .isEqualTo(4);
+        .isEqualTo(5);
     assertThat(node.timelines().delete(delete("im", conversation, 3)).getChangeSequenceId())
-        .isZero();
+        .isEqualTo(6);
   }
 
   private static UpdateRequest.Builder update(String conversation, long id) {

@@ -30,7 +30,7 @@ public final class EditCommands {
       footer = {
         "",
         "Examples:",
-        "  tideline timeline update conversations group:42 7 --field text='hello all' --announce",
+        "  tideline timeline update conversations group:42 7 --field text='hello all'",
         "  tideline timeline update conversations group:42 7 --remove draft --expect-revision 0",
         "  tideline timeline update conversations group:42 7 --add-to-set likes=ana",
       })
@@ -94,7 +94,7 @@ public final class EditCommands {
   @Command(
       name = "recall",
       description = "Remove the content of an entry for good; its id stays.",
-      footer = {"", "Examples:", "  tideline timeline recall conversations group:42 7 --announce"})
+      footer = {"", "Examples:", "  tideline timeline recall conversations group:42 7"})
   public static final class Recall implements Callable<Integer> {
     private final ToolContext context;
     @Mixin private EntryTarget target;

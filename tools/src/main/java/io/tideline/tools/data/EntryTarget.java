@@ -10,7 +10,8 @@ final class EntryTarget extends TimelineTarget {
 
   @Option(
       names = "--announce",
-      description = "Also append a CHANGE entry, so that every reader learns of it in order.")
+      description =
+          "Fail in a MANUAL store, which cannot append the CHANGE entry that others always do.")
   private boolean announce;
 
   long sequenceId() {

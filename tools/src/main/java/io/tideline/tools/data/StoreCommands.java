@@ -145,8 +145,8 @@ public final class StoreCommands {
         names = "--consumers",
         paramLabel = "open|owned",
         description =
-            "With owned, an account that may only read creates no consumer, and works only for its"
-                + " own (default: open).")
+            "Who may create a consumer, or take one without an owner: with open, accounts that may"
+                + " write; with owned, only those that may manage (default: open).")
     private @Nullable Consumers consumers;
 
     @Option(

@@ -108,7 +108,11 @@ public final class TailCommand implements Callable<Integer> {
           timeline + " cannot be read: " + error.getMessage(),
           Json.object().put("timeline", timeline).put("error", error.code().name()));
     }
-    if (result.coverage().isTrimmed()) {
+    if (result.coverage().rewound()) {
+      output.done(
+          timeline + ": entries that you have were lost or erased.",
+          Json.object().put("timeline", timeline).put("rewound", true));
+    } else if (result.coverage().isTrimmed() || (error == null && result.entries().isEmpty())) {
       String first = Long.toString(result.coverage().firstRetainedSequenceId());
       output.done(
           timeline + ": entries before id " + first + " are gone for good.",

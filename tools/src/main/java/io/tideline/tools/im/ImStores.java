@@ -65,8 +65,11 @@ final class ImStores {
    */
   static void create(TidelineClient client, Duration inboxTtl) {
     try {
-      messenger(client)
-          .createStores(MessengerSettings.defaults().withInboxTtl(inboxTtl).withIndex(INDEX));
+      // Existing stores stay as their operator has them.
+      MessengerSettings settings = MessengerSettings.defaults();
+      settings = exists(client, INBOXES) ? settings : settings.withInboxTtl(inboxTtl);
+      settings = exists(client, CONVERSATIONS) ? settings : settings.withIndex(INDEX);
+      messenger(client).createStores(settings);
     } catch (TidelineException refused) {
       if (!lacksDelivery(refused) && refused.code() != ErrorCode.PERMISSION_DENIED) {
         throw refused;
@@ -93,14 +96,21 @@ final class ImStores {
         .forEach(store -> createIfAbsent(client, store.build()));
   }
 
-  private static void createIfAbsent(TidelineClient client, StoreSpec store) {
+  private static boolean exists(TidelineClient client, String store) {
     try {
-      client.stores().describe(store.name());
-      return;
+      client.stores().describe(store);
+      return true;
     } catch (TidelineException absent) {
       if (absent.code() != ErrorCode.STORE_NOT_FOUND) {
         throw absent;
       }
+      return false;
+    }
+  }
+
+  private static void createIfAbsent(TidelineClient client, StoreSpec store) {
+    if (exists(client, store.name())) {
+      return;
     }
     try {
       client.stores().create(store);

@@ -42,8 +42,8 @@ public final class MessengerCommands {
           "Create the stores PREFIX_conversations, PREFIX_inboxes and PREFIX_memberships.",
       footer = {
         "",
-        "Stores that exist keep their options. If they have no delivery, they are taken over, with the",
-        "members that their records name. It may be repeated.",
+        "Stores that exist keep their options, and must have those that you give. If they have no delivery,",
+        "they are taken over, with the members that their records name. It may be repeated.",
         "",
         "Examples:",
         "  tideline messenger create chat --inbox-ttl 30d",

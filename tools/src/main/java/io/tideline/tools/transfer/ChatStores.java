@@ -59,7 +59,11 @@ public final class ChatStores {
   static Optional<String> messenger(
       TidelineClient client, String prefix, Optional<Duration> inboxTtl) {
     Messenger chat = client.messenger(prefix);
-    MessengerSettings settings = MessengerSettings.defaults().withIndex(schema());
+    // The index is no request of the user, so an existing store may have another.
+    MessengerSettings settings =
+        exists(client, chat.store())
+            ? MessengerSettings.defaults()
+            : MessengerSettings.defaults().withIndex(schema());
     boolean isNew = delivery(client, chat.store()).isEmpty();
     try {
       chat.createStores(inboxTtl.map(settings::withInboxTtl).orElse(settings));
@@ -76,6 +80,18 @@ public final class ChatStores {
           "warning: members and read marks are left out: "
               + refused.getMessage()
               + ". Repeat the command afterwards to add them.");
+    }
+  }
+
+  private static boolean exists(TidelineClient client, String name) {
+    try {
+      client.stores().describe(name);
+      return true;
+    } catch (TidelineException absent) {
+      if (absent.code() != ErrorCode.STORE_NOT_FOUND) {
+        throw absent;
+      }
+      return false;
     }
   }
 

@@ -31,6 +31,7 @@ import io.tideline.client.RosterSpec;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.search.IndexSchema;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -112,6 +113,34 @@ class MessengerClientTest {
     assertThat(chat.history("cy", "team").entries())
         .extracting(Entry::recalled)
         .containsExactly(true);
+  }
+
+  @Test
+  void creatingStoresRefusesExistingOnesThatLackWhatIsAskedFor() {
+    MessengerSettings any = MessengerSettings.defaults();
+    IndexSchema text = IndexSchema.builder().text("text").build();
+    MessengerSettings asked =
+        any.withInboxTtl(Duration.ofDays(3))
+            .withFanOutMembersMax(5)
+            .withChangeRetention(Duration.ofHours(1));
+    Messenger chat = client.messenger("asked").createStores(asked);
+
+    Map.of(
+            "ttl_ms", any.withInboxTtl(Duration.ofDays(14)),
+            "fan_out_members_max", any.withFanOutMembersMax(6),
+            "backlog_entries_max", any.withBacklogEntriesMax(7),
+            "retention_ms", any.withChangeRetention(Duration.ofHours(2)),
+            "an index", any.withoutIndex(),
+            "the field title", any.withIndex(IndexSchema.builder().text("title").build()))
+        .forEach(
+            (named, other) ->
+                assertThatThrownBy(() -> chat.createStores(other))
+                    .hasMessageContainingAll("STORE_ALREADY_EXISTS", named, "store alter"));
+    chat.createStores(asked.withIndex(text));
+    chat.createStores();
+
+    var _ = client.stores().drop("asked_inboxes");
+    assertThatThrownBy(chat::createStores).hasMessageContaining("store recover");
   }
 
   @Test

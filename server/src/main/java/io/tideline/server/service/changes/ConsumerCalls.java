@@ -1,5 +1,6 @@
 package io.tideline.server.service.changes;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONSUMER_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
@@ -94,6 +95,9 @@ public final class ConsumerCalls {
             : asked.toBuilder()
                 .setAccount(context.permit().callerName())
                 .setAccountManages(context.permit().allows(Need.NEED_MANAGE, asked.getStore()))
+                .setAccountWrites(
+                    context.permit().allows(Need.NEED_APPEND, asked.getStore())
+                        || context.permit().allows(Need.NEED_EDIT, asked.getStore()))
                 .build();
     StoreDescriptor store = stores.require(request.getStore(), context);
     ChangeValidator.validate(request);
@@ -133,9 +137,12 @@ public final class ConsumerCalls {
         stored.isPresent()
             ? stored.get()
             : create(first, request.getStore(), request.getConsumer(), request.getStart(), context);
+    if (!request.getRenewal()) {
+      requireStart(before, request.getStore(), request.getConsumer(), request.getStart());
+    }
     Leases.Outcome outcome =
         Leases.apply(
-            before,
+            owned(before, request.getAccount()),
             request,
             Ranges.boundaries(stores.require(request.getStore(), context)),
             clock.millis(),
@@ -167,7 +174,35 @@ public final class ConsumerCalls {
                 .formatted(name, CONSUMERS_MAX));
       }
     }
-    return Leases.initial(changes.start(store, start, context), clock.millis());
+    return Leases.initial(changes.start(store, start, context), clock.millis()).toBuilder()
+        .setLacksSnapshot(
+            start != ChangeStart.CHANGE_START_SNAPSHOT
+                && versions.isActiveHere(ClusterVersion.V0_8))
+        .build();
+  }
+
+  /** NOW is no request: it is what a worker sends that has chosen nothing. */
+  private static void requireStart(
+      ConsumerState state, String store, String name, ChangeStart start) {
+    if (start == ChangeStart.CHANGE_START_SNAPSHOT && state.getLacksSnapshot()) {
+      throw Check.refuse(
+          ERROR_REASON_CONDITION_FAILED,
+          FieldPath.of("start"),
+          "SNAPSHOT",
+          "NOW",
+          ("asks for a snapshot, but consumer %s has begun without one; use another name, ask for"
+                  + " none, or run `tideline consumer delete %s %1$s`")
+              .formatted(name, store));
+    }
+  }
+
+  /** A consumer without an owner goes to the account of an admitted worker. */
+  private ConsumerState owned(ConsumerState state, String account) {
+    return state.getOwner().isEmpty()
+            && !account.equals(Caller.ANONYMOUS)
+            && versions.isActiveHere(ClusterVersion.V0_8)
+        ? state.toBuilder().setOwner(account).build()
+        : state;
   }
 
   /**
@@ -177,7 +212,7 @@ public final class ConsumerCalls {
    *
    * @param owner empty if the consumer has none, or does not exist
    */
-  private static void requireAdmitted(LeaseSharesRequest request, String owner, ReadView view)
+  private void requireAdmitted(LeaseSharesRequest request, String owner, ReadView view)
       throws IOException {
     String name = request.getConsumer();
     String caller = request.getAccount();
@@ -197,6 +232,17 @@ public final class ConsumerCalls {
           request,
           ("%s has no owner, and store %s has owned_consumers; have an account that may manage"
                   + " the store run `tideline consumer own %2$s %1$s %3$s`")
+              .formatted(name, request.getStore(), caller));
+    }
+    // Else a reader could take the application's name, its events, or all of the store's consumers.
+    if (owner.isEmpty()
+        && !request.getAccountManages()
+        && !request.getAccountWrites()
+        && versions.isActiveHere(ClusterVersion.V0_8)) {
+      throw notOwned(
+          request,
+          ("%s has no owner, and account %3$s may only read; have an account that may manage the"
+                  + " store run `tideline consumer own %2$s %1$s %3$s`")
               .formatted(name, request.getStore(), caller));
     }
   }
@@ -246,6 +292,7 @@ public final class ConsumerCalls {
         stored.isPresent()
             ? stored.get()
             : create(first, store.name(), name, request.getCreate(), context);
+    requireStart(before, store.name(), name, request.getCreate());
     List<ChangeEvent> skipped =
         request.getSkipFailed()
             ? ConsumerAlterations.failedEvents(before)

@@ -11,6 +11,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
+import io.tideline.proto.internal.v1.ChangeRange;
 import io.tideline.proto.v1.ChangeEvent;
 import io.tideline.proto.v1.ChangeEventKind;
 import io.tideline.proto.v1.Entry;
@@ -27,10 +28,15 @@ import java.util.Optional;
 final class Events {
 
   private final ReadView view;
+  private final ChangeRange.Builder range;
   private final byte[] timeline;
   private final TimelineId identifier;
 
-  Events(ReadView view, byte[] timeline) {
+  /**
+   * @param range notes the entries for {@link Expiry}
+   */
+  Events(ReadView view, ChangeRange.Builder range, byte[] timeline) {
+    this.range = range;
     this.view = view;
     this.timeline = timeline;
     this.identifier = Identifiers.decode(timeline);
@@ -51,6 +57,7 @@ final class Events {
   }
 
   ByteString entry(ChangeEventKind kind, RowCursor row, long timeMillis) {
+    Expiry.noteSent(range, row.timestampMillis());
     Entry head =
         Entry.newBuilder()
             .setSequenceId(row.sequenceId())

@@ -255,6 +255,7 @@ final class Leases {
         ConsumerState.newBuilder()
             .setVersion(before.getVersion())
             .setOwner(before.getOwner())
+            .setLacksSnapshot(before.getLacksSnapshot())
             .putAllBusySinceMs(busySince)
             .setLastLeaseId(lastLeaseId)
             .putAllWorkers(workers);

@@ -142,7 +142,7 @@ final class NotePass {
 
   /** Positions count these, so their order is part of the format. */
   private List<Pending> eventsOf(byte[] timeline, ChangeNote note) {
-    Events of = new Events(view, timeline);
+    Events of = new Events(view, range, timeline);
     long time = note.getTimeMs();
     long unseen = SnapshotWalk.firstUnseenId(range, timeline);
     List<Pending> events = new ArrayList<>();

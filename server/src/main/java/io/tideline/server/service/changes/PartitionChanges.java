@@ -76,7 +76,8 @@ public final class PartitionChanges {
       Reads reads = new Reads(ReadOptions.getDefaultInstance(), attempt.context());
       try (ReadView view = reads.view(stores.partition(store, partition))) {
         RecentChanges recent = recent(store, part).orElseGet(RecentChanges::new);
-        return new RangeReader(view, recent, page, clockMillis).read(part);
+        return new RangeReader(view, recent, page, clockMillis, store.oldestEntryTimeMillis())
+            .read(part);
       }
     } catch (FailureException e) {
       // Only the attempt's time is over.

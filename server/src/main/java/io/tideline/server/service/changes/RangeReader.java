@@ -35,11 +35,19 @@ final class RangeReader {
   private final RecentChanges recent;
   private final EventPage page;
   private final long nowMillis;
+  private final long oldestEntryMillis;
 
   /**
    * @param clockMillis taken before the view was asked for
+   * @param oldestEntryMillis of the store; only entries with their own times are older
    */
-  RangeReader(ReadView view, RecentChanges recent, EventPage page, long clockMillis) {
+  RangeReader(
+      ReadView view,
+      RecentChanges recent,
+      EventPage page,
+      long clockMillis,
+      long oldestEntryMillis) {
+    this.oldestEntryMillis = oldestEntryMillis;
     this.view = view;
     this.recent = recent;
     this.page = page;
@@ -55,6 +63,7 @@ final class RangeReader {
             .orElseThrow(() -> otherStream(position));
     List<ChangeRange.Builder> ranges =
         position.getRangesList().stream().map(ChangeRange::toBuilder).toList();
+    Expiry expiry = new Expiry(view, nowMillis);
     boolean isCaughtUp = true;
     try {
       // The oldest first, or a busy range would starve its neighbour after a merge.
@@ -64,16 +73,21 @@ final class RangeReader {
               .toList()) {
         if (range.getCompleteTimeMs() == 0) {
           begin(range);
+          expiry.begin(range, oldestEntryMillis);
           isCaughtUp &= !range.hasSnapshot();
         } else {
           requireNoGap(range, options);
           isCaughtUp &=
-              sendErasures(range) && sendNotes(range) && new SnapshotWalk(view, range, page).run();
+              sendErasures(range)
+                  && expiry.send(range, page)
+                  && sendNotes(range)
+                  && new SnapshotWalk(view, range, page).run();
         }
       }
     } finally {
       page.rest();
     }
+    Expiry.level(ranges);
     List<ChangeRange> moved =
         ranges.stream().map(range -> range.clearRetryTimeMs().build()).toList();
     return new Progress(

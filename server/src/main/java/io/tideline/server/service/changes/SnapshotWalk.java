@@ -87,7 +87,7 @@ final class SnapshotWalk {
   }
 
   private boolean sendEntries(byte[] timeline, long first) throws IOException {
-    Events events = new Events(view, timeline);
+    Events events = new Events(view, range, timeline);
     try (RowCursor rows = view.scan(timeline, first, Long.MAX_VALUE, Direction.FORWARD)) {
       while (rows.next()) {
         if (!page.offer(events.entry(CHANGE_EVENT_KIND_APPENDED, rows, rows.timestampMillis()))) {
@@ -103,7 +103,8 @@ final class SnapshotWalk {
     try (RecordCursor records = view.records(RecordTables.META, start, end)) {
       while (records.next()) {
         MetaRecord meta = MetaRecord.decode(records.value());
-        if (!page.offer(new Events(view, records.key()).meta(meta, meta.updateTimeMillis()))) {
+        if (!page.offer(
+            new Events(view, range, records.key()).meta(meta, meta.updateTimeMillis()))) {
           stopAt(records.key());
           return false;
         }
@@ -118,7 +119,7 @@ final class SnapshotWalk {
         byte[] timeline = ReaderRecords.timelineOf(records.key());
         ByteString reader = ByteString.copyFromUtf8(CursorRecord.reader(timeline, records.key()));
         CursorRecord cursor = CursorRecord.decode(records.value());
-        Events events = new Events(view, timeline);
+        Events events = new Events(view, range, timeline);
         if (!page.step()
             || (events.isLive(cursor)
                 && !page.offer(events.cursor(reader, cursor, cursor.updateTimeMillis())))) {

@@ -12,6 +12,8 @@
  * <p><b>Snapshots</b> hold no view between pages. Each page first brings the notes up to date, and
  * then goes on with the content. So a snapshot may take longer than the retention.
  *
+ * <p><b>Expiry</b> by the store's TTL leaves no notes. {@code Expiry} tells it by time.
+ *
  * <p><b>Consumers</b> have no coordinator. A worker's call reads the consumer's record, computes
  * the next one ({@code Leases}), and writes it by compare-and-set.
  */

@@ -51,7 +51,7 @@ final class SingleSync {
     this.reads = new Reads(request.getRead(), context);
   }
 
-  Answer answer(Stores stores, CoverageCut cut) throws InterruptedException {
+  Answer answer(Stores stores, CoverageCut cut, boolean rewinds) throws InterruptedException {
     Result result = read(stores);
     Failure failure = result.failure();
     if (failure != null) {
@@ -61,6 +61,11 @@ final class SingleSync {
               .setSessionToken(reads.token())
               .build();
       return new Answer(Reply.of(response, context), false);
+    }
+    if (rewinds
+        && StalePositions.isStale(
+            position.getAfterSequenceId(), result.coverage(), store.options())) {
+      return new Answer(compose(result.entries(), StalePositions.rewind(result.coverage())), false);
     }
     Coverage told = pages.hasAny() ? null : cut.of(0, result.coverage());
     return new Answer(

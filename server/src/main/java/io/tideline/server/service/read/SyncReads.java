@@ -7,6 +7,7 @@ import io.tideline.lsm.prefetch.Prefetch;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
+import io.tideline.proto.v1.ReadConsistency;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
@@ -80,7 +81,11 @@ public final class SyncReads {
   public Reply sync(SyncRequest request, CallContext context) throws Exception {
     validator.validate(request);
     StoreDescriptor store = stores.require(request.getStore(), context);
-    return read(request, store, CoverageCut.NONE, context).reply();
+    // A session may read an older state than the one that its position is from.
+    boolean rewinds =
+        !context.isForwarded()
+            && request.getRead().getConsistency() != ReadConsistency.READ_CONSISTENCY_SESSION;
+    return read(request, store, CoverageCut.NONE, rewinds, context).reply();
   }
 
   /**
@@ -108,13 +113,27 @@ public final class SyncReads {
   public Answer read(
       SyncRequest request, StoreDescriptor store, CoverageCut cut, CallContext context)
       throws Exception {
+    return read(request, store, cut, false, context);
+  }
+
+  /**
+   * @param rewinds whether {@link StalePositions} go back to the first entry
+   */
+  private Answer read(
+      SyncRequest request,
+      StoreDescriptor store,
+      CoverageCut cut,
+      boolean rewinds,
+      CallContext context)
+      throws Exception {
     List<byte[]> keys = encode(POSITIONS, request.getPositionsList(), store);
     if (keys.size() == 1 && forwarding.hasReplica(store.partitionOf(keys.getFirst()))) {
-      return new SingleSync(request, store, keys.getFirst(), context).answer(stores, cut);
+      return new SingleSync(request, store, keys.getFirst(), context).answer(stores, cut, rewinds);
     }
     try (ManyTimelines many =
         ManyTimelines.open(stores, forwarding, store, keys, request.getRead(), context)) {
-      return new Run(request, many, new SyncElsewhere(forwarding, request, context), context)
+      return new Run(
+              request, many, new SyncElsewhere(forwarding, request, context), rewinds, context)
           .run(cut);
     }
   }
@@ -204,7 +223,15 @@ public final class SyncReads {
 
     private final SyncPages pages;
 
-    Run(SyncRequest request, ManyTimelines many, SyncElsewhere elsewhere, CallContext context) {
+    private final boolean rewinds;
+
+    Run(
+        SyncRequest request,
+        ManyTimelines many,
+        SyncElsewhere elsewhere,
+        boolean rewinds,
+        CallContext context) {
+      this.rewinds = rewinds;
       this.context = context;
       this.elsewhere = elsewhere;
       this.request = request;
@@ -297,8 +324,14 @@ public final class SyncReads {
         throw new IllegalStateException("timeline " + place + " was neither read nor failed");
       }
       ReplyBuffer result = new ReplyBuffer(context);
-      coverages[place] = pages.read(request.getPositions(place), known, result, pace);
+      Coverage read = pages.read(request.getPositions(place), known, result, pace);
+      coverages[place] = isStale(place, read) ? StalePositions.rewind(read) : read;
       results[place] = result;
+    }
+
+    private boolean isStale(int place, Coverage read) {
+      long after = request.getPositions(place).getAfterSequenceId();
+      return rewinds && StalePositions.isStale(after, read, many.store().options());
     }
 
     private void takeElsewhere(int place, SyncElsewhere.Answer answer, Pace pace) {
@@ -326,7 +359,11 @@ public final class SyncReads {
       ReplyBuffer result = new ReplyBuffer(context);
       long from =
           afterOf(request.getPositions(place), many.store().options().getSequenceMode()) + 1;
-      result.append(SyncElsewhere.firstEntries(answered, count, from));
+      Coverage read = answered.getCoverage();
+      result.append(
+          !answered.hasError() && isStale(place, read)
+              ? answered.toBuilder().setCoverage(StalePositions.rewind(read)).build()
+              : SyncElsewhere.firstEntries(answered, count, from));
       results[place] = result;
     }
 

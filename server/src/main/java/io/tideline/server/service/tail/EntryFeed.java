@@ -6,6 +6,7 @@ import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.ReadOptions;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.SyncResponse;
@@ -17,6 +18,7 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.StalePositions;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
@@ -27,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * as a Sync reads it. So history and live entries are the same, and a slow reader costs no memory.
  *
  * <p>Of a timeline, entries come in order and none twice: positions move with what was sent, and
- * each read shows at least what the one before did.
+ * each read shows at least what the one before did. Only a position that its timeline has not
+ * reached goes back, because the numbering has begun again.
  */
 public final class EntryFeed implements Feed {
 
@@ -52,6 +55,7 @@ public final class EntryFeed implements Feed {
   private final TailRequest request;
   private final Source source;
   private final long storeId;
+  private final StoreOptions options;
 
   // By place in the request.
   private final long[] after;
@@ -63,8 +67,10 @@ public final class EntryFeed implements Feed {
   /**
    * @param after by place in the request, the id after which to begin; of this feed from now on
    * @param storeId of the store that the positions are about
+   * @param options of that store
    */
-  EntryFeed(TailRequest request, long[] after, Source source, long storeId) {
+  EntryFeed(TailRequest request, long[] after, Source source, long storeId, StoreOptions options) {
+    this.options = options;
     this.request = request;
     this.source = source;
     this.storeId = storeId;
@@ -117,21 +123,31 @@ public final class EntryFeed implements Feed {
 
     @Override
     public Message errorEvent(int index) {
-      return TailResponse.newBuilder().setEntries(response.getResults(index)).build();
+      return event().setEntries(response.getResults(index)).build();
     }
 
     @Override
     public Left take(int index, ByteString shown, Consumer<Message> out) {
       int place = places.get(index);
-      SyncResult result = response.getResults(index);
+      SyncResult read = response.getResults(index);
+      boolean beginsAgain = StalePositions.isStale(after[place], read.getCoverage(), options);
+      SyncResult result =
+          beginsAgain
+              ? read.toBuilder().setCoverage(StalePositions.rewind(read.getCoverage())).build()
+              : read;
       Coverage coverage = result.getCoverage();
       // One that had no room in this read will tell what is gone with its first entries.
       boolean isLeftOut = coverage.getHasMore() && coverage.getNextSequenceId() - 1 == after[place];
       boolean tellsOfLoss =
           coverage.getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED && !isLeftOut;
-      boolean isErased = existing.get(place) && !coverage.getTimelineExists();
-      if (result.getEntriesCount() > 0 || tellsOfLoss || isErased) {
-        out.accept(TailResponse.newBuilder().setEntries(result).setSessionToken(shown).build());
+      // Heartbeats have that too, but a busy tail sends none.
+      boolean hasShrunk =
+          existing.get(place)
+              && (!coverage.getTimelineExists()
+                  || coverage.getFirstRetainedSequenceId() > first[place]
+                  || coverage.getEpoch() != epochs[place]);
+      if (result.getEntriesCount() > 0 || tellsOfLoss || hasShrunk || beginsAgain) {
+        out.accept(event().setEntries(result).setSessionToken(shown).build());
       }
       after[place] = coverage.getNextSequenceId() - 1;
       existing.set(place, coverage.getTimelineExists());
@@ -164,6 +180,10 @@ public final class EntryFeed implements Feed {
               .setHasMore(statuses.get(place) == CoverageStatus.COVERAGE_STATUS_MORE)
               .setEpoch(epochs[place]));
     }
-    return TailResponse.newBuilder().setHeartbeat(heartbeat).setSessionToken(shown).build();
+    return event().setHeartbeat(heartbeat).setSessionToken(shown).build();
+  }
+
+  private TailResponse.Builder event() {
+    return TailResponse.newBuilder().setStoreId(storeId);
   }
 }

@@ -135,6 +135,12 @@ public final class Tails {
       TailRequest request, EntryFeed.Source source, CallContext context, Outbound out)
       throws Exception {
     StoreDescriptor store = stores.require(request.getStore(), context);
+    if (request.getStoreId() != 0 && request.getStoreId() != store.storeId()) {
+      // This node may be the one that is behind.
+      store =
+          SyncReads.requireSame(
+              stores.requireCurrent(request.getStore(), context), request.getStoreId());
+    }
     List<byte[]> keys = SyncReads.encode(POSITIONS, request.getPositionsList(), store);
     SequenceMode mode = store.options().getSequenceMode();
     long[] after =
@@ -149,7 +155,8 @@ public final class Tails {
             keys,
             request.getHeartbeatIntervalMs(),
             REQUEST.measure(kept, kept.length));
-    return open(subject, new EntryFeed(request, after, source, store.storeId()), context, out);
+    Feed feed = new EntryFeed(request, after, source, store.storeId(), store.options());
+    return open(subject, feed, context, out);
   }
 
   /**

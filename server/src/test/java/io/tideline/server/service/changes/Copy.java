@@ -17,7 +17,9 @@ import com.google.protobuf.ByteString;
 import io.tideline.manager.ErasureHash;
 import io.tideline.proto.internal.v1.ChangeRange;
 import io.tideline.proto.v1.ChangeEvent;
+import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.ErasedTimelines;
+import io.tideline.proto.v1.ExpiredEntries;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.util.HashMap;
@@ -69,6 +71,13 @@ final class Copy {
       case CHANGE_EVENT_KIND_CURSOR_DELETED -> content.remove(cursor);
       case CHANGE_EVENT_KIND_ERASED ->
           content.keySet().removeIf(key -> isErased(key.timeline, event.getErased()));
+      case CHANGE_EVENT_KIND_EXPIRED ->
+          content
+              .entrySet()
+              .removeIf(
+                  held ->
+                      held.getValue() instanceof Entry kept
+                          && isExpired(held.getKey().timeline, kept, event.getExpired()));
       case CHANGE_EVENT_KIND_UNSPECIFIED, UNRECOGNIZED -> throw new AssertionError(event);
     }
   }
@@ -79,5 +88,12 @@ final class Copy {
         ChangeRange.newBuilder().setStart(erased.getStart()).setEnd(erased.getEnd());
     return Ranges.contains(range, ByteString.copyFrom(key))
         && ErasureHash.of(erased.getSalt(), key).equals(erased.getHash());
+  }
+
+  private static boolean isExpired(TimelineId timeline, Entry entry, ExpiredEntries expired) {
+    ByteString key = ByteString.copyFrom(IdentifierCodec.encode(timeline.getFieldsList()));
+    ChangeRange.Builder range =
+        ChangeRange.newBuilder().setStart(expired.getStart()).setEnd(expired.getEnd());
+    return Ranges.contains(range, key) && entry.getAppendTimeMs() < expired.getBeforeTimeMs();
   }
 }

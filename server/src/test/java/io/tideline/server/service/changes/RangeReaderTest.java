@@ -62,13 +62,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class RangeReaderTest {
 
   private static final long RETENTION_MILLIS = 100_000;
+  private static final long START_MILLIS = 1_000_000;
   private static final int TIMELINES = 12;
   private static final byte[] NONE = {};
 
   private final Random random = new Random(Long.getLong("seed", 1));
   private final CallMemory memory = new CallMemory(1 << 30, MonotonicClock.SYSTEM);
   private final PartitionedStore store;
-  private long now = 1_000_000;
+  private long now = START_MILLIS;
 
   RangeReaderTest() throws IOException {
     store = new PartitionedStore();
@@ -106,7 +107,7 @@ final class RangeReaderTest {
         RecentChanges recent = random.nextBoolean() ? store.recentChanges(i) : new RecentChanges();
         try (ReadView view = store.view(i)) {
           RangeReader.Progress progress =
-              new RangeReader(view, recent, page, now).read(parts.get(i));
+              new RangeReader(view, recent, page, now, START_MILLIS).read(parts.get(i));
           next.addAllRanges(progress.position().getRangesList());
           isCaughtUp &= progress.isCaughtUp();
         }
@@ -237,6 +238,53 @@ final class RangeReaderTest {
         .setEarlierRetentionMs(RETENTION_MILLIS);
     setOptions(longer);
     assertFails(paused, ERROR_REASON_POSITION_EXPIRED);
+  }
+
+  @Test
+  void copiesLoseWhatTheTtlRemovesThroughSplitsAndMerges() throws Exception {
+    setOptions(options(SequenceMode.SEQUENCE_MODE_DENSE).setTtlMs(10_000));
+    Follower follower = new Follower(true);
+    fill();
+    follower.catchUp(5);
+    assertThat(follower.events).noneMatch(ChangeEvent::hasExpired);
+
+    for (int step = 0; step < 15; step++) {
+      now += 3_000; // What expires is then older than the pause between two events.
+      reshape();
+      fill();
+      follower.catchUp(1 + random.nextInt(20));
+    }
+    assertThat(follower.copy.content).hasSize(4 * TIMELINES);
+
+    letTimePass(11_000);
+    follower.catchUp(1);
+    assertThat(follower.copy.content).isEmpty();
+    follower.events.clear();
+    letTimePass(11_000);
+    follower.catchUp(1);
+    assertThat(follower.events).as("with nothing left to expire").isEmpty();
+  }
+
+  @Test
+  void aPositionFromBeforeExpiryEventsHearsOfAllThatHasExpired() throws Exception {
+    setOptions(options(SequenceMode.SEQUENCE_MODE_DENSE).setTtlMs(10_000));
+    Follower follower = new Follower(false);
+    fill();
+    follower.catchUp(100);
+    ChangePosition.Builder old = follower.position.toBuilder();
+    old.getRangesBuilder(0).clearHeld();
+    follower.position = old.build();
+
+    letTimePass(11_000);
+    follower.catchUp(100);
+
+    assertThat(follower.copy.content).isEmpty();
+  }
+
+  /** Every partition gets a log entry that changes no timeline. */
+  private void letTimePass(long millis) throws IOException {
+    now += millis;
+    setOptions(options(SequenceMode.SEQUENCE_MODE_DENSE).setTtlMs(10_000));
   }
 
   @Test
@@ -382,7 +430,7 @@ final class RangeReaderTest {
         ++now,
         List.of(
             new Command.SetOptions(
-                new PartitionOptions(options.build(), now, ClusterVersion.V0_5))));
+                new PartitionOptions(options.build(), now, ClusterVersion.NEWEST))));
   }
 
   private static Command append(byte[] key, Message message) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.SyncResponse;
 import io.tideline.proto.v1.SyncResult;
 import io.tideline.proto.v1.TailRequest;
@@ -41,7 +42,8 @@ final class TailStreamTest {
               (request, storeId, context) -> {
                 throw new AssertionError("there is nothing to read");
               },
-              1),
+              1,
+              StoreOptions.getDefaultInstance()),
           List.of(),
           HEARTBEAT_MILLIS,
           reader,
@@ -160,7 +162,8 @@ final class TailStreamTest {
           return Reply.of(response.build());
         };
     return new TailStream(
-        new EntryFeed(request.build(), new long[] {0, away}, source, 1),
+        new EntryFeed(
+            request.build(), new long[] {0, away}, source, 1, StoreOptions.getDefaultInstance()),
         List.of(
             new TailStream.Part(BitSet.valueOf(new long[] {0b01}), true, false),
             new TailStream.Part(BitSet.valueOf(new long[] {0b10}), false, true)),

@@ -41,13 +41,11 @@ final class RepeatedEditsTest {
           "Update announce: true" + SET_A,
           "Update remove_fields: 'a'",
           "Update" + ADD,
-          "Update announce: true" + ADD,
           "Update mode { effect: EFFECT_DELETE }",
           "Recall announce: false",
           "Recall announce: true",
           "Recall keep_fields: 'text'",
-          "Recall keep_fields: 'a'",
-          "Recall keep_fields: 'a' announce: true");
+          "Recall keep_fields: 'a'");
 
   private static TestNode node;
 
@@ -129,7 +127,7 @@ final class RepeatedEditsTest {
     assertThat(edit("job", "Delete announce: false")).isEqualTo(deleted);
     assertThat(edit("job", "Update" + SET_A)).isEqualTo(updated);
     assertReused("announced", () -> edit("job", "Delete announce: true"));
-    assertThat(entries("job")).isEmpty();
+    assertThat(entries("job")).map(Entry::getTargetSequenceId).containsExactly(1L, 1L);
   }
 
   @Test

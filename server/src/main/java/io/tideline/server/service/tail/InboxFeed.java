@@ -114,14 +114,12 @@ public final class InboxFeed implements Feed {
             request.getWithState()
                 ? UserValidator.requireReader(request.getUser()).getBytes(UTF_8)
                 : null);
-    if (request.getWithState()) {
-      var _ =
-          ofTheTail.watch(
-              stores.inboxes(),
-              user,
-              List.of(TimelineWatchers.stateOf(user)),
-              () -> inboxHasNews.set(true));
-    }
+    var _ =
+        ofTheTail.watch(
+            stores.inboxes(),
+            user,
+            List.of(TimelineWatchers.stateOf(user)),
+            () -> inboxHasNews.set(true));
   }
 
   private WatchedGroups groups() {

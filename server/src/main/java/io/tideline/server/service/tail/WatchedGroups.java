@@ -103,9 +103,7 @@ final class WatchedGroups {
   private List<byte[]> keysOf(byte[] group, boolean hasLeft) {
     List<byte[]> keys = new ArrayList<>();
     keys.add(hasLeft ? TimelineWatchers.memberOf(group, user) : group);
-    if (hasLeft || reader != null) {
-      keys.add(TimelineWatchers.stateOf(group));
-    }
+    keys.add(TimelineWatchers.stateOf(group));
     if (reader != null) {
       keys.add(TimelineWatchers.cursorOf(group, reader));
     }

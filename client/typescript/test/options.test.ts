@@ -5,6 +5,7 @@ import { DeviceState, filter, type Query, query, Tideline } from "@tideline/clie
 import { TidelineStreams } from "@tideline/client/resumable-stream";
 import { checkOptions } from "../dist/data/options.js";
 import { UserService } from "../dist/gen/tideline/v1/inbox_pb.js";
+import { openLink } from "../dist/rpc/web-link.js";
 import { connect, fakeNode, fakeServices } from "./fake-node.js";
 
 const unknown = (value: string, field = "options") => ({ reason: "INVALID_NAME", field, value });
@@ -117,6 +118,12 @@ test("a value that would stand for no condition is refused", async (t) => {
     await assert.rejects(async () => await call(), { reason: "MALFORMED_REQUEST", field });
   assert.throws(() => query.range("n", { gt: 1, gte: 5 }), { reason: "TOO_MANY" });
   await assert.rejects(rooms.delete("team", 1, { announce: false }), { field: "announce" });
+});
+
+test("a browser refuses the TLS that it cannot give", () => {
+  assert.throws(() => openLink("http://127.0.0.1:7422", {}), { field: "address" });
+  assert.throws(() => openLink("https://127.0.0.1:7422", { ca: "pem" }), unknown("ca", "options.tls"));
+  assert.doesNotThrow(() => openLink("https://127.0.0.1:7422", {}));
 });
 
 test("a name whose value is undefined asks for nothing", async (t) => {

@@ -15,7 +15,7 @@ import { encodeTraceparent } from "./traces.js";
 import { forward, sleep, within } from "./waits.js";
 
 export interface ClientOptions {
-  /** Node.js only: `true` trusts the usual CAs. In a browser, the address chooses TLS. */
+  /** `true` trusts the usual CAs. In a browser, the address chooses TLS, and certificates are refused. */
   tls?: boolean | TlsOptions;
   /** An account's or an end user's token. It needs TLS. */
   token?: TokenSource;

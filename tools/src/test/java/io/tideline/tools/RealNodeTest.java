@@ -610,7 +610,9 @@ class RealNodeTest {
     run(ExitCode.CANNOT_CREATE, "export", exported.toString());
     Path link = Files.createSymbolicLink(directory.resolve("link"), exported);
     run(ExitCode.CANNOT_CREATE, "export", link.toString(), "--overwrite");
-    Set<PosixFilePermission> own = PosixFilePermissions.fromString("rw-------");
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(exported)))
+        .isEqualTo("rw-------");
+    Set<PosixFilePermission> own = PosixFilePermissions.fromString("rw-r-----");
     Files.setPosixFilePermissions(exported, own);
     run(ExitCode.OK, "export", exported.toString(), "--overwrite");
     assertThat(Files.getPosixFilePermissions(exported)).isEqualTo(own);

@@ -106,12 +106,12 @@ final class OnlyCopiesTest {
     }
   }
 
-  /** The cluster grew from its first node, whose store has kept its one copy. */
+  /** The cluster grew from its first node, whose store has asked for one copy. */
   @Test
   @Tag("long")
   void startsWithoutTheDiskCostNothing() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 1)) {
-      cluster.node(0).createStore("chat", SequenceMode.SEQUENCE_MODE_DENSE);
+      cluster.node(0).createStore("chat", StoreOptions.newBuilder().setReplicas(1).build());
       cluster.node(0).append("chat", "a", "first");
       cluster.join(0);
       cluster.join(0);

@@ -100,6 +100,11 @@ final class TlsChannelsTest {
       assertThatThrownBy(() -> connect(security, address, "n3"))
           .isInstanceOf(RemotingException.class)
           .hasMessage("its address leads to node n1");
+
+      second.refuse((nodeId, _) -> nodeId.equals("n1"));
+      assertThatThrownBy(() -> connect(security, address, "n1"))
+          .isInstanceOf(RemotingException.class)
+          .hasMessageContaining("node n1 was removed from the cluster");
     }
   }
 

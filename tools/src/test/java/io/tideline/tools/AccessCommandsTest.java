@@ -140,6 +140,38 @@ class AccessCommandsTest {
   }
 
   @Test
+  void anAccountThatMayReadOnlyOneStoreOfAMessengerMovesNoMembersWithoutTheirBans()
+      throws Exception {
+    admin(ExitCode.OK, "messenger create quay");
+    admin(
+        ExitCode.OK, "messenger step quay deck --by ana --if-new --join ana --ban eve -f text=hi");
+    Path dump = directory.resolve("quay.dump");
+    Path log = directory.resolve("quay.jsonl");
+
+    assertThat(readerOf("quay_memberships", ExitCode.FAILED, "store dump quay_memberships " + dump))
+        .contains("bans");
+    assertThat(
+            readerOf("quay_conversations", ExitCode.OK, "export --store quay_conversations " + log))
+        .contains("names no members");
+
+    assertThat(dump).doesNotExist();
+    assertThat(log).content().contains("\"tideline\":\"conversation\"").doesNotContain("\"user\"");
+    for (String store : List.of("conversations", "inboxes", "memberships")) {
+      admin(ExitCode.OK, "store drop quay_" + store + " --yes");
+    }
+  }
+
+  private static String readerOf(String store, int exitCode, String line) {
+    Path token = directory.resolve(store + ".token");
+    admin(ExitCode.OK, "account create " + store + " read:" + store);
+    admin(ExitCode.OK, "token create " + store + " --out " + token);
+    String flags = " -e " + address + " --ca " + certs.resolve("ca.crt") + " --token-file " + token;
+    String printed = run(store, exitCode, line + flags);
+    admin(ExitCode.OK, "account drop " + store);
+    return printed;
+  }
+
+  @Test
   void anAccountThatMayOnlyAppendImportsByKeysAndIsToldSo() throws Exception {
     admin(ExitCode.OK, "store create moved --id name");
     admin(ExitCode.OK, "account create mover append:moved viewer");

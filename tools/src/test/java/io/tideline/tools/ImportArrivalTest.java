@@ -3,15 +3,19 @@ package io.tideline.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tideline.client.ConversationChange;
 import io.tideline.client.DevicePage;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
+import io.tideline.client.FullEntry;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MetaUpdate;
 import io.tideline.client.Reaction;
 import io.tideline.client.ReactionSpec;
+import io.tideline.client.RosterMember;
+import io.tideline.client.RosterSpec;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
@@ -30,10 +34,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -338,17 +344,17 @@ class ImportArrivalTest {
   }
 
   @Test
-  void aMemberWhoAlreadyHasTooMuchIsRemovedAndNamed() throws Exception {
+  void aMemberWhoAlreadyHasTooMuchIsRemovedAndLosesIt() throws Exception {
     importChat("Late", "01 - Eli: e;03 - Flo: f");
 
     assertThat(importChat("Late", "01 - Eli: e;02 - Flo removed Eli;03 - Flo: f"))
-        .contains("warning: Eli was removed from Late");
+        .contains("as in the export: 1.");
+    assertThat(read(client.messenger("im"), "Eli", "Late")).isEqualTo("e");
     assertThat(client.messenger("im").members("Late")).containsExactly("Flo");
   }
 
   @ParameterizedTest
   @CsvSource({"fresh, false", "taken, true"})
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void threadsAndReactionsBecomeTheMessengers(String prefix, boolean wasPlain) throws Exception {
     Path day = directory.resolve(prefix + ".json");
     String records =
@@ -370,9 +376,9 @@ class ImportArrivalTest {
 
     List<Entry> stored = entries(chat);
     assertThat(chat.members("c")).containsExactly("ivy", "kit");
-    assertThat(stored).hasSize(3).allMatch(entry -> (entry.revision() > 0) == wasPlain);
-    assertThat(stored.get(0).message().getStringList("reaction:+1"))
-        .contains(List.of("ivy", "jon"));
+    assertThat(stored).hasSize(3);
+    assertThat(stored.subList(1, 3)).allMatch(entry -> (entry.revision() > 0) == wasPlain);
+    assertThat(reacting(chat, "c", 1)).containsExactlyInAnyOrder("ivy", "jon");
     assertThat(stored.get(0).message().getLong("replies")).hasValue(1);
     assertThat(stored.get(1).message().getLong("thread")).hasValue(1);
     assertThat(stored.get(2).message().fields())
@@ -381,12 +387,12 @@ class ImportArrivalTest {
     run(ExitCode.OK, day, options);
     assertThat(entries(chat)).isEqualTo(stored);
 
-    chat.unreact("c", 1, "jon", "+1");
+    chat.removeReaction("c", 1, "jon", "+1");
     Files.writeString(day, records + records.lines().toList().get(1).replace("802.1", "809.1"));
     assertThat(run(ExitCode.OK, day, options)).contains("threads and reactions: 2.");
     stored = entries(chat);
     assertThat(stored).hasSize(4);
-    assertThat(stored.get(0).message().getStringList("reaction:+1")).contains(List.of("ivy"));
+    assertThat(reacting(chat, "c", 1)).containsExactly("ivy");
     assertThat(stored.get(0).message().getLong("replies")).hasValue(2);
     assertThat(stored.get(3).message().getLong("thread")).hasValue(1);
   }
@@ -401,8 +407,11 @@ class ImportArrivalTest {
     """);
     assertThat(run(ExitCode.USAGE, day, "--conversation", "c", "--reactions", "records"))
         .contains("--messenger");
+    assertThat(run(ExitCode.USAGE, day, "--messenger", "records", "--reactions", "sets"))
+        .contains("--reactions must be records");
+    assertThat(run(ExitCode.OK, day, "--conversation", "c", "--messenger", "records"))
+        .contains("as records: 2.");
     String[] options = {"--conversation", "c", "--messenger", "records", "--reactions", "records"};
-    assertThat(run(ExitCode.OK, day, options)).contains("as records: 2.");
     Messenger chat = client.messenger("records");
     assertThat(chat.reactions("c", ReactionSpec.to(1)).reactions())
         .extracting(Reaction::user)
@@ -502,9 +511,7 @@ class ImportArrivalTest {
     TimelineKey galley = chat.conversation("77");
     assertThat(client.meta().get(galley).orElseThrow().fields().getString("name"))
         .contains("Galley");
-    assertThat(
-            chat.history("max", "77").entries().getFirst().message().getStringList("reaction:yum"))
-        .contains(List.of("Nia Berg", "max"));
+    assertThat(reacting(chat, "77", 1)).containsExactlyInAnyOrder("Nia Berg", "max");
 
     client.meta().update(galley, MetaUpdate.builder().set("name", "Kitchen").build());
     run(ExitCode.OK, export, "--messenger", "im");
@@ -521,6 +528,201 @@ class ImportArrivalTest {
 
     assertThat(run(ExitCode.DATA, table, "--date-order", "ymd")).contains("a second time");
     assertThat(texts("conversations", "year")).containsExactly("hi");
+  }
+
+  @Test
+  void whoWasAddedToAWhatsAppChatGetsOnlyTheMessagesOfTheirTime() throws Exception {
+    importChat(
+        "Times",
+        "01 - Ida: a;02 - Ida added Jo;03 - Ida: b;04 - Jo left;05 - Ida: c;06 - Ida added Jo;07 - Jo: d");
+
+    Messenger chat = client.messenger("im");
+    assertThat(read(chat, "Ida", "Times")).isEqualTo("a b c d");
+    assertThat(read(chat, "Jo", "Times")).isEqualTo("b d");
+    assertThat(unread(chat, "Jo")).containsExactly(0L);
+  }
+
+  @Test
+  void aSenderWhoIsBannedHereStaysOutAndTheOthersJoin() throws Exception {
+    Messenger chat = client.messenger("target").createStores();
+    chat.change("gate", ConversationChange.builder().ban("eve").build());
+
+    run(ExitCode.OK, log("gate", "1 ana a;2 eve e;3 bo b"), "--messenger", "target");
+
+    assertThat(chat.members("gate")).containsExactly("ana", "bo");
+  }
+
+  @Test
+  void theExportOfAMessengerGivesNobodyMoreThanTheyHad() throws Exception {
+    Messenger source = client.messenger("source").createStores();
+    source.join("team", "ana", "eve", "gil", "hal");
+    say(source, "team", "eve", 1, "early");
+    source.leave("team", "gil");
+    say(source, "team", "ana", 2, "gap");
+    source.join("team", "gil", "late");
+    source.change("team", ConversationChange.builder().ban("eve", "never").build());
+    source.hide("team", "hal", say(source, "team", "late", 3, "hidden"));
+    source.join("team", "mute");
+    source.change(
+        "team",
+        ConversationChange.builder()
+            .share("ana", Message.of("role", "admin"))
+            .meta(Message.of("name", "The team"))
+            .build());
+    say(source, "team", "ana", 4, "last");
+    source.setTimer("team", Duration.ofDays(1));
+    say(source, "team", "ana", 5, "disappears");
+    Path log = export(source, "team");
+    Messenger target = client.messenger("target");
+
+    List<String> cut = Files.readAllLines(log).subList(0, 4);
+    run(ExitCode.OK, Files.write(directory.resolve("cut.jsonl"), cut), "--messenger", "target");
+    assertThat(target.members("team")).isEmpty();
+    assertThat(run(ExitCode.OK, log, "--messenger", "target"))
+        .contains("disappearing messages (1)", "banned, as in the export: 2.")
+        .doesNotContain("warning");
+
+    assertThat(target.members("team")).containsExactly("ana", "gil", "hal", "late", "mute");
+    assertThat(read(target, "ana", "team")).isEqualTo("early gap hidden last");
+    assertThat(read(target, "gil", "team")).isEqualTo("early hidden last");
+    assertThat(read(target, "hal", "team")).isEqualTo("early gap last");
+    assertThat(read(target, "late", "team")).isEqualTo("hidden last");
+    assertThat(read(target, "mute", "team")).isEqualTo("last");
+    assertThat(unread(target, "late")).containsExactly(0L);
+    assertThat(target.search("late", "early").hits()).isEmpty();
+    assertThatThrownBy(() -> target.history("eve", "team")).hasMessageContaining("member");
+    assertThat(target.roster("team", RosterSpec.banned()))
+        .map(RosterMember::user)
+        .containsExactly("eve", "never");
+    assertThat(target.roster("team").iterator().next().shared())
+        .isEqualTo(Message.of("role", "admin"));
+    assertThat(target.describe("team").timer()).contains(Duration.ofDays(1));
+    assertThat(
+            client.meta().get(target.conversation("team")).orElseThrow().fields().getString("name"))
+        .contains("The team");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"file, false", "pipe, true"})
+  void aLaterExportOfAMessengerRemovesAndAnOlderOneUndoesNothing(String name, boolean isPiped)
+      throws Exception {
+    Messenger source = client.messenger("source").createStores();
+    source.join(name, "ana", "eve");
+    source.change(
+        name, ConversationChange.builder().share("ana", Message.of("role", "admin")).build());
+    say(source, name, "eve", 1, "before");
+    Path first = export(source, name);
+    run(ExitCode.OK, first, "--messenger", "target");
+    source.leave(name, "eve");
+    source.change(
+        name,
+        ConversationChange.builder()
+            .share("ana", MetaUpdate.builder().remove("role").build())
+            .build());
+    say(source, name, "ana", 2, "after");
+    Path second = export(source, name);
+
+    execute(
+        ExitCode.OK,
+        isPiped ? Files.readString(second) : "",
+        List.of("import", isPiped ? "-" : second.toString(), "--messenger", "target"));
+    run(ExitCode.OK, first, "--messenger", "target");
+
+    Messenger target = client.messenger("target");
+    assertThat(target.roster(name))
+        .map(member -> member.user() + member.shared().fields())
+        .containsExactly("ana{}");
+    assertThat(read(target, "ana", name)).isEqualTo("before after");
+    assertThat(read(target, "eve", name)).isEqualTo("before");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"liked, false", "plain, true"})
+  void theExportOfAMessengerKeepsItsLikesAndThreads(String name, boolean wasPlain)
+      throws Exception {
+    Messenger source = client.messenger("source").createStores();
+    source.join(name, "ana", "Bo Lind");
+    source.recall(name, say(source, name, "ana", 1, "recalled"));
+    long root = say(source, name, "ana", 2, "root");
+    source.addReaction(name, root, "ana", "like");
+    source.addReaction(name, root, "Bo Lind", "like");
+    source.send(name, "ana", Message.builder().put("text", "reply").put("thread", root).build());
+    Path log = export(source, name);
+    Messenger target = client.messenger(name);
+    if (wasPlain) {
+      run(ExitCode.OK, log, "--conversations", target.store(), "--no-inbox");
+    }
+
+    run(ExitCode.OK, log, "--messenger", name);
+
+    List<FullEntry> newestFirst = target.history("ana", name).fullEntries();
+    assertThat(newestFirst.getFirst().entry().message().getLong("thread")).hasValue(1);
+    assertThat(newestFirst.getLast().reactions().get("like").count()).isEqualTo(2);
+    assertThat(reacting(target, name, 1)).containsExactlyInAnyOrder("ana", "Bo Lind");
+    assertThat(
+            newestFirst
+                .getLast()
+                .entry()
+                .message()
+                .getStringList("reaction:like")
+                .orElse(List.of()))
+        .isEmpty();
+    assertThat(newestFirst.getLast().editSequenceId() > 0).isEqualTo(wasPlain);
+  }
+
+  @Test
+  void aUsersExportHasTheirTextsThatTheyHaveHiddenClearedOrForgotten() {
+    Messenger chat = client.messenger("source").createStores();
+    for (String name : List.of("hid", "cleared", "forgot")) {
+      chat.join(name, "ana", "uma");
+      say(chat, name, "uma", 1, "own-" + name);
+      say(chat, name, "ana", 2, "foreign");
+    }
+    long edited = say(chat, "cleared", "uma", 3, "typo");
+    chat.hide("hid", "uma", 1);
+    chat.clear("cleared", "uma", edited);
+    chat.leave("cleared", "uma");
+    chat.edit("cleared", edited, Message.of("text", "foreign"));
+    chat.addReaction("cleared", 1, "ana", "foreign");
+    chat.leave("forgot", "uma");
+    chat.forget("forgot", "uma");
+
+    assertThat(
+            execute(
+                ExitCode.OK,
+                "",
+                List.of("messenger", "export-user", "source", "uma", "-o", "json")))
+        .contains("own-hid", "own-cleared", "own-forgot", "\"withheld\":true")
+        .doesNotContain("foreign");
+  }
+
+  /** With a time of its own, since two sends may fall into one millisecond. */
+  private static long say(
+      Messenger chat, String conversation, String user, int minute, String text) {
+    Message message =
+        Message.builder().put("text", text).put("ts_ms", START_MILLIS + 60_000L * minute).build();
+    return chat.send(conversation, user, message).sequenceId();
+  }
+
+  private static Path export(Messenger chat, String conversation) throws IOException {
+    Path log = Files.createTempDirectory(directory, "export").resolve("log.jsonl");
+    execute(
+        ExitCode.OK,
+        "",
+        List.of("export", log.toString(), "--store", chat.store(), "--conversation", conversation));
+    return log;
+  }
+
+  private static String read(Messenger chat, String user, String conversation) {
+    return chat.history(user, conversation).entries().reversed().stream()
+        .map(entry -> entry.message().getString("text").orElseThrow())
+        .collect(Collectors.joining(" "));
+  }
+
+  private static List<String> reacting(Messenger chat, String conversation, long id) {
+    return chat.reactions(conversation, ReactionSpec.to(id)).reactions().stream()
+        .map(Reaction::user)
+        .toList();
   }
 
   /** Imports a new WhatsApp file, whose lines begin with their minutes. */

@@ -89,7 +89,7 @@ class GuidesIT {
 
   @Test
   void nodeJs(@TempDir Path outsideTheCheckout) throws IOException {
-    try (Reader reader = new Reader(outsideTheCheckout, TALLY)) {
+    try (Reader reader = new Reader(outsideTheCheckout, TALLY, this::page)) {
       reader.follow(INSTALL, page -> withOnlyClient(page, "Node.js"));
       reader.follow("nodejs.md");
     }
@@ -104,7 +104,7 @@ class GuidesIT {
                 Reader.SCRIPTS.resolve("visit-chat.mjs"),
                 TypeScriptPackage.tests(),
                 new Programs(outsideTheCheckout).requireChromium());
-    try (Reader reader = new Reader(outsideTheCheckout, TALLY)) {
+    try (Reader reader = new Reader(outsideTheCheckout, TALLY, this::page)) {
       reader.follow(
           INSTALL, page -> withOnlyClient(page.substring(0, page.indexOf("## A node")), "Node.js"));
       reader.follow(
@@ -125,7 +125,7 @@ class GuidesIT {
   @ValueSource(strings = {"agent-memory.md", "feeds.md"})
   void python(String guide, @TempDir Path outsideTheCheckout) throws IOException {
     String wheel = "--no-index '" + PythonPackage.wheel() + "'";
-    try (Reader reader = new Reader(outsideTheCheckout, TALLY)) {
+    try (Reader reader = new Reader(outsideTheCheckout, TALLY, this::page)) {
       reader.follow(
           INSTALL,
           page ->
@@ -148,8 +148,13 @@ class GuidesIT {
     follow("../coding/http.md", page -> changed(page, CLOSED_NODES, CLOSED_NODES + CLOSED_NODE));
   }
 
+  /** By its path in the checkout. */
+  Page page(String name) {
+    return Page.read(name);
+  }
+
   private void follow(String guide, UnaryOperator<String> variation) throws IOException {
-    try (Reader reader = new Reader(nodes.directory(), TALLY)) {
+    try (Reader reader = new Reader(nodes.directory(), TALLY, this::page)) {
       reader.follow(guide, variation);
     }
   }
@@ -157,13 +162,13 @@ class GuidesIT {
   /** Follows a guide after getting Tideline, with this client and a node. */
   private void follow(String client, String guide, UnaryOperator<String> variation)
       throws IOException {
-    try (Reader reader = new Reader(nodes.directory(), TALLY)) {
+    try (Reader reader = new Reader(nodes.directory(), TALLY, this::page)) {
       reader.follow(INSTALL, page -> withOnlyClient(page, client));
       reader.follow(guide, variation);
     }
   }
 
-  private static String withOnlyClient(String install, String client) {
+  static String withOnlyClient(String install, String client) {
     return install.replaceAll("(?ms)^### (?!" + Pattern.quote(client) + "$).*?(?=^##|\\z)", "");
   }
 

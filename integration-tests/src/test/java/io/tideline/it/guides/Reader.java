@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Assertions;
@@ -46,6 +47,7 @@ final class Reader implements AutoCloseable {
   private final Map<String, String> ports = new HashMap<>();
   private final Map<String, String> environment = new HashMap<>();
   private final Tally tally;
+  private final Function<String, Page> manual;
 
   /** By their program. */
   private final Map<String, ChildProcess> serving = new LinkedHashMap<>();
@@ -64,6 +66,14 @@ final class Reader implements AutoCloseable {
   private int commands;
 
   Reader(Path directory, Tally tally) {
+    this(directory, tally, Page::read);
+  }
+
+  /**
+   * @param manual has the pages, by their paths in the checkout
+   */
+  Reader(Path directory, Tally tally, Function<String, Page> manual) {
+    this.manual = manual;
     this.directory = directory.toAbsolutePath();
     this.tally = tally;
     ports.put("8080", Integer.toString(FreePorts.take()));
@@ -101,7 +111,7 @@ final class Reader implements AutoCloseable {
    * @param variation what this reader does differently
    */
   void follow(String guide, UnaryOperator<String> variation) throws IOException {
-    Page page = Page.read(Path.of("docs/start", guide).normalize().toString());
+    Page page = manual.apply(Path.of("docs/start", guide).normalize().toString());
     List<Block> written = Block.of(here(page.text()));
     String text = here(variation.apply(page.text()));
     List<Block> blocks = Block.of(text);

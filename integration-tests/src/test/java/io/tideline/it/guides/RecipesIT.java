@@ -26,9 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
  * where each program has a messenger of its own.
  */
 @Tag("slow")
-final class RecipesIT {
+class RecipesIT {
 
-  private static final Page SET_UP = Page.read("docs/recipes/README.md");
+  private static final String FOLDER = "docs/recipes/";
+  private static final String SET_UP = "README.md";
 
   private static final List<String> RECIPES =
       List.of(
@@ -61,8 +62,8 @@ final class RecipesIT {
   @Test
   void everyRecipeIsRunAndHasEachPartInAllLanguages() throws IOException {
     assertThat(Page.all())
-        .filteredOn(page -> page.name().startsWith("docs/recipes/") && !page.equals(SET_UP))
-        .containsExactlyElementsOf(RECIPES.stream().map(RecipesIT::page).toList())
+        .filteredOn(page -> page.name().startsWith(FOLDER) && !page.name().equals(FOLDER + SET_UP))
+        .containsExactlyElementsOf(RECIPES.stream().map(name -> Page.read(FOLDER + name)).toList())
         .allSatisfy(
             page ->
                 assertThat(
@@ -139,8 +140,8 @@ final class RecipesIT {
                 .collect(Collectors.joining()));
   }
 
-  private static String program(String recipe, String language) {
-    String setUp = blocks(SET_UP, language);
+  private String program(String recipe, String language) {
+    String setUp = blocks(page(SET_UP), language);
     assertThat(setUp).containsOnlyOnce(PLACE);
     return setUp
         .replace(PLACE, PLACE + blocks(page(recipe), language))
@@ -164,7 +165,12 @@ final class RecipesIT {
     return "recipe_" + recipe.replace(".md", "").replace('-', '_');
   }
 
-  private static Page page(String recipe) {
-    return Page.read("docs/recipes/" + recipe);
+  private Page page(String recipe) {
+    return read(FOLDER + recipe);
+  }
+
+  /** By its path in the checkout. */
+  Page read(String name) {
+    return Page.read(name);
   }
 }

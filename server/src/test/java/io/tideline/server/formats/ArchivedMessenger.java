@@ -80,6 +80,13 @@ final class ArchivedMessenger {
         "Update",
         AT + "sequence_id: 2 set_fields { key: 'text' value { string_value: 'edited' } }",
         conversation);
+    for (String operation : List.of("add_to_set", "remove_from_set")) {
+      node.call(
+          "Update",
+          AT + "sequence_id: 2 operations { key: 'files' value { ? { values: 'a' } } }",
+          conversation,
+          operation);
+    }
     node.call("SetMessageTimer", AT + "timer_ms: 43200000", conversation);
     node.call("HideMessages", AT + "user { string_value: 'ana' } sequence_ids: 1", conversation);
     node.call("ChangeMembers", AT + "join { string_value: 'cy' }", conversation);
@@ -142,6 +149,10 @@ final class ArchivedMessenger {
             + "ban { string_value: 'mal' } guard { ignore_rules: true target_filter { not { exists: 'role' } } }"
             + " update { sequence_id: 1 operations { key: 'replies' value { increment { int64_value: 1 } } } }",
         conversation);
+    node.call(
+        "LoadTimelines",
+        "store: 'chat' pieces { timeline { fields { string_value: '?' } } erased_bans { key: '0123456789abcdef' hashes: 7 } }",
+        conversation);
     join(conversation + "-purged");
     node.call(
         "ChangeConversation",
@@ -161,6 +172,7 @@ final class ArchivedMessenger {
   void askAndWriteOn(List<String> conversations) throws IOException {
     node.call("ReadChanges", "store: 'chat' position: '?'", TextFormat.escapeBytes(streamPosition));
     node.call("ListMeta", "store: 'chat_of'");
+    node.call("ListConversationTtls", "store: 'chat' with_timers: true");
     node.call("ListUserConversations", "store: 'chat' user { string_value: 'bob' }");
     node.call(
         "ListUserConversations", "store: 'chat' user { string_value: 'bob' } from_inbox: true");

@@ -13,6 +13,8 @@ import io.tideline.proto.v1.DescribeStoreResponse;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.IndexSchema;
+import io.tideline.proto.v1.QueryMembersResponse;
+import io.tideline.proto.v1.RosterMember;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SearchMessagesResponse;
 import io.tideline.proto.v1.SyncInboxResponse;
@@ -117,7 +119,7 @@ final class UpgradeTest {
         Message reply = node.call(parts.get(0), method, parts.get(2));
         assertThat(text(reply))
             .as("%s: %s { %s }", archive, method, parts.get(2))
-            .isEqualTo(text(SampleNode.reply(method, parts.get(3))));
+            .isEqualTo(text(asToday(SampleNode.reply(method, parts.get(3)))));
         if (reply instanceof SyncInboxResponse page) {
           assertThat(deletions(page))
               .containsAll(deletions((SyncInboxResponse) SampleNode.reply(method, parts.get(3))))
@@ -266,6 +268,22 @@ final class UpgradeTest {
     AppendResponse next = (AppendResponse) node.call(SampleNode.ADMIN, "Append", append);
     assertThat(next.getPreviousSequenceId()).isEqualTo(last);
     assertThat(next.getSequenceId()).isGreaterThan(last);
+  }
+
+  /** Up to 0.7, a roster repeated the shared fields among a member's own. */
+  private static Message asToday(Message kept) {
+    if (!(kept instanceof QueryMembersResponse roster)) {
+      return kept;
+    }
+    QueryMembersResponse.Builder today = roster.toBuilder();
+    for (RosterMember.Builder member : today.getMembersBuilderList()) {
+      member
+          .getShared()
+          .getFieldsMap()
+          .keySet()
+          .forEach(name -> member.getFieldsBuilder().removeFields(name));
+    }
+    return today.build();
   }
 
   private static String text(Message reply) {

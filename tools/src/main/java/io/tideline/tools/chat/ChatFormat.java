@@ -82,7 +82,7 @@ public final class ChatFormat {
     return node;
   }
 
-  private static String name(ObjectNode object, String field) throws MalformedLineException {
+  static String name(ObjectNode object, String field) throws MalformedLineException {
     JsonNode node = required(object, field);
     String name = node.isTextual() || node.isIntegralNumber() ? node.asText() : "";
     // Data frames write the whole numbers of a column with gaps as 7.0.

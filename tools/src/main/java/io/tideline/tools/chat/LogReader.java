@@ -62,7 +62,7 @@ public final class LogReader implements Closeable {
       LogRecord record;
       while (messages.size() < countMax && (record = reader.next()) != null) {
         try {
-          if (!record.isBlank()) {
+          if (!record.withoutNote(_ -> {}).isBlank()) {
             messages.add(record.parse(TimeFormat.MILLIS));
           }
         } catch (MalformedLineException malformed) {

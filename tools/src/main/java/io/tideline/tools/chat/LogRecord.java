@@ -1,5 +1,8 @@
 package io.tideline.tools.chat;
 
+import java.util.Optional;
+import java.util.function.Consumer;
+
 /** The text of one message of a log: a line of JSON Lines, or an element of an array. */
 public final class LogRecord {
   private final long number;
@@ -54,7 +57,24 @@ public final class LogRecord {
 
   /** Its message. */
   public ChatMessage parse(TimeFormat times) throws MalformedLineException {
-    return ChatFormat.parse(keptBytes(), times);
+    try {
+      return ChatFormat.parse(keptBytes(), times);
+    } catch (MalformedLineException noMessage) {
+      // A malformed note has the better reason.
+      var _ = LogNote.parse(bytes);
+      throw noMessage;
+    }
+  }
+
+  /** This record; or if it is a note, a blank one in its place, after the note was handed over. */
+  public LogRecord withoutNote(Consumer<LogNote> notes) {
+    try {
+      Optional<LogNote> note = LogNote.parse(bytes);
+      note.ifPresent(notes);
+      return note.isEmpty() ? this : new LogRecord(number, place, new byte[0], state);
+    } catch (MalformedLineException toldByParse) {
+      return this;
+    }
   }
 
   /** Its text, for a reader of another format. */

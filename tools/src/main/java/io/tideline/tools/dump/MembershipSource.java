@@ -8,6 +8,8 @@ import io.tideline.client.Meta;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -68,20 +70,22 @@ public final class MembershipSource implements StoreSource {
     try {
       return history.withMemberExtras(records);
     } catch (TidelineException refused) {
-      boolean isDenied = refused.code() == ErrorCode.PERMISSION_DENIED;
-      if (!isDenied
-          && refused.code() != ErrorCode.FEATURE_NOT_ACTIVE
+      if (refused.code() == ErrorCode.PERMISSION_DENIED) {
+        throw new ToolException(
+            ExitCode.FAILED,
+            "store %s holds a messenger's members, whose bans only its conversations know: %s"
+                .formatted(store().name(), refused.getMessage()),
+            "Use an account that may also read the store of the conversations.",
+            refused);
+      }
+      if (refused.code() != ErrorCode.FEATURE_NOT_ACTIVE
           && refused.code() != ErrorCode.NOT_IMPLEMENTED) {
         throw refused;
       }
       isRefused = true;
       warnings.accept(
-          "Store %s is read without what only its conversations know. After a move, granted history will be unread, and bans and the meta of former members will be lost. %s"
-              .formatted(
-                  store().name(),
-                  isDenied
-                      ? "Use an account that may also read the conversations."
-                      : "Upgrade the source to cluster version 0.7 first."));
+          "Store %s is read without what only its conversations know. After a move, granted history will be unread, and the meta of former members will be lost. Upgrade the source to cluster version 0.7 first."
+              .formatted(store().name()));
       return withExtras(records);
     }
   }

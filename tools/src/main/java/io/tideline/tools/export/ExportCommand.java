@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -54,6 +55,8 @@ import picocli.CommandLine.Spec;
       "dense store entries that were deleted, which includes superseded announcements of edits.",
       "Bytes become base64, geo points \"LAT,LON\", and JSON values strings.",
       "Reactions become lists of users in the fields reaction:KIND. Edit history is only counted.",
+      "Of a messenger, lines without a sender tell of each conversation and its members, so that an",
+      "import gives nobody more than they could read.",
       "If the beginning of a conversation was trimmed or has expired, the exit code is 1.",
       "",
       "Examples:",
@@ -136,7 +139,10 @@ public final class ExportCommand implements Callable<Integer> {
       StoreInfo info = client.stores().describe(store == null ? usualStore(client) : store).store();
       requireOneStringField(info);
       List<String> names = conversations.isEmpty() ? allNames(client, info.name()) : conversations;
-      ExportJob job = new ExportJob(client, info, !conversations.isEmpty(), progress);
+      Optional<ExportedMembers> members =
+          ExportedMembers.of(
+              client, client.stores().definition(info.name()), names, context.nowMillis());
+      ExportJob job = new ExportJob(client, info, !conversations.isEmpty(), members, progress);
       return toStandardOutput ? toStandardOutput(job, names) : toFile(job, names, Path.of(file));
     }
   }

@@ -7,6 +7,7 @@ import io.tideline.client.EntryKind;
 import io.tideline.client.FullEntry;
 import io.tideline.client.FullPage;
 import io.tideline.client.Identifier;
+import io.tideline.client.Message;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreInfo;
@@ -14,6 +15,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
 import io.tideline.tools.chat.ChatMessage;
+import io.tideline.tools.chat.LogNote;
 import io.tideline.tools.chat.MalformedLineException;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
@@ -28,11 +30,12 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** One export: pages through conversations, checks their ids and writes their messages. */
 final class ExportJob {
-  private static final int PAGE_ENTRIES = 1_000;
+  static final int PAGE_ENTRIES = 1_000;
 
   /** The smallest number itself is no id: it stands before all. */
   private static final long MANUAL_ID_MIN = Long.MIN_VALUE + 1;
@@ -42,6 +45,7 @@ final class ExportJob {
   private final SequenceMode mode;
   private final boolean mustExist;
   private final Progress progress;
+  private final Optional<ExportedMembers> members;
   private final Tally trimmed = new Tally();
   private final Tally skipped = new Tally();
   private final Tally converted = new Tally();
@@ -52,8 +56,15 @@ final class ExportJob {
 
   /**
    * @param mustExist whether a conversation without any entry is an error
+   * @param members present for a messenger
    */
-  ExportJob(TidelineClient client, StoreInfo store, boolean mustExist, Progress progress) {
+  ExportJob(
+      TidelineClient client,
+      StoreInfo store,
+      boolean mustExist,
+      Optional<ExportedMembers> members,
+      Progress progress) {
+    this.members = members;
     this.client = client;
     this.store = store.name();
     this.mode = store.options().sequenceMode();
@@ -73,6 +84,7 @@ final class ExportJob {
    * @param converted messages whose bytes, geo points or JSON values were written as strings
    * @param leftOutReactions those that no set of their message has room for
    * @param leftOutVersions of the messages' edit history
+   * @param lacksMembers whether it is a messenger's, whose members could not be read
    */
   record Summary(
       long conversations,
@@ -82,7 +94,8 @@ final class ExportJob {
       Tally skipped,
       Tally converted,
       long leftOutReactions,
-      long leftOutVersions) {
+      long leftOutVersions,
+      boolean lacksMembers) {
     ObjectNode toJson() {
       return Json.object()
           .put("conversations", conversations)
@@ -111,6 +124,10 @@ final class ExportJob {
                 .formatted(
                     Humans.count(leftOutReactions, "reaction"),
                     Humans.count(leftOutVersions, "earlier version")));
+      }
+      if (lacksMembers) {
+        warnings.add(
+            "warning: the log names no members, so nobody joins in its import. The store has no delivery, or this account may not read its membership store.");
       }
       return warnings;
     }
@@ -151,7 +168,8 @@ final class ExportJob {
         skipped,
         converted,
         leftOutReactions,
-        leftOutVersions);
+        leftOutVersions,
+        members.filter(some -> !some.areKnown()).isPresent());
   }
 
   private void export(String conversation, OutputStream out, long done, long all)
@@ -161,6 +179,10 @@ final class ExportJob {
     boolean isTrimmed = false;
     TimelineHead restored = null;
     ExportedReactions reactions = new ExportedReactions(client, timeline);
+    Optional<ExportedThreads> threads = members.map(_ -> new ExportedThreads(client, timeline));
+    if (members.isPresent()) {
+      writeLine(members.get().begin(conversation).toJson(), out);
+    }
     Coverage coverage;
     do {
       FullPage page =
@@ -185,7 +207,7 @@ final class ExportJob {
       for (FullEntry full : page.entries()) {
         Entry entry = full.entry();
         requireAbove(conversation, expected - 1, entry.sequenceId());
-        write(conversation, full, reactions, out);
+        write(conversation, full, reactions, threads, out);
         countDeleted(entry.sequenceId() - expected, restored);
         expected = entry.sequenceId() + 1;
       }
@@ -196,6 +218,9 @@ final class ExportJob {
       progress.update(messages, (done + ofThis) / all);
     } while (coverage.hasMore());
     countDeleted(coverage.lastSequenceId() + 1 - expected, restored);
+    for (LogNote.Member member : members.map(some -> some.end(conversation)).orElse(List.of())) {
+      writeLine(member.toJson(), out);
+    }
     if (isTrimmed) {
       trimmed.add("'" + conversation + "'");
     }
@@ -222,16 +247,23 @@ final class ExportJob {
   }
 
   private void write(
-      String conversation, FullEntry full, ExportedReactions reactions, OutputStream out)
+      String conversation,
+      FullEntry full,
+      ExportedReactions reactions,
+      Optional<ExportedThreads> threads,
+      OutputStream out)
       throws IOException {
     Entry entry = full.entry();
     if (entry.kind() != EntryKind.MESSAGE || entry.recalled()) {
       return;
     }
     ExportedReactions.Merged merged = reactions.mergeInto(full);
+    Message.Builder message =
+        threads.map(all -> all.link(entry, merged.message())).orElse(merged.message()).toBuilder();
+    full.ttl().ifPresent(ttl -> message.put(LogNote.TTL_MILLIS, ttl.toMillis()));
     ChatMessage chat;
     try {
-      chat = ChatMapping.toChat(conversation, merged.message(), entry.appendTime());
+      chat = ChatMapping.toChat(conversation, message.build(), entry.appendTime());
     } catch (MalformedLineException notChat) {
       skipped.add(place(conversation, entry) + ": " + notChat.reason());
       return;
@@ -239,11 +271,16 @@ final class ExportJob {
     if (ChatMapping.losesTypes(entry.message())) {
       converted.add(place(conversation, entry));
     }
-    out.write(chat.toJson().getBytes(StandardCharsets.UTF_8));
-    out.write('\n');
+    writeLine(chat.toJson(), out);
+    members.ifPresent(all -> all.exported(entry.sequenceId(), chat.timeMillis()));
     messages++;
     leftOutReactions += merged.leftOutCount();
     leftOutVersions += full.earlier().size();
+  }
+
+  private static void writeLine(String json, OutputStream out) throws IOException {
+    out.write(json.getBytes(StandardCharsets.UTF_8));
+    out.write('\n');
   }
 
   private static String place(String conversation, Entry entry) {

@@ -1,6 +1,7 @@
 package io.tideline.tools.formats;
 
 import io.tideline.tools.chat.ChatFormat;
+import io.tideline.tools.chat.LogNote;
 import io.tideline.tools.chat.LogReader;
 import io.tideline.tools.chat.LogRecord;
 import io.tideline.tools.cli.ExitCode;
@@ -92,7 +93,11 @@ final class Detection {
     return Stream.concat(
             Stream.of(head),
             head.lines().limit(LOG_RECORDS_MAX).filter(line -> line.startsWith("{")))
-        .anyMatch(text -> JsonShape.of(text).has(ChatFormat.CONVERSATION, ChatFormat.TIME_MILLIS));
+        .map(JsonShape::of)
+        .anyMatch(
+            shape ->
+                shape.has(ChatFormat.CONVERSATION, ChatFormat.TIME_MILLIS)
+                    || shape.has(ChatFormat.CONVERSATION, LogNote.KIND));
   }
 
   private static boolean beginsAsLog(Path file) throws IOException {

@@ -43,6 +43,11 @@ public enum ExportFormat {
     };
   }
 
+  /** Whether its program may keep the earlier messages from those who are added. */
+  public boolean mayHideHistory() {
+    return this == WHATSAPP || this == TELEGRAM;
+  }
+
   /** Whether the order of the file is that of the conversation, whatever the times say. */
   public boolean keepsFileOrder() {
     return this == TIDELINE || this == WHATSAPP || !hasTimes();

@@ -140,7 +140,8 @@ public final class UserCommands {
       footer = {
         "",
         "It has their memberships, messages, reactions and cursors, and what the application has put",
-        "into their inbox. A message that they can no longer see is listed without its content.",
+        "into their inbox. It also has their messages that they have hidden, cleared or forgotten.",
+        "A message that was edited after they left is listed without its content.",
         "It reads all conversations.",
         "",
         "Examples:",
@@ -195,7 +196,8 @@ public final class UserCommands {
         case "reaction" -> record.path("kind").asText();
         case "cursor" -> record.path("reader").asText();
         case "follower" -> record.path("user").asText();
-        default -> record.has("withheld") ? "(not visible to the user)" : EntryJson.content(record);
+        default ->
+            record.has("withheld") ? "(edited after the user left)" : EntryJson.content(record);
       };
     }
   }

@@ -9,18 +9,15 @@ import io.tideline.client.DeviceOptions;
 import io.tideline.client.DevicePage;
 import io.tideline.client.DeviceState;
 import io.tideline.client.Entry;
-import io.tideline.client.ErrorCode;
-import io.tideline.client.Filter;
+import io.tideline.client.EntryExtras;
 import io.tideline.client.FullEntry;
-import io.tideline.client.HistoryPage;
-import io.tideline.client.HistorySpec;
+import io.tideline.client.FullPage;
 import io.tideline.client.Identifier;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MetaListSpec;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
-import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.TimelineListSpec;
@@ -30,18 +27,18 @@ import io.tideline.server.text.ImportedReaction;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.data.EntryJson;
 import io.tideline.tools.data.ValueJson;
+import io.tideline.tools.transfer.MemberSight;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Finds all that a messenger stores about one user, as their erasure does. Messages are read in the
- * user's name, so the node decides what they may see of them.
+ * Finds all that a messenger stores about one user, as their erasure does. That includes their
+ * messages that they have hidden, cleared or forgotten. Only what others have written into those
+ * after the user left is withheld.
  */
 final class UserExport {
   private static final int PAGE_ENTRIES = 1_000;
@@ -122,28 +119,73 @@ final class UserExport {
   private Stream<ObjectNode> contributions(TimelineKey conversation) {
     String name = conversation.identifier().getString(0);
     List<ObjectNode> lines = new ArrayList<>();
-    Map<Long, ObjectNode> messages = new TreeMap<>();
-    for (Entry entry :
-        client.scan(ScanSpec.builder(conversation).messagesOnly().pageSize(PAGE_ENTRIES).build())) {
-      if (Value.of(user).equals(entry.message().get(delivery.senderField()))) {
-        messages.put(
-            entry.sequenceId(),
-            line("message", name)
-                .put("sequence_id", entry.sequenceId())
-                .put("append_time_ms", entry.appendTime().toEpochMilli())
-                .put("withheld", true));
+    List<ObjectNode> messages = new ArrayList<>();
+    ScanSpec.Builder scan = ScanSpec.builder(conversation).messagesOnly().pageSize(PAGE_ENTRIES);
+    FullPage page;
+    do {
+      page = client.entries().scanPage(scan.build());
+      List<FullEntry> own = new ArrayList<>();
+      for (FullEntry full : page.entries()) {
+        Entry entry = full.entry();
+        if (Value.of(user).equals(entry.message().get(delivery.senderField()))) {
+          own.add(full);
+        }
+        kindsInLists(entry.message())
+            .forEach(kind -> lines.add(reaction(name, entry.sequenceId(), kind)));
       }
-      kindsInLists(entry.message())
-          .forEach(kind -> lines.add(reaction(name, entry.sequenceId(), kind)));
+      messages.addAll(messages(conversation, own));
+      scan.from(page.coverage().nextSequenceId());
+    } while (page.coverage().hasMore());
+    return Stream.concat(messages.stream(), lines.stream());
+  }
+
+  private List<ObjectNode> messages(TimelineKey conversation, List<FullEntry> own) {
+    if (own.isEmpty()) {
+      return List.of();
     }
-    if (!messages.isEmpty()) {
-      forEachVisible(
-          name,
-          full ->
-              messages.put(
-                  full.entry().sequenceId(), line("message", name).setAll(EntryJson.write(full))));
+    String name = conversation.identifier().getString(0);
+    Message record =
+        MemberSight.records(client, delivery.membershipStore(), name, List.of(user))
+            .getOrDefault(user, Message.empty());
+    // Nothing tells when a user left who has forgotten the conversation. Their "through" is 0.
+    long through = record.getLong("through").orElse(0);
+    Map<Long, EntryExtras> extras =
+        through == 0
+            ? Map.of()
+            : client
+                .history()
+                .conversations(chat.store())
+                .extras(conversation.identifier(), own.stream().map(FullEntry::entry).toList());
+    List<ObjectNode> lines = new ArrayList<>();
+    for (FullEntry full : own) {
+      long id = full.entry().sequenceId();
+      ObjectNode line = line("message", name).setAll(EntryJson.write(full));
+      if (through != 0 && id <= through) {
+        withholdAfter(through, full, extras.getOrDefault(id, EntryExtras.NONE), line);
+      }
+      lines.add(line);
     }
-    return Stream.concat(messages.values().stream(), lines.stream());
+    return lines;
+  }
+
+  /** As a node does for a former member's reads. */
+  private static void withholdAfter(
+      long through, FullEntry full, EntryExtras extras, ObjectNode line) {
+    if (full.editSequenceId() > through) {
+      line.put("withheld", true).remove(List.of("fields", "earlier", "reactions"));
+      return;
+    }
+    if (extras.reactionSequenceId() > through) {
+      line.put("additions_withheld", true).remove("reactions");
+    }
+    extras
+        .additionSequenceIds()
+        .forEach(
+            (field, changeId) -> {
+              if (changeId > through) {
+                line.put("additions_withheld", true).withObjectProperty("fields").remove(field);
+              }
+            });
   }
 
   /** The user's reactions in a message's sets, and in the list that an import writes. */
@@ -169,25 +211,6 @@ final class UserExport {
 
   private static List<String> strings(Message message, String field) {
     return message.get(field) instanceof Value.TextList list ? list.values() : List.of();
-  }
-
-  private void forEachVisible(String conversation, Consumer<FullEntry> visitor) {
-    Filter own = Filter.equal(delivery.senderField(), user);
-    try {
-      for (long next = 1; next != 0; ) {
-        HistoryPage page =
-            chat.history(
-                user,
-                conversation,
-                HistorySpec.from(next).whereMessage(own).withLimit(PAGE_ENTRIES));
-        page.fullEntries().forEach(visitor);
-        next = page.nextFromSequenceId();
-      }
-    } catch (TidelineException refused) {
-      if (refused.code() != ErrorCode.NOT_A_MEMBER) {
-        throw refused;
-      }
-    }
   }
 
   private Stream<ObjectNode> reactions(ConversationHistory history, Identifier conversation) {

@@ -168,15 +168,15 @@ public final class ImportCommand implements Callable<Integer> {
       names = "--messenger",
       paramLabel = "PREFIX",
       description =
-          "Create or take over this messenger's stores; listed members join, or else senders.")
+          "Create or take over this messenger's stores; the export's members join, or else its senders.")
   private @Nullable String messenger;
 
   @Option(
       names = "--reactions",
       paramLabel = "FORM",
       description =
-          "How a messenger gets reactions: records, as addReaction writes them, or sets in the message (default: sets).")
-  private ReactionForm reactions = ReactionForm.SETS;
+          "Only records: a messenger gets reactions as addReaction writes them, also without this option.")
+  private @Nullable String reactions;
 
   @Option(names = "--no-inbox", description = "Write conversations only.")
   private boolean noInbox;
@@ -319,7 +319,7 @@ public final class ImportCommand implements Callable<Integer> {
     TidelineClient patient = client.withDeadline(retryFor);
     CallerInfo caller = patient.access().caller();
     Optional<DeliverySettings> delivery = delivery(patient, output);
-    if (delivery.isEmpty() && reactions == ReactionForm.RECORDS) {
+    if (delivery.isEmpty() && reactions != null) {
       throw new ParameterException(
           spec.commandLine(),
           "--reactions records needs a messenger, but store "
@@ -376,8 +376,7 @@ public final class ImportCommand implements Callable<Integer> {
             conversations,
             delivery.get().membershipStore(),
             input.outline(),
-            reactions,
-            removal.orElseThrow().count());
+            removal.orElseThrow());
     try (Progress progress = new Progress(context, "members", "conversations")) {
       members.run(imported, progress);
     }
@@ -467,6 +466,13 @@ public final class ImportCommand implements Callable<Integer> {
           spec.commandLine(),
           "--inbox-cap must be 1 to 10000, got " + inboxCap + "; --no-inbox writes none");
     }
+    if (reactions != null && !reactions.equalsIgnoreCase("records")) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--reactions must be records, got "
+              + reactions
+              + "; omit it, and read reactions as addReaction writes them");
+    }
     if (skipBad < 0) {
       throw new ParameterException(spec.commandLine(), "--skip-bad must be 0 or more");
     }
@@ -492,8 +498,7 @@ public final class ImportCommand implements Callable<Integer> {
             Optional.ofNullable(timeUnit),
             Optional.ofNullable(timeZone),
             Optional.ofNullable(dateOrder)),
-        restore,
-        reactions);
+        restore);
   }
 
   /** Always the same place, whoever runs the import: without its checkpoint it would begin anew. */

@@ -1,6 +1,7 @@
 package io.tideline.tools.transfer;
 
 import io.tideline.tools.chat.ChatMessage;
+import io.tideline.tools.chat.LogNote;
 import io.tideline.tools.chat.LogReader;
 import io.tideline.tools.chat.LogRecord;
 import io.tideline.tools.chat.MalformedLineException;
@@ -42,7 +43,7 @@ final class ImportFile implements Closeable {
   private final boolean isPipe;
   private @Nullable Path scratch;
   private @Nullable InputConversations conversations;
-  private Outline outline = new Outline(false);
+  private Outline outline = new Outline(ExportFormat.TIDELINE);
 
   /**
    * @param named the format, if the user has named it
@@ -103,7 +104,7 @@ final class ImportFile implements Closeable {
   }
 
   private Survey beginReading(EntryTimes entryTimes) {
-    outline = new Outline(format.hasMemberEvents());
+    outline = new Outline(format);
     return new Survey(entryTimes);
   }
 
@@ -111,6 +112,24 @@ final class ImportFile implements Closeable {
     survey.add(message, place);
     if (conversations != null) {
       outline.message(message);
+    }
+  }
+
+  private void keep(LogNote note, Survey survey) {
+    switch (note) {
+      case LogNote.Disappearing _ -> survey.leaveOut("disappearing messages");
+      case LogNote.Conversation head -> {
+        if (conversations != null) {
+          conversations.listsMembersOf(head.name());
+          outline.logged(head);
+        }
+      }
+      case LogNote.Member member -> {
+        if (conversations != null) {
+          conversations.listsMembersOf(member.conversation());
+          outline.logged(member);
+        }
+      }
     }
   }
 
@@ -127,11 +146,16 @@ final class ImportFile implements Closeable {
     }
     Survey survey = beginReading(entryTimes);
     if (isPipe) {
-      return new ImportInput.Log(new LogReader(bytes(), survey.unread()::add), times, -1, survey);
+      return new ImportInput.Log(
+          new LogReader(bytes(), survey.unread()::add),
+          times,
+          -1,
+          survey,
+          note -> keep(note, survey));
     }
     Path path = options.file().orElseThrow();
     if (surveyWhileInOrder(path, times, survey, keepsOrder)) {
-      return new ImportInput.Log(LogReader.open(path), times, Files.size(path), survey);
+      return new ImportInput.Log(LogReader.open(path), times, Files.size(path), survey, _ -> {});
     }
     return spool(times, entryTimes, true);
   }
@@ -152,6 +176,9 @@ final class ImportFile implements Closeable {
     try (LogReader reader = new LogReader(bytes(), survey.unread()::add);
         Progress progress = new Progress(context, "read", "messages")) {
       for (LogRecord record = reader.next(); record != null; record = reader.next()) {
+        if (record.withoutNote(note -> keep(note, survey)).isBlank()) {
+          continue;
+        }
         try {
           count(survey, record.parse(times), record.place());
         } catch (MalformedLineException toldWhenItIsReached) {
@@ -192,7 +219,7 @@ final class ImportFile implements Closeable {
     try (LogReader reader = new LogReader(bytes(), spool::leftOutFile)) {
       for (LogRecord record = reader.next(); record != null; record = reader.next()) {
         try {
-          if (!record.isBlank()) {
+          if (!record.withoutNote(note -> keep(note, spool.survey)).isBlank()) {
             spool.add(record.parse(times), record.place(), record.bytes());
           }
         } catch (MalformedLineException malformed) {

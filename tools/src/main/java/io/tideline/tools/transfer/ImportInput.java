@@ -1,6 +1,7 @@
 package io.tideline.tools.transfer;
 
 import io.tideline.tools.chat.ChatMessage;
+import io.tideline.tools.chat.LogNote;
 import io.tideline.tools.chat.LogReader;
 import io.tideline.tools.chat.LogRecord;
 import io.tideline.tools.chat.MalformedLineException;
@@ -8,6 +9,7 @@ import io.tideline.tools.chat.RecordSorter;
 import io.tideline.tools.chat.TimeFormat;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The records that an import writes, in the order in which it writes them. Not thread-safe. */
@@ -40,13 +42,16 @@ sealed interface ImportInput extends Closeable {
    * A chat log as it stands.
    *
    * @param fileBytes negative for a pipe
+   * @param notes gets them, and a blank record takes their place
    */
-  record Log(LogReader reader, TimeFormat times, long fileBytes, Survey survey)
+  record Log(
+      LogReader reader, TimeFormat times, long fileBytes, Survey survey, Consumer<LogNote> notes)
       implements ImportInput {
 
     @Override
     public @Nullable LogRecord next() throws IOException {
-      return reader.next();
+      LogRecord record = reader.next();
+      return record == null ? null : record.withoutNote(notes);
     }
 
     @Override

@@ -18,7 +18,6 @@ import java.util.Optional;
  * @param skipBad malformed lines to skip before giving up
  * @param times how the log's times are read
  * @param restore whether messages that were removed from their conversation are written again
- * @param reactions how a messenger gets them
  */
 record ImportOptions(
     Optional<Path> file,
@@ -29,20 +28,10 @@ record ImportOptions(
     Duration retryFor,
     long skipBad,
     TimeFormat times,
-    boolean restore,
-    ReactionForm reactions) {
+    boolean restore) {
 
   ImportOptions withCheckpoint(Path path) {
     return new ImportOptions(
-        file,
-        target,
-        inboxCap,
-        inboxTtl,
-        Optional.of(path),
-        retryFor,
-        skipBad,
-        times,
-        restore,
-        reactions);
+        file, target, inboxCap, inboxTtl, Optional.of(path), retryFor, skipBad, times, restore);
   }
 }

@@ -152,12 +152,7 @@ final class ImportRun {
               store -> progress.interject(() -> relyOnKeys(store, start, hasChanged)));
       AppendSink fitted =
           removal.isPresent()
-              ? new MessengerSink(
-                  sink,
-                  client.withDeadline(options.retryFor()),
-                  options,
-                  file.outline(),
-                  messageBytesMax)
+              ? new MessengerSink(sink, options, file.outline(), messageBytesMax)
               : sink;
       ImportJob.Destination destination =
           new ImportJob.Destination(

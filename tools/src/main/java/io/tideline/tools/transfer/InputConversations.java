@@ -1,10 +1,13 @@
 package io.tideline.tools.transfer;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Message;
 import io.tideline.tools.chat.ChatFormat;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.LogRecord;
 import io.tideline.tools.chat.RecordSorter;
+import io.tideline.tools.cli.Json;
 import io.tideline.tools.formats.ValueParts;
 import java.io.Closeable;
 import java.io.IOException;
@@ -12,10 +15,14 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +37,7 @@ final class InputConversations implements Closeable {
   private static final byte LIST = 2;
   private static final byte EVENT = 3;
   private static final byte FIELDS = 4;
+  private static final byte SETS = 5;
 
   private final RecordSorter sorter;
   private final boolean isDated;
@@ -41,6 +49,7 @@ final class InputConversations implements Closeable {
    * @param listed the members that the export lists
    * @param needsFields whether {@link MessengerFields} apply to some of its messages
    * @param threads the source ids that its replies name
+   * @param sets by {@link #identity}, the reactions in sets that its messages have
    */
   record Conversation(
       String name,
@@ -49,6 +58,7 @@ final class InputConversations implements Closeable {
       Fingerprints messages,
       boolean needsFields,
       Set<String> threads,
+      Map<Long, Map<String, List<String>>> sets,
       boolean isDated) {
 
     /** Whether an entry holds a message of the input, and not one that was sent live. */
@@ -57,6 +67,11 @@ final class InputConversations implements Closeable {
       long millis = entry.getLong(ChatFormat.TIME_MILLIS).orElse(-1);
       String text = entry.getString(ChatFormat.TEXT).orElse("");
       return messages.count(trace(isDated, sender, millis, text)) > 0;
+    }
+
+    /** The sets that the input has for this entry's message. */
+    Map<String, List<String>> setsOf(Message entry) {
+      return sets.getOrDefault(identity(entry), Map.of());
     }
   }
 
@@ -75,6 +90,28 @@ final class InputConversations implements Closeable {
           FIELDS,
           MessengerFields.sourceThread(ChatMapping.forConversation(message)).orElse(""));
     }
+    if (MessengerFields.hasSets(message)) {
+      Message entry = ChatMapping.forConversation(message, isDated);
+      ObjectNode record = Json.object().put("", identity(entry));
+      MessengerFields.sets(entry)
+          .forEach((field, users) -> users.forEach(record.putArray(field)::add));
+      add(message.conversation(), SETS, Json.write(record));
+    }
+  }
+
+  private static long identity(Message entry) {
+    long hash = entry.getLong(ChatFormat.TIME_MILLIS).orElse(-1);
+    for (String field : List.of(ChatFormat.SENDER, ChatFormat.TEXT)) {
+      hash = MessageIdentity.hash(hash, entry.getString(field).orElse(""));
+    }
+    return MessageIdentity.hash(hash, MessengerFields.sourceId(entry).orElse(""));
+  }
+
+  private static void addSets(ObjectNode record, Map<Long, Map<String, List<String>>> all) {
+    Map<String, List<String>> sets =
+        all.computeIfAbsent(record.remove("").asLong(), _ -> new TreeMap<>());
+    record.forEachEntry(
+        (field, users) -> sets.put(field, users.valueStream().map(JsonNode::asText).toList()));
   }
 
   private void addTrace(ChatMessage message, String text) {
@@ -131,6 +168,7 @@ final class InputConversations implements Closeable {
     Fingerprints messages = new Fingerprints();
     boolean needsFields = false;
     Set<String> threads = new HashSet<>();
+    Map<Long, Map<String, List<String>>> sets = new HashMap<>();
     for (; next != null && next.place().equals(name); advance()) {
       ByteBuffer record = ByteBuffer.wrap(next.bytes());
       byte kind = record.get();
@@ -142,9 +180,11 @@ final class InputConversations implements Closeable {
         listed.add(StandardCharsets.UTF_8.decode(record).toString());
       } else if (kind == FIELDS && record.hasRemaining()) {
         threads.add(StandardCharsets.UTF_8.decode(record).toString());
+      } else if (kind == SETS) {
+        addSets(Json.parseObject(StandardCharsets.UTF_8.decode(record).toString()), sets);
       }
     }
-    return new Conversation(name, hasList, listed, messages, needsFields, threads, isDated);
+    return new Conversation(name, hasList, listed, messages, needsFields, threads, sets, isDated);
   }
 
   private void advance() {

@@ -1,8 +1,13 @@
 package io.tideline.tools.transfer;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import io.tideline.client.Message;
 import io.tideline.client.MetaUpdate;
 import io.tideline.tools.formats.MemberEvent;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +30,10 @@ final class MemberHistory {
   /** By user, the time of their last message; the greatest time for a listed one. */
   private final Map<String, Long> seenMillis = new HashMap<>();
 
+  /** By user, the time of their first message. */
+  private final Map<String, Long> firstMillis = new HashMap<>();
+
+  private final Map<String, List<MemberEvent>> events = new HashMap<>();
   private final Map<String, Change> lastChanges = new HashMap<>();
   private final TreeMap<Long, Long> countsByMillis = new TreeMap<>();
 
@@ -35,6 +44,7 @@ final class MemberHistory {
 
   void wrote(String user, long timeMillis) {
     seenMillis.merge(user, timeMillis, Math::max);
+    firstMillis.merge(user, timeMillis, Math::min);
   }
 
   void listed(String user) {
@@ -42,11 +52,36 @@ final class MemberHistory {
   }
 
   void add(MemberEvent event) {
+    events.computeIfAbsent(event.user(), _ -> new ArrayList<>()).add(event);
     Change change = new Change(event, countsByMillis.merge(event.timeMillis(), 1L, Long::sum));
     lastChanges.merge(
         event.user(),
         change,
         (held, next) -> held.event.timeMillis() > next.event.timeMillis() ? held : next);
+  }
+
+  /**
+   * The times before a user was first added, and between an exit and a return. An event's own time
+   * is not among them, since it may stand for a whole minute.
+   */
+  RangeSet<Long> absences(String user) {
+    List<MemberEvent> own =
+        events.getOrDefault(user, List.of()).stream()
+            .sorted(Comparator.comparingLong(MemberEvent::timeMillis))
+            .toList();
+    RangeSet<Long> absences = TreeRangeSet.create();
+    boolean isOut =
+        !own.isEmpty()
+            && own.getFirst().timeMillis() <= firstMillis.getOrDefault(user, Long.MAX_VALUE);
+    long outMillis = 0;
+    for (MemberEvent event : own) {
+      if (event.isMember() && isOut && outMillis < event.timeMillis()) {
+        absences.add(Range.closed(outMillis, event.timeMillis() - 1));
+      }
+      isOut = !event.isMember();
+      outMillis = event.timeMillis() + 1;
+    }
+    return absences;
   }
 
   boolean isRemoved(String user) {

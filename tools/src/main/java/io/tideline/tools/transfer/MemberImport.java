@@ -1,14 +1,13 @@
 package io.tideline.tools.transfer;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.collect.Lists;
 import io.tideline.client.Cursor;
 import io.tideline.client.ErrorCode;
-import io.tideline.client.Identifier;
 import io.tideline.client.MemberChange;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.Meta;
-import io.tideline.client.MetaResult;
 import io.tideline.client.MetaUpdate;
 import io.tideline.client.Projection;
 import io.tideline.client.ScanSpec;
@@ -17,6 +16,7 @@ import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.Value;
 import io.tideline.tools.chat.ChatFormat;
+import io.tideline.tools.chat.LogNote;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Progress;
 import java.nio.charset.StandardCharsets;
@@ -45,6 +45,9 @@ import java.util.stream.Gatherers;
  * <p>Threading: one thread runs it once, and it gives each conversation a virtual thread.
  */
 final class MemberImport {
+  /** Begins the names of the fields that imports keep in a conversation's meta. */
+  static final String NOTE_PREFIX = "imported_";
+
   /** In a conversation's meta: the id through which senders have joined and cursors have moved. */
   private static final String THROUGH = "imported_through";
 
@@ -60,9 +63,6 @@ final class MemberImport {
   /** Of all conversations together. Each reader needs a call of its own. */
   private static final int CURSORS_AT_ONCE = 256;
 
-  /** Fit the limit on the identifiers of a call, also with the longest names. */
-  private static final int RECORDS_PER_CALL = 100;
-
   private static final int PAGE_ENTRIES = 1_000;
 
   /** The cluster's limit for the reader of a cursor. */
@@ -72,9 +72,9 @@ final class MemberImport {
   private final Messenger chat;
   private final String memberships;
   private final Outline outline;
-  private final ReactionForm form;
   private final ReactionImport reactions;
-  private final long removed;
+  private final MemberRemoval removal;
+  private final AccessImport access;
   private final Semaphore commits = new Semaphore(CURSORS_AT_ONCE);
   private final AtomicLong joined = new AtomicLong();
   private final AtomicLong former = new AtomicLong();
@@ -82,25 +82,23 @@ final class MemberImport {
   private final AtomicLong behind = new AtomicLong();
   private final AtomicLong denied = new AtomicLong();
   private final AtomicLong doubtful = new AtomicLong();
+  private final AtomicLong outdated = new AtomicLong();
+  private final AtomicLong timed = new AtomicLong();
   private final AtomicLong edits = new AtomicLong();
   private final AtomicLong withoutFields = new AtomicLong();
 
-  /**
-   * @param removed the count of {@link MemberRemoval}, for the summary
-   */
   MemberImport(
       TidelineClient client,
       String conversations,
       String memberships,
       Outline outline,
-      ReactionForm form,
-      long removed) {
+      MemberRemoval removal) {
     this.outline = outline;
-    this.removed = removed;
+    this.removal = removal;
     this.client = client;
     this.chat = client.messengerOn(conversations);
     this.memberships = memberships;
-    this.form = form;
+    this.access = new AccessImport(client, chat, memberships);
     this.reactions = new ReactionImport(client, chat, outline);
   }
 
@@ -134,15 +132,12 @@ final class MemberImport {
   private void complete(InputConversations.Conversation input) {
     TimelineKey timeline = chat.conversation(input.name());
     Message noted = client.meta().get(timeline).map(Meta::fields).orElse(Message.empty());
+    timed.addAndGet(chat.describe(input.name()).timer().isPresent() ? 1 : 0);
     if (input.needsFields()) {
-      boolean writesSets = form == ReactionForm.SETS && !ReactionImport.areIn(noted);
-      StoredFields.Counts counts =
-          new StoredFields(client, timeline, input, outline, writesSets).complete();
+      StoredFields.Counts counts = new StoredFields(client, timeline, input).complete();
       edits.addAndGet(counts.written());
       withoutFields.addAndGet(counts.refused());
-      if (!writesSets) {
-        reactions.add(input, noted);
-      }
+      reactions.add(input, noted);
     }
     Optional<String> title =
         outline.titleOf(input.name()).filter(text -> !text.equals(input.name()));
@@ -153,7 +148,50 @@ final class MemberImport {
           .meta()
           .update(timeline, MetaUpdate.builder().createIfAbsent().set(NAME, title.get()).build());
     }
-    addMembers(input, timeline, noted);
+    outline
+        .logOf(input.name())
+        .ifPresentOrElse(
+            log -> addLogged(input, log, noted), () -> addMembers(input, timeline, noted));
+  }
+
+  private void addLogged(
+      InputConversations.Conversation input, LoggedConversation log, Message noted) {
+    LogNote.Conversation head = log.headIfNew(noted).orElse(null);
+    long after = noted.getLong(THROUGH).orElse(0);
+    ImportedRange range = read(input, after);
+    if (head == null) {
+      outdated.addAndGet(range.through() > after ? 1 : 0);
+      return;
+    }
+    TimelineKey timeline = chat.conversation(input.name());
+    Set<String> present = new HashSet<>();
+    chat.members(input.name()).forEach(present::add);
+    removal.remove(input.name(), log, present);
+    List<String> users =
+        log.members().stream()
+            .filter(member -> member.standing() == LogNote.Standing.MEMBER)
+            .map(LogNote.Member::user)
+            .toList();
+    Map<String, Message> records = records(input.name(), users);
+    if (range.through() > after && !records.isEmpty()) {
+      markRead(timeline, whoMayPass(timeline, range, records), range.through());
+    }
+    List<String> joining =
+        users.stream()
+            .filter(user -> !records.containsKey(user) && !present.contains(user))
+            .toList();
+    markRead(timeline, joining, range.through());
+    access.admit(
+        input,
+        log,
+        users.stream()
+            .filter(user -> present.contains(user) || !records.containsKey(user))
+            .toList());
+    access.limit(head, noted, present.isEmpty());
+    MetaUpdate.Builder note =
+        MetaUpdate.builder().createIfAbsent().set(THROUGH, range.through()).setIfAbsent(LISTED, "");
+    log.noteAsImported(head, note);
+    client.meta().update(timeline, note.build());
   }
 
   private void addMembers(
@@ -202,16 +240,58 @@ final class MemberImport {
     // A record may lag behind its member, and joining again would give them the history.
     List<String> joining =
         fit.stream().filter(user -> !records.containsKey(user) && !present.contains(user)).toList();
-    former.addAndGet(records.values().stream().filter(MemberImport::hasLeft).count());
+    former.addAndGet(records.values().stream().filter(MemberSight::hasLeft).count());
     if (range.through() > after && !records.isEmpty()) {
       markRead(timeline, whoMayPass(timeline, range, records), range.through());
     }
-    if (!joining.isEmpty()) {
-      markRead(timeline, joining, range.through());
-      MemberChange change = MemberChange.builder().join(joining).withHistory().build();
-      joined.addAndGet(chat.changeMembers(input.name(), change).changedCount());
+    markRead(timeline, joining, range.through());
+    // A first import that was interrupted may have joined some, and not given them their history.
+    List<LogNote.Member> late =
+        (after == 0 ? fit : joining)
+            .stream()
+                .filter(user -> present.contains(user) || !records.containsKey(user))
+                .map(user -> member(input.name(), user))
+                .filter(member -> !member.unreadableMillis().isEmpty())
+                .toList();
+    Set<String> lateUsers = new TreeSet<>(Lists.transform(late, LogNote.Member::user));
+    join(input.name(), joining.stream().filter(user -> !lateUsers.contains(user)).toList(), true);
+    if (!late.isEmpty()) {
+      access.grantHistory(input, late, join(input.name(), List.copyOf(lateUsers), false));
     }
     client.meta().update(timeline, note.build());
+  }
+
+  private LogNote.Member member(String conversation, String user) {
+    return new LogNote.Member(
+        conversation,
+        user,
+        LogNote.Standing.MEMBER,
+        outline.unreadableMillis(conversation, user),
+        "{}");
+  }
+
+  /** Returns all but those who are banned here. A refusal does not say who they are. */
+  private List<String> join(String conversation, List<String> users, boolean withHistory) {
+    if (users.isEmpty()) {
+      return users;
+    }
+    try {
+      MemberChange.Builder change = MemberChange.builder().join(users);
+      MemberChange whole = (withHistory ? change.withHistory() : change).build();
+      joined.addAndGet(chat.changeMembers(conversation, whole).changedCount());
+      return users;
+    } catch (TidelineException refused) {
+      if (refused.code() != ErrorCode.CONDITION_FAILED) {
+        throw refused;
+      }
+      if (users.size() == 1) {
+        former.incrementAndGet();
+        return List.of();
+      }
+      return Lists.partition(users, Math.ceilDiv(users.size(), 2)).stream()
+          .flatMap(half -> join(conversation, half, withHistory).stream())
+          .toList();
+    }
   }
 
   private ImportedRange read(InputConversations.Conversation input, long after) {
@@ -230,28 +310,8 @@ final class MemberImport {
     return user.getBytes(StandardCharsets.UTF_8).length <= USER_BYTES_MAX && user.indexOf(0) < 0;
   }
 
-  private static boolean hasLeft(Message record) {
-    return record.get("through") != null;
-  }
-
-  /** Its range is closed, although the user has never joined. */
-  private static boolean isOfAStranger(Message record) {
-    return Value.of(0L).equals(record.get("member_version"));
-  }
-
-  /** Of present and former members. An application may also write a record, such as to mute. */
   private Map<String, Message> records(String conversation, List<String> users) {
-    Map<String, Message> records = new HashMap<>();
-    users.stream()
-        .map(user -> Identifier.of(user, conversation))
-        .gather(Gatherers.windowFixed(RECORDS_PER_CALL))
-        .flatMap(some -> client.meta().getAll(memberships, some).stream())
-        .map(MetaResult::orThrow)
-        .flatMap(found -> found.stream())
-        .filter(meta -> meta.fields().get("after") != null || hasLeft(meta.fields()))
-        .filter(meta -> !isOfAStranger(meta.fields()))
-        .forEach(meta -> records.put(ChatMapping.name(meta.timeline()), meta.fields()));
-    return records;
+    return MemberSight.records(client, memberships, conversation, users);
   }
 
   private List<String> whoMayPass(
@@ -263,7 +323,7 @@ final class MemberImport {
         (user, record) -> {
           long hidden = record.get("earlier") == null ? record.getLong("after").orElse(0) : 0;
           long readThrough = Math.max(cursors.getOrDefault(user, 0L), hidden);
-          if (hasLeft(record) || readThrough >= range.through()) {
+          if (MemberSight.hasLeft(record) || readThrough >= range.through()) {
             return;
           }
           if (range.mayPass(user, readThrough)) {
@@ -278,6 +338,7 @@ final class MemberImport {
   private void markRead(TimelineKey timeline, Collection<String> users, long through) {
     if (through > 0) {
       users.stream()
+          .filter(MemberImport::canHaveCursor)
           .gather(Gatherers.mapConcurrent(CURSORS_AT_ONCE, user -> commit(timeline, user, through)))
           .forEach(moved -> {});
     }
@@ -294,10 +355,21 @@ final class MemberImport {
 
   List<String> warnings() {
     List<String> warnings = new ArrayList<>(outline.warnings());
+    warnings.addAll(access.warnings());
     if (doubtful.get() > 0) {
       warnings.add(
           "warning: senders who did not join, because a newer export with removals was imported before: %s. Add those who belong, and import the oldest export first."
               .formatted(Humans.count(doubtful.get())));
+    }
+    if (timed.get() > 0) {
+      warnings.add(
+          "warning: conversations with a timer, which also ends the messages that an import adds, counted from their own times: %s. To keep those, switch it off and repeat the command with --restore."
+              .formatted(Humans.count(timed.get())));
+    }
+    if (outdated.get() > 0) {
+      warnings.add(
+          "warning: conversations whose present members all got the added messages, because this export or a newer one was imported before: %s. Import the oldest export first."
+              .formatted(Humans.count(outdated.get())));
     }
     if (withoutFields.get() > 0) {
       warnings.add(
@@ -306,7 +378,7 @@ final class MemberImport {
     }
     if (reactions.refused() > 0) {
       warnings.add(
-          "warning: reactions that got no record, because their conversation is closed, their message is gone or has 64 kinds, or a name does not fit: %s. The field reactions keeps them."
+          "warning: reactions that got no record, because their conversation is closed, their message is gone or has 64 kinds, or a name does not fit: %s."
               .formatted(Humans.count(reactions.refused())));
     }
     if (denied.get() > 0) {
@@ -324,9 +396,11 @@ final class MemberImport {
 
   /** To follow another sentence. A user counts once for each conversation. */
   String sentences() {
-    return sentence("Members who joined, with the history marked as read", joined.get())
-        + sentence("Members who were removed, as in the export", removed)
-        + sentence("Members who have left, and stay out", former.get())
+    return sentence(
+            "Members who joined, with the history marked as read", joined.get() + access.joined())
+        + sentence("Members who were removed, as in the export", removal.count())
+        + sentence("Users who are banned, as in the export", access.banned())
+        + sentence("Members who have left, and stay out", former.get() + access.outside())
         + sentence("Members whose read marks stay before earlier unread messages", behind.get())
         + sentence("Edits that completed stored threads and reactions", edits.get())
         + sentence("Reactions written as records", reactions.written());
@@ -338,9 +412,10 @@ final class MemberImport {
 
   ObjectNode addTo(ObjectNode json) {
     json.putObject("members")
-        .put("joined", joined.get())
-        .put("removed", removed)
-        .put("former", former.get())
+        .put("joined", joined.get() + access.joined())
+        .put("removed", removal.count())
+        .put("banned", access.banned())
+        .put("former", former.get() + access.outside())
         .put("with_unread", behind.get())
         .put("unfit_names", unfit.get())
         .put("denied_conversations", denied.get());

@@ -1,20 +1,26 @@
 package io.tideline.tools.transfer;
 
+import com.google.common.collect.Streams;
+import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
+import io.tideline.client.Filter;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.Meta;
+import io.tideline.client.Projection;
+import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.tools.chat.ChatFormat;
-import io.tideline.tools.cli.Humans;
 import io.tideline.tools.formats.MemberEvent;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 
 /**
  * Removes the present members whom an export shows as removed. It runs before the messages are
@@ -24,6 +30,7 @@ import java.util.stream.Gatherers;
  */
 final class MemberRemoval {
   private static final int CONVERSATIONS_AT_ONCE = 32;
+  private static final int IDS_PER_CALL = 1_000;
 
   private final TidelineClient client;
   private final Messenger chat;
@@ -37,19 +44,18 @@ final class MemberRemoval {
   }
 
   void run(Outline outline) {
-    outline
-        .conversationsWithExits()
+    Stream.concat(outline.conversationsWithExits(), outline.loggedConversations())
         .gather(
-            Gatherers.mapConcurrent(
-                CONVERSATIONS_AT_ONCE, name -> removeIfAllowed(name, outline.membersOf(name))))
+            Gatherers.mapConcurrent(CONVERSATIONS_AT_ONCE, name -> removeIfAllowed(name, outline)))
         .flatMap(List::stream)
         .forEach(warnings);
   }
 
   /** Returns the warnings. */
-  private List<String> removeIfAllowed(String conversation, MemberHistory history) {
+  private List<String> removeIfAllowed(String conversation, Outline outline) {
     try {
-      return remove(conversation, history);
+      remove(conversation, outline);
+      return List.of();
     } catch (TidelineException refused) {
       if (refused.code() != ErrorCode.PERMISSION_DENIED) {
         throw refused;
@@ -60,7 +66,7 @@ final class MemberRemoval {
     }
   }
 
-  private List<String> remove(String conversation, MemberHistory history) {
+  private void remove(String conversation, Outline outline) {
     Message noted =
         client
             .meta()
@@ -69,31 +75,52 @@ final class MemberRemoval {
             .orElse(Message.empty());
     Set<String> present = new HashSet<>();
     chat.members(conversation).forEach(present::add);
+    outline
+        .logOf(conversation)
+        .filter(log -> log.headIfNew(noted).isPresent())
+        .ifPresent(
+            log -> {
+              remove(conversation, log, present);
+              // It would end the messages at once. AccessImport sets the export's own afterwards.
+              if (chat.describe(conversation).timer().isPresent()) {
+                chat.setTimer(conversation, Duration.ZERO);
+              }
+            });
     List<MemberEvent> exits =
-        history.newExits(noted).stream().filter(exit -> present.contains(exit.user())).toList();
+        outline.membersOf(conversation).newExits(noted).stream()
+            .filter(exit -> present.contains(exit.user()))
+            .toList();
     if (exits.isEmpty()) {
-      return List.of();
+      return;
     }
+    // First, because a repeated import no longer finds one who has left.
+    exits.forEach(this::hideLater);
     count.addAndGet(
         chat.leave(conversation, exits.stream().map(MemberEvent::user).toList()).changedCount());
-    return exits.stream()
-        .filter(this::readsBeyond)
-        .map(
-            exit ->
-                "warning: %s was removed from %s at %s, but was a member here until now, and can still read the later messages that were stored. Only 'tideline messenger erase-user' ends that."
-                    .formatted(exit.user(), conversation, Humans.time(exit.timeMillis())))
-        .toList();
   }
 
-  private boolean readsBeyond(MemberEvent exit) {
-    return chat.history(exit.user(), exit.conversation()).entries().stream()
-        .anyMatch(
-            entry ->
-                entry
-                        .message()
-                        .getLong(ChatFormat.TIME_MILLIS)
-                        .orElse(entry.appendTime().toEpochMilli())
-                    > exit.timeMillis());
+  /** A log from a pipe tells of them only after its messages, so {@link MemberImport} asks too. */
+  void remove(String conversation, LoggedConversation log, Set<String> present) {
+    List<String> leaving = log.outsiders().stream().filter(present::contains).toList();
+    if (!leaving.isEmpty()) {
+      count.addAndGet(chat.leave(conversation, leaving).changedCount());
+    }
+  }
+
+  /** An earlier import has lacked the exit, and given the user messages from after it. */
+  private void hideLater(MemberEvent exit) {
+    ScanSpec later =
+        ScanSpec.builder(chat.conversation(exit.conversation()))
+            .messagesOnly()
+            .where(Filter.exists(ChatFormat.TIME_MILLIS))
+            .projection(Projection.of(ChatFormat.TIME_MILLIS))
+            .pageSize(IDS_PER_CALL)
+            .build();
+    Streams.stream(client.scan(later))
+        .filter(one -> one.message().getLong(ChatFormat.TIME_MILLIS).orElse(0) > exit.timeMillis())
+        .map(Entry::sequenceId)
+        .gather(Gatherers.windowFixed(IDS_PER_CALL))
+        .forEach(ids -> chat.hide(exit.conversation(), exit.user(), ids));
   }
 
   /** A user counts once for each conversation. */

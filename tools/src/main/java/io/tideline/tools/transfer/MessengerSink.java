@@ -2,17 +2,12 @@ package io.tideline.tools.transfer;
 
 import io.tideline.client.AppendItem;
 import io.tideline.client.AppendResult;
-import io.tideline.client.ErrorCode;
 import io.tideline.client.Message;
-import io.tideline.client.Meta;
-import io.tideline.client.TidelineClient;
-import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.Value;
 import io.tideline.tools.formats.Fields;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -24,29 +19,23 @@ import java.util.concurrent.TimeoutException;
  * Gives messages their {@link MessengerFields} as they are appended. An edit afterwards would add a
  * CHANGE entry of today, and no later import could then keep its own times.
  *
+ * <p>Reactions in sets are taken out, because {@link ReactionImport} writes records for them.
+ *
  * <p>A reply waits until its root has an id. One whose root this run has not written is left to
  * {@link StoredFields}. Not thread-safe.
  */
 final class MessengerSink implements AppendSink {
   private final AppendSink sink;
-  private final TidelineClient client;
   private final ImportOptions options;
   private final Outline outline;
   private final int messageBytesMax;
   private final Map<Outline.Root, CompletableFuture<Long>> rootIds = new HashMap<>();
-  private final Map<TimelineKey, Boolean> haveRecords = new HashMap<>();
 
   /**
    * @param messageBytesMax what the node allows a message, 0 if that is not known
    */
-  MessengerSink(
-      AppendSink sink,
-      TidelineClient client,
-      ImportOptions options,
-      Outline outline,
-      int messageBytesMax) {
+  MessengerSink(AppendSink sink, ImportOptions options, Outline outline, int messageBytesMax) {
     this.sink = sink;
-    this.client = client;
     this.options = options;
     this.outline = outline;
     this.messageBytesMax = messageBytesMax;
@@ -60,10 +49,7 @@ final class MessengerSink implements AppendSink {
     String conversation = ChatMapping.name(item.timeline());
     Message message = item.message();
     Map<String, Value> fields = new LinkedHashMap<>(message.fields());
-    Map<String, List<String>> sets = MessengerFields.missingReactions(message, outline);
-    if (!sets.isEmpty() && takesSets(item.timeline())) {
-      sets.forEach((field, users) -> fields.put(field, Value.of(users)));
-    }
+    fields.keySet().removeAll(MessengerFields.sets(message).keySet());
     try {
       MessengerFields.sourceThread(message)
           .ifPresent(id -> link(fields, new Outline.Root(conversation, id)));
@@ -83,28 +69,6 @@ final class MessengerSink implements AppendSink {
         sink.append(fields.equals(message.fields()) ? item : with(item, Message.of(fields)));
     root.ifPresent(self -> rootIds.put(self, result.thenApply(AppendResult::sequenceId)));
     return result;
-  }
-
-  private boolean takesSets(TimelineKey conversation) {
-    return options.reactions() == ReactionForm.SETS
-        && !haveRecords.computeIfAbsent(conversation, this::hasRecords);
-  }
-
-  /** An account that may not read cannot tell, and is warned that members are left out. */
-  private boolean hasRecords(TimelineKey conversation) {
-    try {
-      return client
-          .meta()
-          .get(conversation)
-          .map(Meta::fields)
-          .filter(ReactionImport::areIn)
-          .isPresent();
-    } catch (TidelineException refused) {
-      if (refused.code() != ErrorCode.PERMISSION_DENIED) {
-        throw refused;
-      }
-      return false;
-    }
   }
 
   private void link(Map<String, Value> reply, Outline.Root root) {

@@ -1,7 +1,11 @@
 package io.tideline.tools.transfer;
 
+import com.google.common.collect.ImmutableRangeSet;
+import com.google.common.collect.RangeSet;
 import io.tideline.client.Message;
 import io.tideline.tools.chat.ChatMessage;
+import io.tideline.tools.chat.LogNote;
+import io.tideline.tools.formats.ExportFormat;
 import io.tideline.tools.formats.Fields;
 import io.tideline.tools.formats.MemberEvent;
 import java.util.HashMap;
@@ -16,28 +20,32 @@ import java.util.stream.Stream;
 /**
  * What a messenger must know of an input before the first write: titles, threads and member events.
  *
- * <p>Memory: about 150 bytes for each of those, and in a format with events for each member of each
- * conversation. Threading: one thread fills it; then any may read.
+ * <p>Memory: about 150 bytes for each of those, and in a format with events or notes for each
+ * member of each conversation. Threading: one thread fills it; then any may read.
  */
 final class Outline {
-  private final boolean hasEvents;
+  private final ExportFormat format;
   private final Map<String, MemberHistory> members = new HashMap<>();
   private final Map<String, Title> titles = new HashMap<>();
   private final Map<Root, Long> replies = new HashMap<>();
   private final Set<String> namesWithBlanks = new HashSet<>();
   private final Map<String, Tally> unclear = new TreeMap<>();
+  private final Map<String, LoggedConversation> logged = new HashMap<>();
+
+  /** The conversations whose lines now come from an older export than earlier ones did. */
+  private final Set<String> outdated = new HashSet<>();
 
   /** The first message of a thread. */
   record Root(String conversation, String sourceId) {}
 
   private record Title(String text, long timeMillis) {}
 
-  Outline(boolean hasEvents) {
-    this.hasEvents = hasEvents;
+  Outline(ExportFormat format) {
+    this.format = format;
   }
 
   void message(ChatMessage message) {
-    if (hasEvents) {
+    if (format.hasMemberEvents()) {
       begin(message.conversation()).wrote(message.sender(), message.timeMillis());
     }
     if (message.extra().has(Fields.THREAD) || message.extra().has(MessengerFields.SOURCE_THREAD)) {
@@ -52,6 +60,29 @@ final class Outline {
 
   void memberEvent(MemberEvent event) {
     begin(event.conversation()).add(event);
+  }
+
+  void logged(LogNote.Conversation head) {
+    if (logged.computeIfAbsent(head.name(), _ -> new LoggedConversation()).begin(head)) {
+      outdated.remove(head.name());
+    } else {
+      outdated.add(head.name());
+    }
+  }
+
+  void logged(LogNote.Member member) {
+    if (!outdated.contains(member.conversation())) {
+      logged.computeIfAbsent(member.conversation(), _ -> new LoggedConversation()).add(member);
+    }
+  }
+
+  /** Empty unless the input is the export of a messenger. */
+  Optional<LoggedConversation> logOf(String conversation) {
+    return Optional.ofNullable(logged.get(conversation));
+  }
+
+  Stream<String> loggedConversations() {
+    return logged.keySet().stream();
   }
 
   private MemberHistory begin(String conversation) {
@@ -88,6 +119,13 @@ final class Outline {
 
   MemberHistory membersOf(String conversation) {
     return members.getOrDefault(conversation, new MemberHistory());
+  }
+
+  /** Closed ranges of times, whose messages the export's program has not shown to this user. */
+  RangeSet<Long> unreadableMillis(String conversation, String user) {
+    return format.mayHideHistory()
+        ? membersOf(conversation).absences(user)
+        : ImmutableRangeSet.of();
   }
 
   Optional<String> titleOf(String conversation) {

@@ -1,11 +1,13 @@
 package io.tideline.tools.transfer;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.Lists;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import io.tideline.client.ConversationChange;
 import io.tideline.client.Entry;
+import io.tideline.client.EntryUpdate;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MetaUpdate;
@@ -13,15 +15,21 @@ import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.Value;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 
 /**
  * Adds the reactions of imported messages as records. A conversation's meta notes the ids that are
- * done, so that a later import does not bring back what users have taken back. Thread-safe.
+ * done, so that a later import does not bring back what users have taken back.
+ *
+ * <p>A stored message may have reactions in sets, from a plain import or an earlier release. Those
+ * are newer than the input's, and move into records. Thread-safe.
  */
 final class ReactionImport {
   /** Ranges of ids, such as "1-40 97-120". */
@@ -30,11 +38,16 @@ final class ReactionImport {
   private static final int PAGE_ENTRIES = 1_000;
   private static final int MESSAGES_AT_ONCE = 32;
 
+  /** What one operation can take out of a set. */
+  private static final int USERS_PER_UPDATE = 1_000;
+
   private final TidelineClient client;
   private final Messenger chat;
   private final Outline outline;
   private final AtomicLong written = new AtomicLong();
   private final AtomicLong refused = new AtomicLong();
+
+  private record Reactions(Entry entry, Map<String, List<String>> usersByField) {}
 
   ReactionImport(TidelineClient client, Messenger chat, Outline outline) {
     this.client = client;
@@ -50,11 +63,6 @@ final class ReactionImport {
     return refused.get();
   }
 
-  /** Whether a conversation with this meta has got records, and so must get no sets beside them. */
-  static boolean areIn(Message noted) {
-    return noted.get(DONE) != null;
-  }
-
   /**
    * @param noted the conversation's meta
    */
@@ -67,17 +75,22 @@ final class ReactionImport {
       done.add(
           Range.openClosed(Long.parseLong(ends.getFirst()) - 1, Long.parseLong(ends.getLast())));
     }
-    List<Entry> page = new ArrayList<>();
+    List<Reactions> page = new ArrayList<>();
     long previous = 0;
     for (Entry entry :
         client.scan(ScanSpec.builder(timeline).messagesOnly().pageSize(PAGE_ENTRIES).build())) {
-      if (entry.recalled()
-          || MessengerFields.missingReactions(entry.message(), outline).isEmpty()) {
+      if (entry.recalled() || reactionsOf(input, entry).isEmpty()) {
         continue;
       }
       // The message of another input ends a range, because that input may still come.
-      if (!done.contains(entry.sequenceId()) && input.has(entry.message())) {
-        page.add(entry);
+      if (input.has(entry.message())) {
+        Map<String, List<String>> reactions =
+            done.contains(entry.sequenceId())
+                ? MessengerFields.sets(entry.message())
+                : reactionsOf(input, entry);
+        if (!reactions.isEmpty()) {
+          page.add(new Reactions(entry, reactions));
+        }
         done.add(Range.openClosed(previous, entry.sequenceId()));
       }
       previous = entry.sequenceId();
@@ -88,8 +101,20 @@ final class ReactionImport {
     write(input.name(), page, done);
   }
 
+  private Map<String, List<String>> reactionsOf(
+      InputConversations.Conversation input, Entry entry) {
+    Map<String, List<String>> all = new LinkedHashMap<>();
+    // In the export of a messenger, the list is as old as the first import, and the sets tell all.
+    if (outline.logOf(input.name()).isEmpty()) {
+      all.putAll(MessengerFields.listedReactions(entry.message(), outline));
+    }
+    all.putAll(input.setsOf(entry.message()));
+    all.putAll(MessengerFields.sets(entry.message()));
+    return all;
+  }
+
   /** Empties the list. */
-  private void write(String conversation, List<Entry> entries, RangeSet<Long> done) {
+  private void write(String conversation, List<Reactions> entries, RangeSet<Long> done) {
     if (entries.isEmpty()) {
       return;
     }
@@ -109,12 +134,19 @@ final class ReactionImport {
   }
 
   /** In the export's order, because reads show the latest users. Returns how many it wrote. */
-  private long write(String conversation, Entry entry) {
+  private long write(String conversation, Reactions reactions) {
     long count = 0;
-    for (var set : MessengerFields.missingReactions(entry.message(), outline).entrySet()) {
+    long id = reactions.entry.sequenceId();
+    for (var set : reactions.usersByField.entrySet()) {
       String kind = set.getKey().substring(Messenger.REACTION_PREFIX.length());
-      for (String user : set.getValue()) {
-        count += tryAdd(conversation, entry.sequenceId(), user, kind) ? 1 : 0;
+      List<String> added =
+          set.getValue().stream().filter(user -> tryAdd(conversation, id, user, kind)).toList();
+      count += added.size();
+      if (reactions.entry.message().get(set.getKey()) instanceof Value.TextList) {
+        for (List<String> some : Lists.partition(added, USERS_PER_UPDATE)) {
+          EntryUpdate update = EntryUpdate.builder().removeFromSet(set.getKey(), some).build();
+          var _ = client.update(chat.conversation(conversation), id, update);
+        }
       }
     }
     return count;
@@ -123,7 +155,8 @@ final class ReactionImport {
   private boolean tryAdd(String conversation, long sequenceId, String user, String kind) {
     try {
       chat.change(
-          conversation, ConversationChange.builder().addReaction(sequenceId, user, kind).build());
+          conversation,
+          ConversationChange.builder().ignoreRules().addReaction(sequenceId, user, kind).build());
       return true;
     } catch (TidelineException e) {
       switch (e.code()) {

@@ -35,8 +35,6 @@ final class StoredFields {
   private final TidelineClient client;
   private final TimelineKey timeline;
   private final InputConversations.Conversation input;
-  private final Outline outline;
-  private final boolean writesSets;
 
   /** By source id, which two sources may both have used. */
   private final Map<String, TreeSet<Long>> rootIds = new HashMap<>();
@@ -49,20 +47,10 @@ final class StoredFields {
 
   private record Edit(long sequenceId, EntryUpdate update) {}
 
-  /**
-   * @param writesSets whether reactions become fields
-   */
-  StoredFields(
-      TidelineClient client,
-      TimelineKey timeline,
-      InputConversations.Conversation input,
-      Outline outline,
-      boolean writesSets) {
+  StoredFields(TidelineClient client, TimelineKey timeline, InputConversations.Conversation input) {
     this.client = client;
     this.timeline = timeline;
     this.input = input;
-    this.outline = outline;
-    this.writesSets = writesSets;
   }
 
   Counts complete() {
@@ -112,13 +100,10 @@ final class StoredFields {
       return Optional.empty();
     }
     Optional<Long> root = isLinked ? Optional.empty() : source.flatMap(id -> rootOf(entry, id));
-    Map<String, List<String>> reactions =
-        writesSets ? MessengerFields.missingReactions(message, outline) : Map.of();
-    if (!holdsSourceId && root.isEmpty() && reactions.isEmpty()) {
+    if (!holdsSourceId && root.isEmpty()) {
       return Optional.empty();
     }
     EntryUpdate.Builder update = EntryUpdate.builder().expectedRevision(entry.revision());
-    reactions.forEach(update::addToSet);
     if (holdsSourceId) {
       update.set(MessengerFields.SOURCE_THREAD, source.orElseThrow());
     }

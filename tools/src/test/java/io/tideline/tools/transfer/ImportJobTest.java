@@ -397,7 +397,7 @@ class ImportJobTest {
   }
 
   private ImportInput piped(LogReader reader) {
-    return new ImportInput.Log(reader, TimeFormat.UNKNOWN, -1, new Survey(times()));
+    return new ImportInput.Log(reader, TimeFormat.UNKNOWN, -1, new Survey(times()), _ -> {});
   }
 
   private EntryTimes times() {
@@ -435,8 +435,7 @@ class ImportJobTest {
         Duration.ofSeconds(1),
         skipBad,
         TimeFormat.UNKNOWN,
-        false,
-        ReactionForm.SETS);
+        false);
   }
 
   private Path checkpoint() {

@@ -1,4 +1,4 @@
-package io.tideline.it;
+package io.tideline.it.guides;
 
 import io.tideline.client.AppendItem;
 import io.tideline.client.AppendOutcome;
@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A secured node for the programs of earlier releases. In the timeline "room" of each store, ana
+ * A secured node for the programs of the last release. In the timeline "room" of each store, ana
  * has written 100 messages and then bob 5, which is more than one page of a client that counts.
  *
  * <ul>
@@ -101,14 +101,14 @@ final class UnreadChats implements AutoCloseable {
         .sign("ana", Duration.ofMinutes(15));
   }
 
-  static StoreSpec.Builder store(String name) {
+  private static StoreSpec.Builder store(String name) {
     return StoreSpec.builder(name).identifierField("name", IdentifierType.STRING);
   }
 
   /**
    * Appends the messages of ana and bob; the first ones singly, so that MONOTONIC ids have gaps.
    */
-  static void talk(TidelineClient client, TimelineKey room) {
+  private static void talk(TidelineClient client, TimelineKey room) {
     for (int i = 0; i < 5; i++) {
       var _ = client.append(room, message(i));
     }
@@ -122,10 +122,6 @@ final class UnreadChats implements AutoCloseable {
         .put("sender", index < 100 ? "ana" : "bob")
         .put("text", "lunch")
         .build();
-  }
-
-  TidelineClient client() {
-    return client;
   }
 
   /** The command with the flags that connect it as the administrator. */

@@ -217,7 +217,11 @@ public final class ErasedTraces {
             records = new PendingRecords(view, out, conversation);
             open = conversation;
           }
-          int leaving = MemberIds.isPresent(MemberState.parseFrom(all.value())) ? 1 : 0;
+          MemberState member = MemberState.parseFrom(all.value());
+          if (member.getBanned()) {
+            records.keepBan(ByteString.copyFrom(user), conversations.options().getDeliveryId());
+          }
+          int leaving = MemberIds.isPresent(member) ? 1 : 0;
           records.deleteMember(ByteString.copyFrom(user));
           records.putState(
               records.state().toBuilder()

@@ -2,6 +2,7 @@ package io.tideline.server.command;
 
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
@@ -13,6 +14,7 @@ import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
+import io.tideline.proto.v1.Message;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.DeliveryDefaults;
 import io.tideline.server.command.delivery.KeptMetas;
@@ -113,13 +115,26 @@ final class Conversations {
         || (append.hasSender() && !known.isPresent(ByteString.copyFrom(append.sender())))) {
       return new AppendResult.NotAMember();
     }
-    if (append.hasSender() && context.state().options().store().hasRules()) {
-      StepOutcome broken = rules.check(conversation, ByteString.copyFrom(append.sender()), true);
-      if (broken != null) {
-        return new AppendResult.AgainstRules(broken.getFault() == StepOutcome.Fault.META_RULE);
-      }
+    StepOutcome broken = brokenBy(append);
+    if (broken == null) {
+      return backlog(conversation);
     }
-    return backlog(conversation);
+    return broken.getFault() == StepOutcome.Fault.BANNED
+        ? new AppendResult.Banned()
+        : new AppendResult.AgainstRules(broken.getFault() == StepOutcome.Fault.META_RULE);
+  }
+
+  /** Null unless a ban or a rule refuses the sender. History, which has its own time, passes. */
+  private @Nullable StepOutcome brokenBy(Command.Append append) throws IOException {
+    if (append.hasSender()) {
+      return context.state().options().store().hasRules()
+          ? rules.check(append.timeline(), ByteString.copyFrom(append.sender()), true)
+          : null;
+    }
+    return append.appendTimeMillis() == Command.Append.PRESENT
+        ? rules.checkSender(
+            append.timeline(), UnsafeByteOperations.unsafeWrap(append.value()), true)
+        : null;
   }
 
   /** Null unless too many entries wait for delivery. */
@@ -204,6 +219,13 @@ final class Conversations {
       throws IOException {
     StepOutcome refused =
         areDelivered() ? rules.checkSets(timeline, update.getOperationsMap(), true) : null;
+    return refused == null ? null : refused.getRefusal();
+  }
+
+  /** Why an update must not give a message the sender that it then names; null if it may. */
+  FieldUpdateOutcome.@Nullable Refusal refusalOfSender(byte[] timeline, Message before, Message after)
+      throws IOException {
+    StepOutcome refused = rules.checkNewSender(timeline, before, after);
     return refused == null ? null : refused.getRefusal();
   }
 

@@ -195,6 +195,11 @@ public final class FieldUpdates {
 
   private FieldUpdateOutcome write(Entry present, Message fields) throws IOException {
     byte[] timeline = command.timeline();
+    FieldUpdateOutcome.Refusal barred =
+        row == null ? null : context.conversations().refusalOfSender(timeline, present.getMessage(), fields);
+    if (barred != null) {
+      return FieldUpdateOutcome.newBuilder().setRefusal(barred).build();
+    }
     int entryRevision = present.getRevision() + 1;
     Entry.Builder entry = FieldTimes.withFields(present, fields).setRevision(entryRevision);
     RememberedUpdate.Builder result = sums(fields);

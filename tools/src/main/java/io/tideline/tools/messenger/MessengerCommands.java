@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.PartitionBacklog;
+import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
@@ -47,6 +48,7 @@ public final class MessengerCommands {
         "",
         "Examples:",
         "  tideline messenger create chat --inbox-ttl 30d",
+        "  tideline messenger create social --feed",
       })
   public static final class Create extends MessengerCommand {
     @Option(
@@ -59,6 +61,11 @@ public final class MessengerCommands {
     @Option(names = "--no-index", description = "Do not index sender and text for search.")
     private boolean noIndex;
 
+    @Option(
+        names = "--feed",
+        description = "Mark the stores as a feed's, where only an author posts to their page.")
+    private boolean isFeed;
+
     public Create(ToolContext context) {
       super(context);
     }
@@ -69,7 +76,16 @@ public final class MessengerCommands {
       if (inboxTtl != null) {
         settings = settings.withInboxTtl(inboxTtl);
       }
-      chat.createStores(noIndex ? settings.withoutIndex() : settings);
+      if (noIndex) {
+        settings = settings.withoutIndex();
+      }
+      if (isFeed) {
+        try (TidelineClient client = connect()) {
+          client.feed(prefix()).createStores(settings);
+        }
+      } else {
+        chat.createStores(settings);
+      }
       output.done(
           "The cluster delivers the messages of store " + chat.store() + ".",
           Json.object().put("store", chat.store()));

@@ -1,26 +1,34 @@
 package io.tideline.client;
 
+import io.tideline.proto.v1.ErasedBans;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** How the messages of a conversation end, and whether it is closed. Immutable. */
+/** What a copy of a conversation needs beside its timeline and its members. Immutable. */
 public final class ConversationExpiry {
   private final Identifier conversation;
   private final Duration ttl;
   private final Duration timer;
   private final boolean isClosed;
+  private final ErasedBans erasedBans;
 
   /** Of an open conversation. Each argument is as the method of its name. */
   public ConversationExpiry(Identifier conversation, Duration ttl, Duration timer) {
-    this(conversation, ttl, timer, false);
+    this(conversation, ttl, timer, false, ErasedBans.getDefaultInstance());
   }
 
-  ConversationExpiry(Identifier conversation, Duration ttl, Duration timer, boolean isClosed) {
+  ConversationExpiry(
+      Identifier conversation,
+      Duration ttl,
+      Duration timer,
+      boolean isClosed,
+      ErasedBans erasedBans) {
     this.conversation = conversation;
     this.ttl = ttl;
     this.timer = timer;
     this.isClosed = isClosed;
+    this.erasedBans = erasedBans;
   }
 
   public Identifier conversation() {
@@ -42,18 +50,24 @@ public final class ConversationExpiry {
     return isClosed;
   }
 
+  /** The bans of erased users, for {@link ConversationHistory#loadErasedBans}; empty for none. */
+  public byte[] erasedBans() {
+    return erasedBans.toByteArray();
+  }
+
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof ConversationExpiry expiry
         && conversation.equals(expiry.conversation)
         && ttl.equals(expiry.ttl)
         && timer.equals(expiry.timer)
-        && isClosed == expiry.isClosed;
+        && isClosed == expiry.isClosed
+        && erasedBans.equals(expiry.erasedBans);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(conversation, ttl, timer, isClosed);
+    return Objects.hash(conversation, ttl, timer, isClosed, erasedBans);
   }
 
   @Override

@@ -2,14 +2,17 @@ package io.tideline.client;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.v1.ConversationTtl;
 import io.tideline.proto.v1.DescribeStoreRequest;
+import io.tideline.proto.v1.ErasedBans;
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.ListConversationTtlsRequest;
 import io.tideline.proto.v1.ListConversationTtlsResponse;
 import io.tideline.proto.v1.ListReactionsRequest;
 import io.tideline.proto.v1.ListReactionsResponse;
 import io.tideline.proto.v1.LoadTimelinesRequest;
+import io.tideline.proto.v1.LoadTimelinesResponse;
 import io.tideline.proto.v1.MemberExtras;
 import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.ReadMemberExtrasRequest;
@@ -80,10 +83,11 @@ public final class ConversationHistory {
                             .map(one -> Map.entry(one.conversation(), one.ttl()))));
   }
 
-  /** As {@link #ttls}, of the conversations that have a TTL or a timer, or are closed. */
+  /** As {@link #ttls}, of the conversations that have anything that it tells. */
   public Iterable<ConversationExpiry> expiries(List<Value> prefix) {
     Predicate<ConversationTtl> hasAny =
-        one -> one.getTtlMs() != 0 || one.getTimerMs() != 0 || one.getClosed();
+        one ->
+            one.getTtlMs() != 0 || one.getTimerMs() != 0 || one.getClosed() || one.hasErasedBans();
     return () ->
         new PageIterator<>(
             token ->
@@ -167,7 +171,8 @@ public final class ConversationHistory {
         WireValues.fromWire(wire.getTimeline()),
         Duration.ofMillis(wire.getTtlMs()),
         Duration.ofMillis(wire.getTimerMs()),
-        wire.getClosed());
+        wire.getClosed(),
+        wire.getErasedBans());
   }
 
   /** Sets TTLs, best after the entries; zero removes one. Reads obey them at once. */
@@ -183,6 +188,27 @@ public final class ConversationHistory {
   /** As {@link #loadTtls}, for timers. Needs cluster version 0.6. */
   public void loadTimers(Map<Identifier, Duration> timers) {
     LoadRequests.ofTimers(calls.store(), timers).forEach(this::sendTimers);
+  }
+
+  /**
+   * Replaces the bans of a conversation's erased users. Needs cluster version 0.8.
+   *
+   * @param bans as {@link ConversationExpiry#erasedBans} has returned them
+   */
+  public void loadErasedBans(Identifier conversation, byte[] bans) {
+    LoadTimelinesRequest.Builder load = LoadTimelinesRequest.newBuilder().setStore(calls.store());
+    try {
+      load.addPiecesBuilder()
+          .setTimeline(WireValues.toWire(conversation))
+          .setErasedBans(ErasedBans.parseFrom(bans));
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalArgumentException("these bytes are no bans of erased users", e);
+    }
+    LoadTimelinesResponse reply =
+        calls.write(HistoryServiceGrpc.getLoadTimelinesMethod(), load.build(), null);
+    if (reply.getErasedBansCount() == 0) {
+      throw OlderNodes.refusal("loading the bans of erased users", "0.8").toException();
+    }
   }
 
   /** Closes conversations for good, as in the source. Needs cluster version 0.6. */

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  *     .ifMeta(Filter.not(Filter.equal("locked", true))));
  * }</pre>
  *
+ * <p>They also hold for a plain append that names a present or former member as its sender. Shared
+ * fields that count against a user, as "silenced" does here, stay when the user leaves.
+ *
  * <p>A user may always leave, and take away what is theirs. Rules do not hold for a step with
  * {@link ConversationChange.Builder#ifNew} or {@link ConversationChange.Builder#ignoreRules}.
  */

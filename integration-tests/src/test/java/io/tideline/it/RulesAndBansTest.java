@@ -17,6 +17,7 @@ import io.tideline.client.Filter;
 import io.tideline.client.FullEntry;
 import io.tideline.client.HistorySpec;
 import io.tideline.client.ListOptions;
+import io.tideline.client.MemberChange;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerRules;
@@ -26,6 +27,7 @@ import io.tideline.client.RosterMember;
 import io.tideline.client.RosterSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
+import io.tideline.client.TimelineKey;
 import io.tideline.server.node.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -95,6 +97,8 @@ final class RulesAndBansTest {
     List<ThrowingCallable> ofCy =
         List.of(
             () -> chat.send("ruled", "cy", HELLO),
+            () -> client.append(chat.conversation("ruled"), from("cy")),
+            () -> chat.change("ruled", ConversationChange.builder().message(from("cy")).build()),
             () -> chat.change("ruled", by("cy").message(HELLO).build()),
             () -> chat.change("ruled", by("cy").edit(1, HELLO).onlyOwn().build()),
             () -> chat.change("ruled", by("cy").join("eve").build()),
@@ -149,6 +153,66 @@ final class RulesAndBansTest {
     chat.change("banning", by("ana").unban("cy", "eve").join("eve").build());
     assertThat(chat.members("banning")).containsExactly("ana", "bob", "eve");
     assertThat(chat.roster("banning", RosterSpec.banned())).isEmpty();
+  }
+
+  @Test
+  void noWriteNamesABannedUserAsItsSenderEvenAfterTheirErasure() {
+    create("forged");
+    chat.join("forged", "mallory");
+    long own = chat.send("forged", "mallory", HELLO).sequenceId();
+    chat.change("forged", by("ana").ban("mallory").build());
+    TimelineKey group = chat.conversation("forged");
+    Message forged = from("mallory");
+    EntryUpdate counted = EntryUpdate.builder().setAll(forged).increment("n", 1).build();
+    List<ThrowingCallable> writes =
+        List.of(
+            () -> client.append(group, forged),
+            () -> chat.edit("forged", 1, forged),
+            () -> client.update(group, 1, counted),
+            () -> chat.change("forged", ConversationChange.builder().edit(1, forged).build()),
+            () -> chat.change("forged", ConversationChange.builder().message(forged).build()),
+            () ->
+                chat.changeMembers(
+                    "forged", MemberChange.builder().join("dora").message(forged).build()),
+            () -> chat.join("forged", "mallory"));
+
+    writes.forEach(write -> assertRefused("forged", "ban", write));
+    client.append(group, from("system"));
+    chat.edit("forged", own, forged);
+
+    chat.eraseUser("mallory", true);
+    writes.forEach(write -> assertRefused("forged", "ban", write));
+    assertThat(chat.roster("forged", RosterSpec.banned())).isEmpty();
+    assertThat(
+            failureOf(() -> chat.history("mallory", "forged", HistorySpec.newest().asVisitor()))
+                .code())
+        .isEqualTo(ErrorCode.NOT_A_MEMBER);
+
+    chat.change("forged", by("ana").unban("mallory").build());
+    assertThat(chat.join("forged", "mallory").changedCount()).isEqualTo(1);
+  }
+
+  private static Message from(String sender) {
+    return HELLO.toBuilder().put("sender", sender).build();
+  }
+
+  @Test
+  void aSilencingOutlastsLeavingAndForgettingButARoleDoesNot() {
+    create("quiet");
+    Message silenced = Message.of("silenced", "yes");
+    chat.change("quiet", by("ana").share("bob", silenced).share("cy", silenced).build());
+
+    chat.leave("quiet", "bob", "cy");
+    chat.forget("quiet", "cy");
+    chat.join("quiet", "bob", "cy");
+
+    for (String user : List.of("bob", "cy")) {
+      assertRefused("quiet", "rules.member_filter", () -> chat.send("quiet", user, HELLO));
+    }
+    assertThat(chat.roster("quiet")).map(RosterMember::shared).endsWith(silenced, silenced);
+    chat.change(
+        "quiet", by("ana").share("cy", MetaUpdate.builder().remove("silenced").build()).build());
+    assertThat(chat.send("quiet", "cy", HELLO).sequenceId()).isEqualTo(2);
   }
 
   @Test

@@ -109,7 +109,7 @@ final class ArchitectureTest {
               "(service.messenger|service.repair|courier|command.delivery)[.].*",
               "command.(Conversations|ConversationWrites|ConversationRestore|Deliveries)",
               "command.(Expiries|MemberChanges|OwedNotices|Withdrawals)",
-              "command.(Steps|StepEdit|StepGuards|RuleChecks|LoadedCounts)",
+              "command.(Steps|StepEdit|StepGuards|EditRights|RuleChecks|LoadedCounts)",
               "service.read.(MemberReader|MemberStatuses|OriginalEntry)",
               "service.conversation.(Feeds|FeedPlace|Posts|Previews|UserIndexes|UserRows)",
               "service.conversation.(IndexedSelection|InboxSummaries)"));

@@ -9,6 +9,7 @@ import io.tideline.client.ConversationChange;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
+import io.tideline.client.Feed;
 import io.tideline.client.Filter;
 import io.tideline.client.HistorySpec;
 import io.tideline.client.Identifier;
@@ -203,6 +204,33 @@ final class MovedMessengerTest {
     assertThat(moved.history("bob", "closed").entries()).hasSize(1);
     assertThatThrownBy(() -> moved.join("closed", "eve"))
         .hasMessageContaining("CONVERSATION_CLOSED");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"load", "copy"})
+  void aFeedsMarkASilencingAndAnErasedUsersBanAreCarried(String way) {
+    MessengerSettings settings = MessengerSettings.defaults().withoutIndex();
+    String prefix = "barred_" + way;
+    Feed feed = client.feed(prefix).createStores(settings);
+    Messenger chat = feed.messenger();
+    chat.setRules(MessengerRules.none().ifMember(Filter.not(Filter.exists("silenced"))));
+    feed.post("ana", HELLO);
+    feed.follow("cy", "ana");
+    chat.change(
+        "ana",
+        ConversationChange.by("ana").share("cy", Message.of("silenced", "yes")).ban("eve").build());
+    feed.unfollow("cy", "ana");
+    chat.eraseUser("eve", true);
+
+    move(way, chat.store());
+    move(way, prefix + "_memberships");
+    client.messenger("new_" + prefix).createStores(settings);
+    Feed moved = client.feed("new_" + prefix);
+
+    assertThatThrownBy(() -> moved.follow("eve", "ana")).hasMessageContaining("banned");
+    moved.follow("cy", "ana");
+    assertThatThrownBy(() -> moved.addReaction("ana", 1, "cy", "like"))
+        .hasMessageContaining("rules");
   }
 
   @ParameterizedTest

@@ -6,6 +6,7 @@ import static io.tideline.it.restore.ChatStores.MEMBERSHIPS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tideline.client.ConversationChange;
 import io.tideline.client.Cursor;
 import io.tideline.client.DeliverySettings;
 import io.tideline.client.IdentifierType;
@@ -50,6 +51,7 @@ final class RestoredErasedUserTest {
     long id = chat.send("team", "bob", Message.of("text", "hi")).sequenceId();
     List.of("bob", "bob/phone", "bobby")
         .forEach(reader -> client.cursors().commit(chat.conversation("team"), reader, id));
+    chat.change("club", ConversationChange.builder().ban("bob").build());
     node.switchDeliveryOff(CONVERSATIONS);
     RestoreSpec backup = stores.backUp(directory.resolve("backup"));
     deliverTo(INBOXES);
@@ -75,6 +77,14 @@ final class RestoredErasedUserTest {
         .map(Cursor::reader)
         .containsExactly("bobby");
     assertThat(plan.warnings()).filteredOn(warning -> warning.contains("erase-user")).isEmpty();
+  }
+
+  @Test
+  void theUsersBanIsKeptWithoutTheirName() {
+    assertThat(client.history().conversations(CONVERSATIONS).expiries(List.of()))
+        .filteredOn(one -> one.erasedBans().length > 0)
+        .map(one -> one.conversation().getString(0))
+        .containsExactly("club");
   }
 
   @Test

@@ -123,7 +123,8 @@ public final class CommandTraits {
       case LOAD_REACTIONS -> EnumSet.of(READS_ROWS, CHANGES_ENTRIES);
       case DOUBT_REACTIONS -> EnumSet.of(REMOVES);
       case HIDE, FORGET_FOR -> EnumSet.of(CHANGES_ENTRIES);
-      case ADOPT, SET_TTL_MS, SET_TIMER_MS, RECHECK -> EnumSet.of(CHANGES_ENTRIES, CHANGES_STATE);
+      case ADOPT, SET_TTL_MS, SET_TIMER_MS, RECHECK, LOAD_ERASED_BANS ->
+          EnumSet.of(CHANGES_ENTRIES, CHANGES_STATE);
       case INDEX_MEMBERS -> EnumSet.of(HEAVY, CHANGES_ENTRIES, CHANGES_STATE);
       case FORGET -> EnumSet.of(REMOVES, CHANGES_ENTRIES, CHANGES_STATE);
       // A former member's device knows when its messages expire.

@@ -102,6 +102,7 @@ final class ConversationRestore {
           INDEX_MEMBERS,
           SWEEP_REACTIONS,
           LOAD_REACTIONS,
+          LOAD_ERASED_BANS,
           END_FURTHER,
           DOUBT_REACTIONS,
           RESTORE,

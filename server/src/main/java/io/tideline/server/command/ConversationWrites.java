@@ -36,6 +36,7 @@ final class ConversationWrites {
                 || command.write().hasEnd()
                 || command.write().hasRestore()
                 || command.write().hasLoadReactions()
+                || command.write().hasLoadErasedBans()
                 || (context.isActive(ClusterVersion.V0_8) && isOfAnErasure(command.write()))
             ? new ConversationWrites(context, command.timeline()).apply(command.write())
             : ConversationOutcome.newBuilder().setStatus(Status.NO_DELIVERY);
@@ -79,6 +80,10 @@ final class ConversationWrites {
         context.conversations().noteRestoreStep(conversation);
         return LoadedCounts.apply(context, conversation, write.getLoadReactions());
       }
+      case LOAD_ERASED_BANS -> {
+        records.putErasedBans(write.getLoadErasedBans());
+        records.putState(records.state().toBuilder().setHasBans(true));
+      }
       case SWEEP_REACTIONS -> context.conversations().reactionSweep(conversation).deletePart();
       case DOUBT_REACTIONS -> {
         context.conversations().reactionSweep(conversation).doubtAll();
@@ -111,6 +116,7 @@ final class ConversationWrites {
         || write.hasAdopt()
         || write.hasSetTtlMs()
         || write.hasSetTimerMs()
+        || write.hasLoadErasedBans()
         || write.hasHide()
         || write.hasForgetFor();
   }

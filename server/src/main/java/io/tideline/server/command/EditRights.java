@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationStep;
 import io.tideline.proto.internal.v1.MemberState;
+import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.FieldOperation;
@@ -56,9 +57,16 @@ record EditRights(
     }
   }
 
+  /** Only the application may name another sender, and none who is banned. */
   void requireSender(Entry before, Entry after) throws IOException, Refused {
     if (limitsUserFrom(ClusterVersion.V0_7) && !Objects.equals(senderOf(before), senderOf(after))) {
       throw new Refused(Fault.SENDER_CHANGED);
+    }
+    RuleChecks rules = context.conversations().rules();
+    StepOutcome banned =
+        rules.checkNewSender(conversation, before.getMessage(), after.getMessage());
+    if (banned != null) {
+      throw new Refused(banned.toBuilder());
     }
   }
 

@@ -15,11 +15,14 @@ import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.v1.Departure;
 import io.tideline.proto.v1.EntryKind;
+import io.tideline.server.command.delivery.Bans;
 import io.tideline.server.command.delivery.DeliveryDefaults;
 import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.delivery.MemberPeriods;
+import io.tideline.server.command.delivery.MemberRules;
 import io.tideline.server.command.delivery.PendingRecords;
+import io.tideline.server.command.delivery.SharedFields;
 import io.tideline.server.command.format.DedupRecord;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.failpoint.SmallLimit;
@@ -104,6 +107,11 @@ final class MemberChanges {
     if (barred != null) {
       return barred;
     }
+    StepOutcome ofSender =
+        context.conversations().rules().checkSender(conversation, change.getEntry(), false);
+    if (ofSender != null) {
+      return outcome().setStatus(ConversationOutcome.Status.BANNED).setStep(ofSender);
+    }
     long last = context.head(conversation).lastSequenceId();
     join(change.getJoinList(), change.getWithHistory());
     Map<ByteString, MemberState> leavers = present(change.getRemoveList());
@@ -161,6 +169,9 @@ final class MemberChanges {
   }
 
   void unban(List<ByteString> users) throws IOException {
+    if (!users.isEmpty() && context.isActive(ClusterVersion.V0_8)) {
+      records.putErasedBans(Bans.without(records.erasedBans(), users));
+    }
     for (ByteString user : users) {
       MemberState member = current(user);
       if (member != null && member.getBanned()) {
@@ -217,9 +228,23 @@ final class MemberChanges {
     long keptMeta = leavers.isEmpty() ? 0 : keepMeta();
     long through = context.head(conversation).lastSequenceId();
     leavers.forEach(
-        (user, member) ->
-            put(user, MemberPeriods.left(member, through, departure).setKeptMetaVersion(keptMeta)));
+        (user, member) -> {
+          MemberState.Builder former = MemberPeriods.left(member, through, departure);
+          if (why == Departure.DEPARTURE_REMOVED) {
+            former.setShared(restraintsOf(member));
+          }
+          put(user, former.setKeptMetaVersion(keptMeta));
+        });
     memberCount -= leavers.size();
+  }
+
+  /** The encoded shared fields that a user cannot shed by leaving. */
+  private ByteString restraintsOf(MemberState member) {
+    return member.getShared().isEmpty() || !context.isActive(ClusterVersion.V0_8)
+        ? ByteString.EMPTY
+        : SharedFields.encode(
+            MemberRules.restraints(
+                context.state().options().store().getRules(), SharedFields.of(member)));
   }
 
   /** Ends the conversation, and removes its next members. The courier asks for further parts. */
@@ -314,7 +339,13 @@ final class MemberChanges {
 
   private MemberState.Builder adopted(NamedMember recorded, long last) throws IOException {
     if (recorded.getState().getPeriodsCount() == 0) {
-      return MemberPeriods.bannedStranger(context.commandNumber(), context.stamp);
+      MemberState.Builder stranger =
+          MemberPeriods.bannedStranger(context.commandNumber(), context.stamp);
+      return context.isActive(ClusterVersion.V0_8)
+          ? stranger
+              .setBanned(recorded.getState().getBanned())
+              .setShared(recorded.getState().getShared())
+          : stranger;
     }
     MemberState.Builder member =
         MemberPeriods.adopted(recorded.getState(), last).setJoinTimeMs(context.stamp);
@@ -328,6 +359,9 @@ final class MemberChanges {
     for (NamedMember one : users.getMembersList()) {
       MemberState member = records.member(one.getUser()).orElse(null);
       if (member != null && member.getVersion() <= one.getState().getVersion()) {
+        if (member.getBanned() && context.isActive(ClusterVersion.V0_8)) {
+          records.keepBan(one.getUser(), context.state().options().store().getDeliveryId());
+        }
         records.deleteMember(one.getUser());
         memberCount -= MemberIds.isPresent(member) ? 1 : 0;
         changedCount++;
@@ -377,7 +411,9 @@ final class MemberChanges {
       return outcome().setStatus(ConversationOutcome.Status.STILL_A_MEMBER);
     }
     if (before != null && !Sight.isForgotten(before)) {
-      put(user, MemberPeriods.forgotten(before, context.commandNumber()));
+      put(
+          user,
+          MemberPeriods.forgotten(before, context.commandNumber()).setShared(restraintsOf(before)));
       finish(changedState(), context.head(conversation).lastSequenceId());
     }
     return outcome();

@@ -1,20 +1,26 @@
 package io.tideline.server.command;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.internal.v1.StepOutcome.Fault;
+import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Filter;
-import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.MessengerRules;
+import io.tideline.proto.v1.Value;
+import io.tideline.server.command.delivery.Bans;
+import io.tideline.server.command.delivery.MemberPeriods;
 import io.tideline.server.command.delivery.MemberRules;
+import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.format.ByteKey;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.identifier.IdentifierCodec;
-import io.tideline.server.identifier.IdentifierTooLargeException;
 import io.tideline.server.messenger.UserNames;
 import java.io.IOException;
 import java.util.HashMap;
@@ -26,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a user may write to a conversation, by its bans and by the store's {@link
- * MessengerRules}. Sends, steps and both forms of reactions ask it. It writes nothing.
+ * MessengerRules}. Appends, steps and both forms of reactions ask it. It writes nothing.
  *
  * <p>Threading: confined to the apply thread. Lifetime: one entry of the log.
  */
@@ -53,9 +59,56 @@ final class RuleChecks {
     if (!isNeeded(conversation, withRules)) {
       return null;
     }
-    Optional<MemberState> member = context.conversations().records(conversation).member(user);
-    Fault fault = faultOf(conversation, member, withRules);
+    Fault fault = faultOf(conversation, recordOf(conversation, List.of(user)), withRules);
     return fault == Fault.NONE ? null : refusal(fault, textOf(user)).build();
+  }
+
+  /**
+   * As {@link #check}, for the user whom a new message names as its sender, though no member sends
+   * it. Rules hold only for those on the roster, so that notices of "system" pass.
+   *
+   * @param row its value; empty for no message
+   */
+  @Nullable StepOutcome checkSender(byte[] conversation, ByteString row, boolean withRules)
+      throws IOException {
+    if (row.isEmpty()
+        || !context.isActive(ClusterVersion.V0_8)
+        || !isNeeded(conversation, withRules)) {
+      return null;
+    }
+    try {
+      return checkNamed(conversation, senderOf(Entry.parseFrom(row).getMessage()), withRules);
+    } catch (InvalidProtocolBufferException _) {
+      return null; // Damage must not stop every replica. The row's readers report it.
+    }
+  }
+
+  /** Why an edit must not give a message to another sender; null if it may, or does not. */
+  @Nullable StepOutcome checkNewSender(byte[] conversation, Message before, Message after)
+      throws IOException {
+    return context.isActive(ClusterVersion.V0_8)
+            && context.conversations().areDelivered()
+            && !senderOf(before).equals(senderOf(after))
+        ? checkNamed(conversation, senderOf(after), false)
+        : null;
+  }
+
+  private @Nullable StepOutcome checkNamed(byte[] conversation, Value sender, boolean withRules)
+      throws IOException {
+    List<ByteString> users = Bans.usersNamed(conversation, sender);
+    Optional<MemberState> member = recordOf(conversation, users);
+    Fault fault = member.isEmpty() ? Fault.NONE : faultOf(conversation, member, withRules);
+    if (fault == Fault.NONE) {
+      return null;
+    }
+    StepOutcome.Builder refused = refusal(fault, textOf(users.getFirst()));
+    refused.getRefusalBuilder().setFieldName(context.conversations().options().getSenderField());
+    return refused.build();
+  }
+
+  private Value senderOf(Message message) {
+    return message.getFieldsOrDefault(
+        context.conversations().options().getSenderField(), Value.getDefaultInstance());
   }
 
   /** As {@link #check}, for each user whom operations add to a set of reactions. */
@@ -71,7 +124,9 @@ final class RuleChecks {
         continue;
       }
       for (String user : operation.getValue().getAddToSet().getValuesList()) {
-        Fault fault = faultOf(conversation, memberNamed(conversation, user), withRules);
+        List<ByteString> users =
+            Bans.usersNamed(conversation, Value.newBuilder().setStringValue(user).build());
+        Fault fault = faultOf(conversation, recordOf(conversation, users), withRules);
         if (fault != Fault.NONE) {
           StepOutcome.Builder refused = refusal(fault, user);
           refused.getRefusalBuilder().setFieldName(operation.getKey());
@@ -104,20 +159,19 @@ final class RuleChecks {
         || context.conversations().records(conversation).state().getHasBans();
   }
 
-  private Optional<MemberState> memberNamed(byte[] conversation, String text) throws IOException {
-    for (IdentifierValue name : UserNames.withText(text)) {
-      byte[] user;
-      try {
-        user = IdentifierCodec.encode(List.of(name));
-      } catch (IdentifierTooLargeException namesNoUser) {
-        continue;
-      }
-      Optional<MemberState> member =
-          conversation.length + user.length > IdentifierCodec.USUAL_BYTES_MAX
-              ? Optional.empty()
-              : context.conversations().records(conversation).member(ByteString.copyFrom(user));
+  /** Of the first of these users who has one. An erased user's ban stands in for their record. */
+  private Optional<MemberState> recordOf(byte[] conversation, List<ByteString> users)
+      throws IOException {
+    PendingRecords records = context.conversations().records(conversation);
+    for (ByteString user : users) {
+      Optional<MemberState> member = records.member(user);
       if (member.isPresent()) {
         return member;
+      }
+      if (records.state().getHasBans()
+          && context.isActive(ClusterVersion.V0_8)
+          && Bans.has(records.erasedBans(), user)) {
+        return Optional.of(MemberPeriods.bannedStranger(0, 0).build());
       }
     }
     return Optional.empty();

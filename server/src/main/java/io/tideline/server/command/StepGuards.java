@@ -152,7 +152,7 @@ record StepGuards(
     }
   }
 
-  /** For the acting user, and for those in whose name it reacts. */
+  /** For the acting user, and for those in whose name it writes or reacts. */
   private void checkRules(boolean withRules) throws IOException, Refused {
     RuleChecks rules = context.conversations().rules();
     ByteString user = step.getGuard().getUser();
@@ -160,12 +160,21 @@ record StepGuards(
     if (broken != null && !onlyWithdraws(user)) {
       throw new Refused(broken.toBuilder());
     }
+    if (user.isEmpty()) {
+      // As with a plain join, a notice of who comes or goes is the application's.
+      require(rules.checkSender(conversation, step.getEntry(), withRules && !namesUsers()));
+    }
     MessageChange update = step.getUpdate();
     if (update.hasReaction() && !update.getReaction().getRemove()) {
       byte[] reactor = IdentifierCodec.encode(List.of(update.getReaction().getUser()));
       require(rules.check(conversation, ByteString.copyFrom(reactor), withRules));
     }
     require(rules.checkSets(conversation, update.getOperationsMap(), withRules));
+  }
+
+  private boolean namesUsers() {
+    return step.getJoinCount() + step.getRemoveCount() + step.getMembersCount() > 0
+        || step.getBanCount() + step.getUnbanCount() > 0;
   }
 
   /** Whether the user only leaves, or takes away what is theirs. */

@@ -11,6 +11,7 @@ import io.tideline.server.service.admin.AccessCalls;
 import io.tideline.server.service.admin.BackupCalls;
 import io.tideline.server.service.admin.BackupDutyCalls;
 import io.tideline.server.service.admin.DroppedStoreCalls;
+import io.tideline.server.service.admin.FeedMarks;
 import io.tideline.server.service.admin.Leftovers;
 import io.tideline.server.service.admin.RemovalEstimates;
 import io.tideline.server.service.admin.RestoreCalls;
@@ -81,6 +82,7 @@ final class StoreServices {
             shared.protos,
             shared.cluster,
             new Leftovers(shared.stores, shared.listing, shared.metas),
+            new FeedMarks(shared.stores, shared.listing, shared.metas),
             node.clock());
     DroppedStoreCalls dropped =
         new DroppedStoreCalls(node.catalog(), node.controller(), shared.stores);

@@ -102,7 +102,8 @@ final class DumpReader implements StoreSource {
         return null;
       }
       sum.addLine(line);
-      if (List.of(NewerContent.LINE_TYPE, NewerContent.LINE_TYPE_0_7).contains(json.text("type"))) {
+      if (List.of(NewerContent.LINE_TYPE, NewerContent.LINE_TYPE_0_7, NewerContent.LINE_TYPE_0_8)
+          .contains(json.text("type"))) {
         return null;
       }
       StoreItem item = TimelineLines.read(header.store().name(), json);

@@ -35,6 +35,9 @@ final class DumpWriter implements StoreSink {
     if (NewerContent.needs07(item)) {
       need(NewerContent.LINE_TYPE_0_7);
     }
+    if (NewerContent.needs08(item)) {
+      need(NewerContent.LINE_TYPE_0_8);
+    }
     for (ObjectNode line : TimelineLines.write(item)) {
       checksum.addLine(write(line));
     }

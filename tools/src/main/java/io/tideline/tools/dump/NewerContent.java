@@ -18,7 +18,14 @@ final class NewerContent {
 
   static final String LINE_TYPE_0_7 = "needs_0.7";
 
+  static final String LINE_TYPE_0_8 = "needs_0.8";
+
   private NewerContent() {}
+
+  /** An older program would lift the bans of erased users. */
+  static boolean needs08(StoreItem item) {
+    return item instanceof StoreItem.Ttl given && !given.erasedBans().isEmpty();
+  }
 
   static boolean isIn(StoreItem item) {
     return switch (item) {

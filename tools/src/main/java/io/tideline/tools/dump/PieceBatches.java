@@ -29,6 +29,7 @@ public final class PieceBatches {
   private final Map<Identifier, Map<Long, EntryExtras>> extras = new HashMap<>();
   private final Map<Identifier, Duration> ttls = new HashMap<>();
   private final Map<Identifier, Duration> timers = new HashMap<>();
+  private final Map<Identifier, byte[]> erasedBans = new HashMap<>();
   private final List<Identifier> closed = new ArrayList<>();
   private final Map<Identifier, List<Reaction>> removedReactions = new HashMap<>();
   private final Map<Identifier, List<Reaction>> addedReactions = new HashMap<>();
@@ -114,10 +115,13 @@ public final class PieceBatches {
     if (!wanted.timer().equals(present.timer())) {
       timers.put(wanted.timeline(), wanted.timer());
     }
+    if (!wanted.erasedBans().equals(present.erasedBans())) {
+      erasedBans.put(wanted.timeline(), wanted.erasedBans().toByteArray());
+    }
     if (wanted.isClosed() && !present.isClosed()) {
       closed.add(wanted.timeline());
     }
-    if (ttls.size() + timers.size() + closed.size() >= BATCH_ITEMS) {
+    if (ttls.size() + timers.size() + closed.size() + erasedBans.size() >= BATCH_ITEMS) {
       var _ = flush();
     }
   }
@@ -146,6 +150,8 @@ public final class PieceBatches {
     client.history().conversations(store).loadTtls(ttls);
     client.history().conversations(store).loadTimers(timers);
     client.history().conversations(store).loadClosed(closed);
+    erasedBans.forEach(client.history().conversations(store)::loadErasedBans);
+    erasedBans.clear();
     closed.clear();
     ttls.clear();
     timers.clear();

@@ -1,5 +1,6 @@
 package io.tideline.tools.dump;
 
+import com.google.protobuf.ByteString;
 import io.tideline.client.ConversationExpiry;
 import io.tideline.client.ConversationHistory;
 import io.tideline.client.Cursor;
@@ -79,11 +80,25 @@ public sealed interface StoreItem {
     }
   }
 
-  /** A conversation's own TTL and its timer, zero for none, and whether it is closed. */
-  record Ttl(Identifier timeline, Duration ttl, Duration timer, boolean isClosed)
+  /**
+   * A conversation's own TTL and its timer, zero for none, and whether it is closed.
+   *
+   * @param erasedBans as {@link ConversationExpiry#erasedBans}
+   */
+  record Ttl(
+      Identifier timeline, Duration ttl, Duration timer, boolean isClosed, ByteString erasedBans)
       implements StoreItem {
+    public Ttl(Identifier timeline, Duration ttl, Duration timer, boolean isClosed) {
+      this(timeline, ttl, timer, isClosed, ByteString.EMPTY);
+    }
+
     public static Ttl of(ConversationExpiry listed) {
-      return new Ttl(listed.conversation(), listed.ttl(), listed.timer(), listed.isClosed());
+      return new Ttl(
+          listed.conversation(),
+          listed.ttl(),
+          listed.timer(),
+          listed.isClosed(),
+          ByteString.copyFrom(listed.erasedBans()));
     }
 
     public static Ttl none(Identifier timeline) {

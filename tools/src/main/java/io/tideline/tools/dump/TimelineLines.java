@@ -2,6 +2,7 @@ package io.tideline.tools.dump;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.ByteString;
 import io.tideline.client.ChangeType;
 import io.tideline.client.Cursor;
 import io.tideline.client.EarlierVersion;
@@ -19,6 +20,7 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolException;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -161,6 +163,9 @@ final class TimelineLines {
     if (given.isClosed()) {
       json.put("closed", true);
     }
+    if (!given.erasedBans().isEmpty()) {
+      json.put("erased_bans", Base64.getEncoder().encodeToString(given.erasedBans().toByteArray()));
+    }
     return given.timer().isZero() ? json : json.put("timer_ms", given.timer().toMillis());
   }
 
@@ -184,7 +189,8 @@ final class TimelineLines {
               identifier,
               Duration.ofMillis(json.number("ttl_ms")),
               durationOrZero(json, "timer_ms"),
-              json.flag("closed"));
+              json.flag("closed"),
+              json.has("erased_bans") ? json.base64("erased_bans") : ByteString.EMPTY);
       case REACTION -> new StoreItem.Reactions(identifier, List.of(readReaction(json)));
       case META ->
           new StoreItem.Metadata(

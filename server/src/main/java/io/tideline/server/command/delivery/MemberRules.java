@@ -38,6 +38,42 @@ public final class MemberRules {
         : Fault.NONE;
   }
 
+  /**
+   * Those of a member's shared fields that count against them, such as "silenced" under the rule
+   * {@code role = "admin" OR NOT EXISTS silenced}. Such a field by itself breaks a part of the rule
+   * that a member without fields meets. So a field that only grants, as that role, is never one.
+   */
+  public static Message restraints(MessengerRules rules, Message shared) {
+    Message.Builder restraints = Message.newBuilder();
+    if (rules.hasMemberFilter()) {
+      addRestraints(rules.getMemberFilter(), true, shared, restraints);
+    }
+    return restraints.build();
+  }
+
+  /**
+   * @param wanted the answer of this part that helps a member; false below an odd number of NOTs
+   */
+  private static void addRestraints(
+      Filter part, boolean wanted, Message shared, Message.Builder restraints) {
+    if (matches(part, Message.getDefaultInstance()) == wanted) {
+      shared
+          .getFieldsMap()
+          .forEach(
+              (name, value) -> {
+                if (matches(part, Message.newBuilder().putFields(name, value).build()) != wanted) {
+                  restraints.putFields(name, value);
+                }
+              });
+    } else if (part.hasNot()) {
+      addRestraints(part.getNot(), !wanted, shared, restraints);
+    } else {
+      for (Filter inner : (part.hasAnd() ? part.getAnd() : part.getOr()).getFiltersList()) {
+        addRestraints(inner, wanted, shared, restraints);
+      }
+    }
+  }
+
   /** Absent meta has no fields. */
   public static boolean matches(Filter filter, @Nullable MetaRecord meta) {
     try {

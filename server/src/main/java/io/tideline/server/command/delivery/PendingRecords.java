@@ -12,6 +12,7 @@ import io.tideline.proto.internal.v1.DueWork;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.ReactionRange;
+import io.tideline.proto.v1.ErasedBans;
 import io.tideline.proto.v1.Reaction;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.TaggedKeys;
@@ -49,6 +50,9 @@ public final class PendingRecords {
 
   /** Null until it is asked for. */
   private @Nullable Long nextExpiry;
+
+  /** Null until they are asked for. */
+  private @Nullable ErasedBans erasedBans;
 
   /** Whether this log entry has written the time of a restore's step. */
   private boolean hasPutRestoreStep;
@@ -211,6 +215,31 @@ public final class PendingRecords {
       reactions = new PendingReactions(view, out, conversation);
     }
     return reactions;
+  }
+
+  /** As {@link Bans#erased}. */
+  public ErasedBans erasedBans() throws IOException {
+    if (erasedBans == null) {
+      erasedBans = Bans.erased(view, conversation);
+    }
+    return erasedBans;
+  }
+
+  /** Keeps the ban of a user whose record is erased. */
+  public void keepBan(ByteString user, long deliveryId) throws IOException {
+    putErasedBans(Bans.with(erasedBans(), user, deliveryId, conversation));
+  }
+
+  public void putErasedBans(ErasedBans bans) throws IOException {
+    if (bans.equals(erasedBans())) {
+      return;
+    }
+    erasedBans = bans;
+    if (bans.getHashesCount() == 0) {
+      out.deleteRecord(RecordTables.TAGGED, TaggedKeys.erasedBans(conversation));
+    } else {
+      put(RecordTables.TAGGED, TaggedKeys.erasedBans(conversation), bans);
+    }
   }
 
   /** Whether its user has reacted so. Only for a message that is retained and not recalled. */

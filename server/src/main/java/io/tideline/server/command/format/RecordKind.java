@@ -80,7 +80,7 @@ public enum RecordKind {
       OF_TIMELINE),
   /** They tell of rewrites in the source. */
   REWRITES(
-      fields("ConversationState", "closed generation restoring"),
+      fields("ConversationState", "closed generation restoring reduced_id reaction_removal_id"),
       LEFT_BEHIND,
       NO_CHAT,
       OF_TIMELINE),
@@ -101,6 +101,8 @@ public enum RecordKind {
       LEFT_BEHIND,
       NO_CHAT,
       OF_TIMELINE_OR_USER),
+  /** It has a hash in place of each user's name. */
+  ERASED_BANS(tag(0xFB), CARRIED, NO_CHAT, OF_TIMELINE),
   KEPT_META(tag(0xF4), CARRIED, NO_CHAT, OF_TIMELINE),
   ACTIVE_MEMBER(tag(0xF7), REBUILT, NO_CHAT, OF_TIMELINE_OR_USER),
   DUE_WORK(table(RecordTables.DUE), REBUILT, NO_CHAT, OF_TIMELINE),

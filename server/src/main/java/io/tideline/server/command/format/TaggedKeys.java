@@ -25,6 +25,7 @@ import java.util.Arrays;
  *   inbox         0xF8  …                the records of {@code UserIndex}
  *   conversation  0xF9  …                the records of {@code ReactionRecords}
  *   conversation  0xFA                   time i64 of the last step of its restore; in DUE
+ *   conversation  0xFB                   ErasedBans
  *   0x00          name                   ConsumerState
  * </pre>
  *
@@ -70,6 +71,10 @@ public final class TaggedKeys {
   /** As {@link #member}. */
   public static byte[] activeMember(byte[] conversation, byte[] user) {
     return key(conversation, RecordKind.ACTIVE_MEMBER, user);
+  }
+
+  public static byte[] erasedBans(byte[] conversation) {
+    return key(conversation, RecordKind.ERASED_BANS, NONE);
   }
 
   public static byte[] nextExpiry(byte[] conversation) {

@@ -10,6 +10,7 @@ public sealed interface AppendResult extends CommandResult
         AppendResult.IdRequired,
         AppendResult.NotAMember,
         AppendResult.AgainstRules,
+        AppendResult.Banned,
         AppendResult.Ended,
         AppendResult.Backlogged,
         AppendResult.TooManyEntries,
@@ -63,6 +64,9 @@ public sealed interface AppendResult extends CommandResult
 
   /** The store's rules refuse the sender, or else the conversation's meta. */
   record AgainstRules(boolean isOfMeta) implements AppendResult {}
+
+  /** The message names a banned user as its sender. From cluster version 0.8. */
+  record Banned() implements AppendResult {}
 
   /** The conversation was closed or dissolved. */
   record Ended() implements AppendResult {}

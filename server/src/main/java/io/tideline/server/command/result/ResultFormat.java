@@ -64,6 +64,7 @@ public final class ResultFormat {
   private static final int ENDED = 70;
   private static final int RESTORING = 71;
   private static final int AGAINST_RULES = 72;
+  private static final int BANNED = 80;
   private static final int BACKLOGGED = 54;
 
   private ResultFormat() {}
@@ -158,6 +159,7 @@ public final class ResultFormat {
       case AppendResult.Ended r -> out.putByte(ENDED);
       case AppendResult.AgainstRules r -> out.putByte(AGAINST_RULES).putByte(r.isOfMeta() ? 1 : 0);
       case Restoring r -> out.putByte(RESTORING);
+      case AppendResult.Banned r -> out.putByte(BANNED);
       case AppendResult.NotAMember r -> out.putByte(NOT_A_MEMBER);
       case AppendResult.Backlogged r ->
           out.putByte(BACKLOGGED).putLong(r.entries()).putLong(r.entriesMax());
@@ -266,6 +268,7 @@ public final class ResultFormat {
       case ID_REQUIRED -> new AppendResult.IdRequired();
       case ENDED -> new AppendResult.Ended();
       case AGAINST_RULES -> new AppendResult.AgainstRules(readBoolean(in));
+      case BANNED -> new AppendResult.Banned();
       case RESTORING -> new Restoring();
       case NOT_A_MEMBER -> new AppendResult.NotAMember();
       case BACKLOGGED -> new AppendResult.Backlogged(in.readLong(), in.readLong());

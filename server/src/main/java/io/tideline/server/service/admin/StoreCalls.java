@@ -97,6 +97,7 @@ public final class StoreCalls {
   private final StoredSchemas schemas;
   private final DeliveryRules deliveries;
   private final Leftovers leftovers;
+  private final FeedMarks feeds;
   private final InstantSource clock;
 
   public StoreCalls(
@@ -107,6 +108,7 @@ public final class StoreCalls {
       StoreProtos protos,
       ClusterNodes cluster,
       Leftovers leftovers,
+      FeedMarks feeds,
       InstantSource clock) {
     this.catalog = catalog;
     this.controller = controller;
@@ -118,6 +120,7 @@ public final class StoreCalls {
     this.schemas = new StoredSchemas(gate);
     this.deliveries = new DeliveryRules(catalog);
     this.leftovers = leftovers;
+    this.feeds = feeds;
     this.clock = clock;
   }
 
@@ -296,6 +299,7 @@ public final class StoreCalls {
       OpenNodeRules.requireSecured(members, NO_AUDIT);
     }
     requireDeliveryFits(request, context);
+    feeds.requireNoChat(request, context);
     StoreOptions indexes = presentIndexes(request);
     StoreOptions options = schemas.of(settled(named(request)), indexes);
     catalog

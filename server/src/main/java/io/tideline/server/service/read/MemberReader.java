@@ -8,6 +8,7 @@ import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.ReactionCount;
 import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.MessageRows;
+import io.tideline.server.command.delivery.Bans;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.MemberStatus;
@@ -87,8 +88,7 @@ public final class MemberReader {
   public static MemberReader visit(ReadView view, byte[] conversation, byte[] user)
       throws IOException {
     MemberStatus status = MemberStatus.read(view, conversation, user);
-    MemberState member = status.member();
-    boolean isBanned = member != null && member.getBanned();
+    boolean isBanned = Bans.has(view, conversation, user);
     return new MemberReader(view, conversation, user, status, isBanned ? null : Sight.WHOLE);
   }
 

@@ -117,6 +117,7 @@ public final class HistoryValidator {
     reactions(path.field("reactions"), piece.getReactionsList(), keyBytes);
     MemberValidator.validateTtl(path.field("conversation_ttl_ms"), piece.getConversationTtlMs());
     MemberValidator.validateTtl(path.field("message_timer_ms"), piece.getMessageTimerMs());
+    MemberValidator.validate(path.field("erased_bans"), piece.getErasedBans());
   }
 
   private void entry(FieldPath path, Entry entry) {

@@ -4,12 +4,14 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 
 import io.tideline.proto.v1.ChangeMembersRequest;
+import io.tideline.proto.v1.ErasedBans;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.QueryMembersRequest;
 import io.tideline.proto.v1.SetConversationTtlRequest;
 import io.tideline.proto.v1.SetMessageTimerRequest;
 import io.tideline.proto.v1.UpdateMemberRequest;
+import io.tideline.server.command.delivery.Bans;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
@@ -108,6 +110,17 @@ public final class MemberValidator {
     FilterValidator.validate(
         FieldPath.of("shared_filter"), request.hasSharedFilter(), request.getSharedFilter());
     validateLimit(request.hasLimit(), request.getLimit());
+  }
+
+  static void validate(FieldPath path, ErasedBans bans) {
+    if (!Bans.areWellFormed(bans)) {
+      throw Check.refuse(
+          ERROR_REASON_MALFORMED_REQUEST,
+          path,
+          "",
+          "a key of " + Bans.KEY_BYTES + " bytes, and rising hashes",
+          "has a wrong key, or hashes out of order; give it as it was read");
+    }
   }
 
   public static void validate(ListMembersRequest request) {

@@ -5,7 +5,9 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_TYPE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.Filter;
@@ -14,6 +16,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UpdateMode;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.fields.FilterEvaluator;
 import io.tideline.server.fields.Recalls;
 import io.tideline.server.fields.UpdateModes;
@@ -23,6 +26,7 @@ import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.RequestIds;
+import io.tideline.server.service.routing.Reads;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -61,6 +65,22 @@ record EditTarget(
                   .withValue(mode.getExistence().name())
                   .withLimit("MANUAL stores"))
           .toException();
+    }
+  }
+
+  /** Throws if an edit gives a conversation's message to a sender who is banned from it. */
+  void requireNoBannedSender(Entry before, Entry after, Reads reads) throws Exception {
+    String field = store.options().getDelivery().getSenderField();
+    Value sender = after.getMessage().getFieldsMap().get(field);
+    if (!store.options().hasDelivery()
+        || sender == null
+        || sender.equals(before.getMessage().getFieldsMap().get(field))) {
+      return;
+    }
+    try (ReadView view = reads.view(partition)) {
+      if (TimelineWrites.namesBannedUser(view, key, sender)) {
+        throw about(RuleRefusals.of(Fault.BANNED, "")).toException();
+      }
     }
   }
 

@@ -4,6 +4,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 import static io.tideline.server.service.validate.HistoryValidator.PIECES;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
@@ -13,6 +14,7 @@ import io.tideline.proto.internal.v1.StepOutcome;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.EarlierVersion;
 import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.ErasedBans;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.LoadTimelinesResponse;
 import io.tideline.proto.v1.Meta;
@@ -90,6 +92,7 @@ public final class HistoryWrites {
     for (TimelinePiece piece : request.getPiecesList()) {
       reply
           .setTtlCount(reply.getTtlCount() + (piece.hasConversationTtlMs() ? 1 : 0))
+          .setErasedBansCount(reply.getErasedBansCount() + (piece.hasErasedBans() ? 1 : 0))
           .setTimerCount(reply.getTimerCount() + timerCount(piece));
     }
     return Reply.of(reply.build());
@@ -185,6 +188,12 @@ public final class HistoryWrites {
         ttls.add(
             new Command.WriteConversation(write.setSetTimerMs(piece.getMessageTimerMs()).build()));
       }
+      if (piece.hasErasedBans()) {
+        ErasedBans.Builder bans =
+            piece.getErasedBans().toBuilder()
+                .setUnknownFields(UnknownFieldSet.getDefaultInstance());
+        ttls.add(new Command.WriteConversation(write.setLoadErasedBans(bans).build()));
+      }
       if (piece.getClosed()) {
         ttls.add(new Command.WriteConversation(write.setEnd(true).build()));
       }
@@ -236,6 +245,9 @@ public final class HistoryWrites {
               entry ->
                   entry.getReactionSequenceId() != 0 || entry.getAdditionSequenceIdsCount() > 0)) {
         versions.require(ClusterVersion.V0_7, "loading the ids of additions and reactions");
+      }
+      if (piece.hasErasedBans()) {
+        versions.require(ClusterVersion.V0_8, "loading the bans of erased users");
       }
       keys.add(key);
       bytes += (long) key.length * (HistoryValidator.items(piece) + IDENTIFIERS_OF_PIECE);

@@ -477,6 +477,7 @@ public final class TimelineEdits {
       present = present(view, target, context);
     }
     Entry entry = change.of(present);
+    target.requireNoBannedSender(present.entry(), entry, reads);
     long expected = Command.ReplaceEntry.fingerprint(present.kind(), present.value());
     boolean isRecall = request.type() == ChangeType.CHANGE_TYPE_RECALLED;
     // Else its bytes stay: encoded again, they could differ and count as a change.

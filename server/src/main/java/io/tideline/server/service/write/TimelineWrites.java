@@ -13,6 +13,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.ReadView;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.AppendResponse;
@@ -24,7 +25,9 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.TrimResponse;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.delivery.Bans;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.PutResult;
@@ -49,6 +52,7 @@ import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Feeds;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.TimelineValidator;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -129,6 +133,16 @@ public final class TimelineWrites {
       times.requireTtls();
     }
     return command.withTtl(append.ttlMillis()).withSender(sender);
+  }
+
+  static boolean namesBannedUser(ReadView view, byte[] conversation, Value sender)
+      throws IOException {
+    for (ByteString user : Bans.usersNamed(conversation, sender)) {
+      if (Bans.has(view, conversation, user.toByteArray())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** The store's mode lets the server give the ids. */
@@ -249,6 +263,7 @@ public final class TimelineWrites {
           case AppendResult.Ended _ -> closed();
           case AppendResult.AgainstRules broken ->
               RuleRefusals.of(broken.isOfMeta() ? Fault.META_RULE : Fault.MEMBER_RULE, "");
+          case AppendResult.Banned _ -> RuleRefusals.of(Fault.BANNED, "");
           case Restoring _ -> RestoreRefusal.failure();
           case AppendResult.Backlogged backlog ->
               backlogged(backlog.entries(), backlog.entriesMax());

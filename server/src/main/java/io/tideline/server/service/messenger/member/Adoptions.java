@@ -92,6 +92,10 @@ public final class Adoptions {
               ClusterVersion.V0_6, "adopting a member with hidden messages or shared fields");
         }
         Command.WriteConversation command = adoption(record, all.memberships());
+        MemberState member = command.write().getAdopt().getMembers(0).getState();
+        if (member.getPeriodsCount() == 0 && !member.getShared().isEmpty()) {
+          versions.require(ClusterVersion.V0_8, "adopting a silenced user who is no member");
+        }
         byPartition
             .computeIfAbsent(
                 store.partitionOf(command.timeline()).partitionId(), _ -> new ArrayList<>())
@@ -147,7 +151,7 @@ public final class Adoptions {
         "correct the membership record, and repeat the call");
     for (String text : hidden(record)) {
       if (text.equals(MemberIds.ALL_HIDDEN)) {
-        continue; // Only a banned user is adopted so.
+        continue; // Only a banned or silenced user is adopted so.
       }
       Sight.Range range = Sight.Range.parse(text);
       if (range == null || range.after() < 0 || range.after() >= range.through()) {

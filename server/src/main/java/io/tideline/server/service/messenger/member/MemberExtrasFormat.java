@@ -21,6 +21,9 @@ final class MemberExtrasFormat {
   static MemberExtras of(ConversationFacts facts) throws InvalidProtocolBufferException {
     MemberState member = facts.getMember();
     MemberExtras.Builder extras = MemberExtras.newBuilder().setBanned(member.getBanned());
+    if (!member.getShared().isEmpty() && !MemberIds.isPresent(member)) {
+      extras.setShared(SharedFields.of(member));
+    }
     if (!facts.hasMember() || Sight.isForgotten(member)) {
       return extras.build();
     }
@@ -32,9 +35,6 @@ final class MemberExtrasFormat {
     }
     if (!facts.getKeptMeta().isEmpty()) {
       extras.setKeptMeta(Message.parseFrom(facts.getKeptMeta()));
-    }
-    if (!MemberIds.isPresent(member) && !member.getShared().isEmpty()) {
-      extras.setShared(SharedFields.of(member));
     }
     if (extras.build().getSerializedSize() > 0) {
       for (MemberPeriod period : member.getPeriodsList()) {
@@ -63,18 +63,23 @@ final class MemberExtrasFormat {
         period.setThrough(extras.getPeriodBounds(i + 1));
       }
     }
-    if (extras.getPeriodBoundsCount() == 0) {
-      return extras.getBanned() && extras.getDeparture() == Departure.DEPARTURE_UNSPECIFIED;
-    }
     boolean isPresent = extras.getPeriodBoundsCount() % 2 == 1;
     if (!isPresent) {
       member.setShared(SharedFields.encode(extras.getShared()));
+    }
+    if (member.getShared().size() > SharedFields.BYTES_MAX) {
+      return false;
+    }
+    if (extras.getPeriodBoundsCount() == 0) {
+      return (extras.getBanned() || !member.getShared().isEmpty())
+          && extras.getDeparture() == Departure.DEPARTURE_UNSPECIFIED;
+    }
+    if (!isPresent) {
       adopted.setKeptMeta(SharedFields.encode(extras.getKeptMeta()));
     }
     return MemberPeriods.areInOrder(member.build())
         && extras.getHistoryThrough() >= 0
         && extras.getDeparture() != Departure.UNRECOGNIZED
-        && member.getShared().size() <= SharedFields.BYTES_MAX
         && !(isPresent && (extras.getBanned() || extras.getDepartureValue() != 0));
   }
 }

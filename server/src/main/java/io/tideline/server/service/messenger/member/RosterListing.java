@@ -9,9 +9,12 @@ import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ListRostersRequest;
 import io.tideline.proto.internal.v1.ListRostersResponse;
 import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
+import io.tideline.proto.v1.ConversationTtl;
+import io.tideline.proto.v1.ErasedBans;
 import io.tideline.proto.v1.ListConversationTtlsRequest;
 import io.tideline.proto.v1.ListConversationTtlsResponse;
 import io.tideline.proto.v1.ReadOptions;
+import io.tideline.server.command.delivery.Bans;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.TaggedKeys;
@@ -34,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 public final class RosterListing {
   /** Timelines that one page looks at. With the longest identifiers they are 1 MiB. */
   private static final int TIMELINES_MAX = 256;
+
+  /** A page ends once its bans of erased users have this size. */
+  private static final int BAN_BYTES = 256 << 10;
 
   private final Stores stores;
   private final Forwarding forwarding;
@@ -62,6 +68,7 @@ public final class RosterListing {
                 .setStore(store.name())
                 .setPrefix(prefix)
                 .setStart(tokens.start(request.getPageToken()))
+                .setWithErasedBans(request.getWithTimers())
                 .build(),
             context);
     ListConversationTtlsResponse.Builder reply =
@@ -70,10 +77,15 @@ public final class RosterListing {
       long timerMillis = i < page.getTimersMsCount() ? page.getTimersMs(i) : 0;
       boolean isClosed = i < page.getEndedCount() && page.getEnded(i);
       boolean hasReactions = i < page.getHasReactionsCount() && page.getHasReactions(i);
+      boolean hasBans = i < page.getErasedBansCount() && page.getErasedBans(i).getHashesCount() > 0;
       if (page.getTtlsMs(i) != 0
+          || hasBans
           || (request.getWithTimers() && (timerMillis != 0 || isClosed || hasReactions))) {
-        reply
-            .addTtlsBuilder()
+        ConversationTtl.Builder listed = reply.addTtlsBuilder();
+        if (hasBans) {
+          listed.setErasedBans(page.getErasedBans(i));
+        }
+        listed
             .setTimeline(Identifiers.decode(page.getConversations(i).toByteArray()))
             .setTtlMs(page.getTtlsMs(i))
             .setTimerMs(timerMillis)
@@ -104,7 +116,8 @@ public final class RosterListing {
         Pace pace = new Pace(context)) {
       ListRostersResponse.Builder page = ListRostersResponse.newBuilder();
       byte[] next = firstAt(view, start.length == 0 ? TaggedKeys.consumersEnd() : start, request);
-      for (int seen = 0; next != null && seen < TIMELINES_MAX; seen++) {
+      long banBytes = 0;
+      for (int seen = 0; next != null && seen < TIMELINES_MAX && banBytes < BAN_BYTES; seen++) {
         pace.work(Pace.TIMELINE_BYTES);
         Optional<ConversationState> state = stateIfWanted(view, next, request.getUser());
         if (state.isPresent()) {
@@ -113,6 +126,14 @@ public final class RosterListing {
               .addTimersMs(state.get().getTimerMs())
               .addEnded(state.get().hasEnded())
               .addHasReactions(state.get().hasReactions());
+          if (request.getWithErasedBans()) {
+            ErasedBans bans =
+                state.get().getHasBans()
+                    ? Bans.erased(view, next)
+                    : ErasedBans.getDefaultInstance();
+            page.addErasedBans(bans);
+            banBytes += bans.getSerializedSize();
+          }
         }
         next = firstAt(view, Objects.requireNonNull(IdentifierCodec.prefixEnd(next)), request);
       }

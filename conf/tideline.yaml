@@ -263,7 +263,7 @@ backup:
   # How fast a backup copies tables, on all nodes together. 0: only nodes that take writes are limited, each to 64MiB a second.
   bytes_per_second: 0 # live
   # Whether the log is copied to the target too, so that any time between backups can be restored.
-  archive: false # live
+  archive: true # live
   # At least so often. The loss of the whole cluster costs the writes since the last copy.
   archive_interval_ms: 60s # live
   # A file from `tideline backup keygen`. With it, new targets are encrypted. Keep a copy elsewhere: without the

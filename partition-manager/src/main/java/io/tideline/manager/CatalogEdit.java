@@ -237,7 +237,7 @@ final class CatalogEdit {
   StoreDescriptor put(StoreDescriptor store) {
     long id = store.storeId();
     Long holder = names.get(store.name());
-    if (store.state() == StoreState.PURGING) {
+    if (store.state() == StoreState.PURGING || RestoreChanges.awaitsName(store)) {
       names = Objects.equals(holder, id) ? names.minus(store.name()) : names;
     } else if (holder != null && holder != id) {
       throw new IllegalArgumentException(

@@ -17,7 +17,7 @@ import org.pcollections.TreePMap;
  *
  * <p>Invariants: (1) ids of stores and partitions are never given twice; (2) the partitions of a
  * store cover all identifiers without gap or overlap; (3) no two stores hold one name, unless the
- * data of one is being deleted.
+ * data of one is being deleted, or one is being restored to replace the other.
  */
 public final class CatalogImage {
 

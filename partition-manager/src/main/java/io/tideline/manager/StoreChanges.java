@@ -42,7 +42,9 @@ final class StoreChanges {
    * @param begun its state and times
    */
   CatalogOutcome register(CreateStore create, int partitionsMax, StoreRecord.Builder begun) {
-    Optional<StoreDescriptor> holder = edit.store(create.getName());
+    Optional<StoreDescriptor> holder =
+        edit.store(create.getName())
+            .filter(store -> store.storeId() != begun.getRestore().getReplacesStoreId());
     if (holder.isPresent()) {
       StoreState state = holder.get().state();
       boolean isRepeat =

@@ -54,6 +54,7 @@ final class ExpectedOutcomes {
           entry("EstimateRemoval", "REQUIRED"),
           entry("CompactStore", "REQUIRED"),
           entry("CancelJob", "REQUIRED"),
+          entry("ForgetBackupTarget", "REQUIRED"),
           entry("RestoreConversation", "REQUIRED"),
           entry("ReadMemberExtras", "REQUIRED"),
           entry("SendSignal", "REQUIRED"),

@@ -173,6 +173,7 @@ final class AuditRules {
         AdminServiceGrpc.getReloadConfigMethod(),
         BackupServiceGrpc.getCreateBackupMethod(),
         BackupServiceGrpc.getStartBackupMethod(),
+        BackupServiceGrpc.getForgetBackupTargetMethod(),
         RestoreServiceGrpc.getRestoreMethod(),
         AccessServiceGrpc.getCreateAccountMethod(),
         AccessServiceGrpc.getListAccountsMethod(),

@@ -125,7 +125,7 @@ public enum ConfigKey {
       3_650L * 86_400_000),
   BACKUP_KEEP_COUNT("backup.keep_count", ConfigType.NUMBER, 3, 1, 100_000),
   BACKUP_RATE("backup.bytes_per_second", ConfigType.AUTO_BYTES, 0, 64L << 10, 1L << 40),
-  BACKUP_ARCHIVE("backup.archive", "false", TextForm.BOOLEAN),
+  BACKUP_ARCHIVE("backup.archive", "true", TextForm.BOOLEAN),
   BACKUP_ARCHIVE_INTERVAL("backup.archive_interval_ms", ConfigType.MILLIS, 60_000, 100, 240_000),
   BACKUP_KEY_FILE("backup.key_file", "", TextForm.PATH.orEmpty()),
   BACKUP_S3_ENDPOINT("backup.s3_endpoint", "", TextForm.ENDPOINT.orEmpty()),

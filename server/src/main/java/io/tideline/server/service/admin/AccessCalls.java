@@ -105,6 +105,7 @@ public final class AccessCalls {
   private final Stores stores;
   private final PeerCalls peers;
   private final Doorkeeper door;
+  private final RevocationCopies copies;
   private final Supplier<NodeInfo> node;
   private final int messageBytesMax;
 
@@ -115,6 +116,7 @@ public final class AccessCalls {
       Stores stores,
       PeerCalls peers,
       Doorkeeper door,
+      RevocationCopies copies,
       Supplier<NodeInfo> node,
       int messageBytesMax) {
     this.node = node;
@@ -125,6 +127,7 @@ public final class AccessCalls {
     this.stores = stores;
     this.peers = peers;
     this.door = door;
+    this.copies = copies;
   }
 
   public Reply describeCaller(DescribeCallerRequest request, CallContext context) {
@@ -310,7 +313,7 @@ public final class AccessCalls {
     if (!context.awaitRead(catalog.current())) {
       throw PartitionFailures.unavailable(0, "has no leader at the moment");
     }
-    return Reply.of(CatchUpResponse.getDefaultInstance());
+    return Reply.of(copies.answer(request, context));
   }
 
   private NodeAccess own() {
@@ -471,7 +474,10 @@ public final class AccessCalls {
             .outcome()
             .getAccess();
     return switch (outcome.getOutcomeCase()) {
-      case DONE, SETTINGS, ISSUER, REVOKED -> outcome;
+      case DONE, SETTINGS, ISSUER, REVOKED -> {
+        copies.require(change.build(), context);
+        yield outcome;
+      }
       case ACCOUNT_EXISTS ->
           throw Failure.of(
                   ERROR_REASON_ACCOUNT_ALREADY_EXISTS,

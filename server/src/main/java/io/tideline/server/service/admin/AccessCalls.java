@@ -24,7 +24,6 @@ import io.tideline.proto.internal.v1.AddToken;
 import io.tideline.proto.internal.v1.AlterAccount;
 import io.tideline.proto.internal.v1.AlterIssuer;
 import io.tideline.proto.internal.v1.CatchUpRequest;
-import io.tideline.proto.internal.v1.CatchUpResponse;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
 import io.tideline.proto.internal.v1.RevocationRecord;
 import io.tideline.proto.internal.v1.ShowAccessRequest;

@@ -667,7 +667,7 @@ class ImportArrivalTest {
                 .getStringList("reaction:like")
                 .orElse(List.of()))
         .isEmpty();
-    assertThat(newestFirst.getLast().editSequenceId() > 0).isEqualTo(wasPlain);
+    assertThat(newestFirst.getLast().editSequenceId()).isZero();
   }
 
   @Test

@@ -343,8 +343,8 @@ class ReclaimTest {
   }
 
   private static void assertNeighboursAreWhole(TidelineClient client) {
-    // The recalled entry and its announcement have no text.
-    assertThat(texts(client, EDITED)).containsExactly("", "mended", "last word", "");
+    // The recalled entry has no text.
+    assertThat(texts(client, EDITED)).containsExactly("", "mended", "last word");
     assertThat(texts(client, NEIGHBOUR)).containsExactly("good neighbour");
     assertThat(client.meta().get(EDITED).orElseThrow().fields()).isEqualTo(text("renamed"));
     assertThat(client.meta().get(NEIGHBOUR).orElseThrow().fields()).isEqualTo(text("title"));
@@ -362,7 +362,7 @@ class ReclaimTest {
   private static List<String> texts(TidelineClient client, TimelineKey timeline) {
     List<String> texts = new ArrayList<>();
     client
-        .scan(ScanSpec.of(timeline))
+        .scan(ScanSpec.builder(timeline).messagesOnly().build())
         .forEach(entry -> texts.add(entry.message().getString("text").orElse("")));
     return texts;
   }

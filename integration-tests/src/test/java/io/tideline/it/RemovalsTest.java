@@ -65,7 +65,8 @@ final class RemovalsTest {
         IntStream.range(0, CALLERS).mapToObj(_ -> client.append(stack, TEXT).sequenceId()).toList();
     Callable<Long> pop =
         () -> {
-          for (Entry entry : client.scan(ScanSpec.builder(stack).backward().build())) {
+          for (Entry entry :
+              client.scan(ScanSpec.builder(stack).backward().messagesOnly().build())) {
             if (client.tryDelete(stack, entry.sequenceId(), false).changed()) {
               return entry.sequenceId();
             }

@@ -13,6 +13,7 @@ import io.tideline.client.ChangeJson;
 import io.tideline.client.ChangePage;
 import io.tideline.client.ChangePosition;
 import io.tideline.client.Entry;
+import io.tideline.client.EntryKind;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErasureSpec;
 import io.tideline.client.Identifier;
@@ -224,7 +225,10 @@ final class KafkaConnectIT {
       }
       client.appendAll(items).forEach(AppendOutcome::orThrow);
       TimelineKey timeline = TimelineKey.of(STORE, room(random.nextInt(TIMELINES)));
-      client.recall(timeline, 1 + random.nextLong(client.head(timeline).lastSequenceId()), false);
+      long id = 1 + random.nextLong(client.head(timeline).lastSequenceId());
+      if (client.get(timeline, id).orElseThrow().kind() == EntryKind.MESSAGE) {
+        client.recall(timeline, id);
+      }
     }
   }
 

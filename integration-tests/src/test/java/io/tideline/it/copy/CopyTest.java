@@ -120,7 +120,7 @@ class CopyTest {
     assertThat(copy(ExitCode.OK, "differs -o json"))
         .isEqualToIgnoringWhitespace(
             """
-            {"store":"differs","timelines":2,"changed_timelines":2,"entries":4,"written_entries":2}
+            {"store":"differs","timelines":2,"changed_timelines":2,"entries":5,"written_entries":3}
             """);
   }
 

@@ -373,12 +373,12 @@ final class ConversationWritesTest {
   }
 
   @Test
-  void withoutDeliveryNothingIsAdded() throws IOException {
+  void withoutDeliveryAnEditIsAnnouncedButNotMarked() throws IOException {
     sendEachSecond(1);
     team.alter(options().clearDelivery());
     team.apply(replace(1, row("edited"), false), send("ana", ""));
 
-    assertThat(team.entries()).map(Entry::getEditSequenceId).containsExactly(0L);
+    assertThat(team.entries()).map(Entry::getEditSequenceId).containsExactly(0L, 0L);
     assertThat(team.outcome(join("bob")).getStatus())
         .isEqualTo(ConversationOutcome.Status.NO_DELIVERY);
   }

@@ -8,6 +8,7 @@ import com.google.protobuf.TextFormat;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 import io.tideline.proto.v1.Entry;
@@ -25,6 +26,8 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Operations on the fields of entries and meta, as a partition applies them. */
 final class FieldUpdatesTest {
@@ -129,8 +132,23 @@ final class FieldUpdatesTest {
     assertThat(CommandFormat.sizeBound(update(ENTRY, ADD_ONE))).isGreaterThan(ROOM);
   }
 
-  @Test
-  void bytesOfTheCommandAndItsResult() throws IOException {
+  /** Begins again, by the rules of a version. */
+  private void restartAt(ClusterVersion version) throws IOException {
+    fixture.close();
+    fixture = new MachineFixture();
+    Command.SetOptions newest =
+        (Command.SetOptions) options(SequenceMode.SEQUENCE_MODE_DENSE, 0, WINDOW);
+    fixture.apply(
+        1,
+        new Command.SetOptions(new PartitionOptions(newest.options().store(), 0, version)),
+        append(
+            "kind: ENTRY_KIND_MESSAGE message { fields { key: 'n' value { int64_value: 0 } } }"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"V0_7, 0f 0a0d 0801", "V0_8, 11 0a0f 0801 1004"})
+  void bytesOfTheCommandAndItsResult(ClusterVersion version, String done) throws IOException {
+    restartAt(version);
     CommandBatch batch = new CommandBatch(2, List.of(update(ENTRY, ADD_ONE), update(META, "")));
     byte[] entry = CommandFormat.encode(batch);
     List<CommandResult> results = fixture.apply(batch);
@@ -141,13 +159,16 @@ final class FieldUpdatesTest {
                 + hex("18 0161 00 c801 03 38e807"));
     assertThat(CommandFormat.decode(entry)).usingRecursiveComparison().isEqualTo(batch);
     assertThat(HEX.formatHex(ResultFormat.encode(results)))
-        .isEqualTo(hex("0102 21 0f 0a0d 0801 1a09 0a07 0a016e 12021002 21 02 1801"));
+        .isEqualTo(hex("0102 21" + done + "1a09 0a07 0a016e 12021002 21 02 1801"));
     assertThat(ResultFormat.decode(ResultFormat.encode(results))).isEqualTo(results);
   }
 
   /** Later commands compare fingerprints of the row, so all replicas must write the same bytes. */
-  @Test
-  void bytesOfTheRowAndOfTheRememberedUpdate() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"V0_7, 1801", "V0_8, 1801 2004"})
+  void bytesOfTheRowAndOfTheRememberedUpdate(ClusterVersion version, String revisionAndChange)
+      throws IOException {
+    restartAt(version);
     String set = "operations { key: '%s' value { set { bool_value: true } } } ";
     fixture.apply(
         2, update(ENTRY, set.formatted("～") + set.formatted("👍") + ADD_ONE + "request_id: 'x'"));
@@ -162,7 +183,8 @@ final class FieldUpdatesTest {
                   + hex("0a09 0a03efbd9e 12022001 2801"));
       byte[] key = HEX.parseHex(hex("61 fe 03 0000000000000001 78 000b"));
       assertThat(HEX.formatHex(view.record(RecordTables.DEDUP, key).orElseThrow()))
-          .isEqualTo(hex("08eb07 11 2a70000144f7b8b4 1801 2a07 0a016e 12021002"));
+          .isEqualTo(
+              hex("08eb07 11 2a70000144f7b8b4" + revisionAndChange + "2a07 0a016e 12021002"));
     }
   }
 
@@ -219,7 +241,7 @@ final class FieldUpdatesTest {
     assertThat(outcomes.get(1).getDone().getTimeMs()).isEqualTo(1);
     assertThat(outcomes.subList(2, 4))
         .extracting(outcome -> outcome.getDone().getChangeSequenceId())
-        .containsExactly(2L, 0L);
+        .containsExactly(3L, 0L);
   }
 
   @Test

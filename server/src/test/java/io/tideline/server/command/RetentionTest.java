@@ -13,6 +13,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.format.ByteKey;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.command.result.DeleteTimelineResult;
+import io.tideline.server.command.result.EditResult;
 import io.tideline.server.command.result.PutResult;
 import io.tideline.server.command.result.TrimResult;
 import java.io.IOException;
@@ -57,7 +58,7 @@ final class RetentionTest {
       // A deleted one counts until it falls out.
       fixture.apply(21, new Command.DeleteEntry(bytes("b"), 4, null, new byte[0]));
       fixture.apply(22, append("b", "", "v"));
-      assertThat(rows(fixture, "b").keySet()).containsExactly(5L, 6L);
+      assertThat(rows(fixture, "b").keySet()).containsExactly(5L, 7L);
       assertThat(rows(fixture, "a").keySet()).containsExactly(8L, 9L, 10L);
     }
   }
@@ -168,7 +169,7 @@ final class RetentionTest {
         MachineFixture unlimited = new MachineFixture()) {
       for (CommandBatch batch : randomLog(mode, random, 300)) {
         List<CommandResult> results = limited.apply(batch);
-        unlimited.apply(withoutRetention(mode, batch));
+        unlimited.apply(withoutRetention(mode, batch, results));
         for (Command command : batch.commands()) {
           if (command instanceof Command.SetOptions set) {
             options = set.options();
@@ -310,16 +311,19 @@ final class RetentionTest {
     return new Command.Append(timeline, new byte[0], OptionalLong.empty(), 0, 1, value);
   }
 
-  private static CommandBatch withoutRetention(SequenceMode mode, CommandBatch batch) {
-    return new CommandBatch(
-        batch.timeMillis(),
-        batch.commands().stream()
-            .map(
-                command ->
-                    command instanceof Command.SetOptions
-                        ? MachineFixture.options(mode, 0, MachineFixture.DAY)
-                        : command)
-            .toList());
+  /** A deletion of what the limits have removed is left out, because it would take an id. */
+  private static CommandBatch withoutRetention(
+      SequenceMode mode, CommandBatch batch, List<CommandResult> results) {
+    List<Command> commands = new ArrayList<>(batch.commands());
+    for (int i = 0; i < commands.size(); i++) {
+      if (commands.get(i) instanceof Command.SetOptions) {
+        commands.set(i, MachineFixture.options(mode, 0, MachineFixture.DAY));
+      } else if (results.get(i) instanceof EditResult.Missing
+          && mode != SequenceMode.SEQUENCE_MODE_MANUAL) {
+        commands.set(i, new Command.AdvanceTime());
+      }
+    }
+    return new CommandBatch(batch.timeMillis(), commands);
   }
 
   /** The id through which the commands themselves trimmed a timeline. */
@@ -379,7 +383,7 @@ final class RetentionTest {
     }
   }
 
-  /** Bytes of the values that are there, by id. */
+  /** Bytes of the messages that are there, by id. */
   private static TreeMap<Long, Integer> rows(MachineFixture fixture, String timeline)
       throws IOException {
     TreeMap<Long, Integer> rows = new TreeMap<>();
@@ -387,7 +391,9 @@ final class RetentionTest {
         RowCursor row =
             view.scan(bytes(timeline), Long.MIN_VALUE, Long.MAX_VALUE, Direction.FORWARD)) {
       while (row.next()) {
-        rows.put(row.sequenceId(), row.valueSize());
+        if (!MessageRows.isChange(row.kind())) {
+          rows.put(row.sequenceId(), row.valueSize());
+        }
       }
     }
     return rows;

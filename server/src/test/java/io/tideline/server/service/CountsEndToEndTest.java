@@ -81,21 +81,22 @@ final class CountsEndToEndTest {
     assertThat(unread(store, "mixed").getCount()).as("trimmed").isEqualTo(4);
     recall(store, "mixed", ids.get(2), false);
     assertThat(unread(store, "mixed").getCount()).as("recalled").isEqualTo(3);
-    var _ =
+    long change =
         node.timelines()
             .delete(
                 DeleteRequest.newBuilder()
                     .setStore(store)
                     .setTimeline(timeline("mixed"))
                     .setSequenceId(ids.get(5))
-                    .build());
+                    .build())
+            .getChangeSequenceId();
     assertThat(unread(store, "mixed"))
         .isEqualTo(
             Unread.newBuilder()
                 .setCount(2)
                 .setFirstUnreadSequenceId(ids.get(3))
                 .setCursorSequenceId(ids.get(0))
-                .setLastSequenceId(ids.get(5))
+                .setLastSequenceId(store.equals("manual") ? ids.get(5) : change)
                 .build());
     deleteTimeline(store, "mixed");
     assertThat(unread(store, "mixed").getCount()).as("timeline deleted").isZero();

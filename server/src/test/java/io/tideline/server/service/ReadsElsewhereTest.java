@@ -411,7 +411,7 @@ class ReadsElsewhereTest {
                             .setAnnounce(true)
                             .build())
                     .getChangeSequenceId())
-            .isEqualTo(4);
+            .isEqualTo(5);
         var deleted =
             node.timelines()
                 .delete(
@@ -420,7 +420,7 @@ class ReadsElsewhereTest {
                         .setTimeline(timeline(name))
                         .setSequenceId(3)
                         .build());
-        assertThat(deleted.getChangeSequenceId()).isZero();
+        assertThat(deleted.getChangeSequenceId()).isEqualTo(6);
         for (TestNode reader : cluster.nodes()) {
           ScanResponse page =
               reader
@@ -429,7 +429,7 @@ class ReadsElsewhereTest {
                       ScanRequest.newBuilder().setStore(store).setTimeline(timeline(name)).build());
           assertThat(page.getEntriesList())
               .extracting(Entry::getSequenceId)
-              .containsExactly(1L, 2L, 4L);
+              .containsExactly(1L, 2L, 4L, 5L, 6L);
           assertThat(page.getEntries(0).getMessage().getFieldsMap()).containsKey("more");
           assertThat(page.getEntries(1).getRecalled()).isTrue();
           ScanRequest messages =

@@ -67,7 +67,7 @@ export const SCAN = {
   where: "filter",
   onGap: true,
 } as const;
-export const POSITION = { timeline: true, after: true } as const;
+export const POSITIONS = ["each", { timeline: true, after: true }] as const;
 export const SYNC = { ...GET, limit: true, limitPerTimeline: true } as const;
 export const TAIL = {
   ...STREAM,

@@ -164,6 +164,7 @@ export class Store<M extends object = Fields> {
   /** The entries after up to 1,000 positions, within one budget. Pass the result again while any `hasMore`. */
   async sync(positions: readonly reads.Position[], options: reads.SyncOptions = {}): Promise<reads.Synced<M>[]> {
     checkOptions(options, names.SYNC);
+    reads.checkPositions(positions);
     return reads.sync<M>(this.#target, positions, options);
   }
 
@@ -173,6 +174,7 @@ export class Store<M extends object = Fields> {
    */
   tail(positions: readonly reads.Position[], options: TailOptions = {}): AsyncGenerator<Entry<M>, void> {
     checkOptions(options, names.TAIL);
+    reads.checkPositions(positions);
     return interruptible(options.signal, (signal) => tail<M>(this.#target, positions, { ...options, signal }));
   }
 

@@ -45,17 +45,17 @@ export const TIMELINES_MAX = { itemsMax: 1000, bytesMax: 480 << 10, bytes: sizeO
 
 const { method } = TimelineService;
 
+export function checkPositions(positions: readonly Position[]): void {
+  // A result of `sync` is a position too.
+  const own = positions.map((position) => ({ ...position, entries: undefined, coverage: undefined }) as Position);
+  checkOptions(own, names.POSITIONS, "positions");
+}
+
 export function encodePositions(positions: readonly Position[]) {
-  return positions.map((position, index) => {
-    const field = `positions[${index}]`;
-    // A result of `sync` is a position too.
-    const own = { ...position, entries: undefined, coverage: undefined } as Position;
-    const { timeline, after } = checkOptions(own, names.POSITION, field);
-    return {
-      timeline: encodeTimeline(timeline, `${field}.timeline`),
-      afterSequenceId: encodeOptionalInt64(after, `${field}.after_sequence_id`),
-    };
-  });
+  return positions.map(({ timeline, after }, index) => ({
+    timeline: encodeTimeline(timeline, `positions[${index}].timeline`),
+    afterSequenceId: encodeOptionalInt64(after, `positions[${index}].after_sequence_id`),
+  }));
 }
 
 export function encodeListing({ prefix = [], pageSize }: ListOptions, token: string | undefined) {

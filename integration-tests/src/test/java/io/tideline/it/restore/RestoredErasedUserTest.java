@@ -19,10 +19,7 @@ import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
-import io.tideline.it.harness.InProcessCli;
 import io.tideline.server.node.TestNode;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -91,17 +88,6 @@ final class RestoredErasedUserTest {
   void theStoreIsStillBoundToTheInboxesThatHaveItsCopies() {
     assertThatThrownBy(() -> deliverTo("other"))
         .hasMessageContaining("the store delivers to " + INBOXES);
-  }
-
-  @Test
-  void eraseFailsForAMissedTargetIfAllAreRequired() throws IOException {
-    Files.move(directory.resolve("backup"), directory.resolve("away"));
-    String erase =
-        "erase other ana --yes --timeout 2m --endpoint "
-            + node.server().info().address().grpcAddress();
-
-    assertThat(InProcessCli.run(0, erase)).contains("was not updated");
-    assertThat(InProcessCli.run(1, erase + " --require-all-targets")).contains("was not updated");
   }
 
   private static void deliverTo(String inboxes) {

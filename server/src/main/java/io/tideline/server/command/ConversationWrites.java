@@ -92,7 +92,12 @@ final class ConversationWrites {
       case SET_TIMER_MS -> setTimer(write.getSetTimerMs());
       case INDEX_MEMBERS -> indexMembers();
       case ADOPT -> members.adopt(write.getAdopt());
-      case FORGET -> members.forget(write.getForget());
+      case FORGET -> {
+        members.forget(write.getForget());
+        if (!context.conversations().areDelivered()) {
+          write.getForget().getMembersList().forEach(one -> records.dropMovedCursor(one.getUser()));
+        }
+      }
       case SET_TTL_MS -> setTtl(write.getSetTtlMs());
       case EXPIRE -> expire();
       case SETTLE -> settle(write.getSettle());

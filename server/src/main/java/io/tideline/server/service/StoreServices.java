@@ -17,6 +17,7 @@ import io.tideline.server.service.admin.RemovalEstimates;
 import io.tideline.server.service.admin.RestoreCalls;
 import io.tideline.server.service.admin.RestoredDelivery;
 import io.tideline.server.service.admin.RestoredIndexes;
+import io.tideline.server.service.admin.RevocationCopies;
 import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.rpc.ServiceTable;
 import io.tideline.server.service.search.IndexDescriptions;
@@ -54,6 +55,8 @@ final class StoreServices {
             shared.stores,
             node.calls(),
             node.door(),
+            new RevocationCopies(
+                node.catalog(), node.members(), node.calls(), node.backups().accessMirror()),
             node.info(),
             node.messageBytesMax());
     return List.of(
@@ -101,7 +104,8 @@ final class StoreServices {
   }
 
   private ServerServiceDefinition backupService() {
-    BackupCalls backup = new BackupCalls(node.backups(), node.backupDuty(), shared.versions);
+    BackupCalls backup =
+        new BackupCalls(node.backups(), node.backupDuty(), node.eraser(), shared.versions);
     BackupDutyCalls duty =
         new BackupDutyCalls(
             node.members(), node.calls(), node.backupOverview(), node.backups(), shared.versions);
@@ -109,6 +113,7 @@ final class StoreServices {
         .onStream(BackupServiceGrpc.getCreateBackupMethod(), backup::create)
         .on(BackupServiceGrpc.getStartBackupMethod(), duty::start)
         .on(BackupServiceGrpc.getDescribeBackupsMethod(), duty::describe)
+        .on(BackupServiceGrpc.getForgetBackupTargetMethod(), backup::forget)
         .build();
   }
 

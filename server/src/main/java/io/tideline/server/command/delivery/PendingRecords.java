@@ -302,4 +302,18 @@ public final class PendingRecords {
   private void put(int table, byte[] key, MessageLite value) {
     out.putRecord(table, key, value.toByteArray(), WriteBatch.NEVER);
   }
+
+  /** Takes a user who is erased out of the notices that no courier will send. */
+  public void dropMovedCursor(ByteString user) {
+    DueWork work = due;
+    if (work != null) {
+      putDue(
+          work.toBuilder()
+              .clearMoved()
+              .addAllMoved(
+                  work.getMovedList().stream()
+                      .filter(one -> !one.getUser().equals(user))
+                      .toList()));
+    }
+  }
 }

@@ -4,6 +4,7 @@ import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CreateBackupRequest;
 import io.tideline.proto.v1.CreateBackupResponse;
 import io.tideline.proto.v1.CreatedBackup;
+import io.tideline.proto.v1.ForgetBackupTargetRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Consumer;
@@ -19,9 +20,13 @@ import java.util.function.Consumer;
  */
 public final class BackupClient {
 
+  private final Caller caller;
+  private final CallSettings settings;
   private final FirstNodeStream stream;
 
   BackupClient(Caller caller, CallSettings settings) {
+    this.caller = caller;
+    this.settings = settings;
     this.stream = new FirstNodeStream(caller, settings);
   }
 
@@ -61,6 +66,26 @@ public final class BackupClient {
         last.getBytes(),
         last.getBytesSent(),
         Duration.ofMillis(made.getDurationMs()));
+  }
+
+  /**
+   * Says that a target of earlier backups or restores is gone for good, so that erasures and
+   * revocations no longer wait for it. If it still exists, a restore from it can bring back what
+   * was erased or revoked. Any node takes the call. Needs the right SECURE.
+   *
+   * @return false if the cluster did not know the target, which includes a retry that has found its
+   *     own work done
+   */
+  public boolean forget(String target) {
+    return Caller.await(
+            caller.call(
+                BackupServiceGrpc.getForgetBackupTargetMethod(),
+                ForgetBackupTargetRequest.newBuilder().setTarget(target).build(),
+                WriteKind.REPEATABLE,
+                "",
+                settings),
+            true)
+        .getForgotten();
   }
 
   private static BackupProgress progressOf(CreateBackupResponse reply) {

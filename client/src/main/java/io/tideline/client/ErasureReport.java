@@ -10,8 +10,8 @@ import java.util.TreeMap;
  * A complete erasure, with the backups that it has not reached. A restore from those into another
  * cluster brings the timelines back.
  *
- * @param missedBackupTargets targets of earlier backups and restores that could not be updated,
- *     each with the reason. Make them reachable and erase again, or delete them
+ * @param missedBackupTargets empty, unless a node before 0.8.0 has answered and could not update
+ *     these targets. Later nodes answer ERASURE_BLOCKED instead
  * @param unlistedBackupsUntil backups until then may be in targets that the cluster does not
  *     remember, as those from before cluster version 0.5
  */

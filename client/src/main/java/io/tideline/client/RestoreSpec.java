@@ -85,6 +85,15 @@ public final class RestoreSpec {
     return new RestoreSpec(request.toBuilder().setBesideRecreated(true));
   }
 
+  /**
+   * A restored store takes the place of the one that has its name, which is purged at that moment.
+   * A restore that fails leaves it as it is. With {@link #withStore} any store is replaced, and
+   * without it only those that {@link #besideRecreated} describes.
+   */
+  public RestoreSpec replacingExisting() {
+    return new RestoreSpec(request.toBuilder().setReplace(true));
+  }
+
   /** Leaves out accounts and issuers. */
   public RestoreSpec withoutAccounts() {
     return new RestoreSpec(request.toBuilder().setWithoutAccounts(true));

@@ -15,7 +15,6 @@ import io.tideline.proto.internal.v1.UsedTarget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Erasures begin, reach the logs of their partitions, and end. */
 final class ErasureChanges {
@@ -43,6 +42,7 @@ final class ErasureChanges {
       case APPLIED -> applied(change.getApplied());
       case END -> end(change.getEnd());
       case USE_TARGET -> useTarget(change.getUseTarget(), timeMillis);
+      case FORGET_TARGET -> forgetTarget(change.getForgetTarget());
       case OPEN_CLEANUP -> openCleanup(change.getOpenCleanup(), timeMillis);
       case GIVE_UP_CLEANUP -> {
         EndedErasure gone = change.getGiveUpCleanup();
@@ -119,7 +119,7 @@ final class ErasureChanges {
     Erasure erasure =
         facts
             .setTimeMs(id)
-            .addAllStores(names(store.get()))
+            .addAllStores(RestoredCopies.names(edit.image(), store.get()))
             .setSalt(salt)
             .addAllHashes(
                 begin.getKeysList().stream()
@@ -142,24 +142,38 @@ final class ErasureChanges {
         after.addEnded(ended(open).toBuilder().setRequestId(requestId));
       }
     }
+    List<OpenErasure> all = withCopies(open, store.get());
     edit.changeErasures(
         new ErasureDelta(
             open.getIsListed() ? List.of(erasure) : List.of(),
-            List.of(open),
+            all,
             List.of(),
-            after.setSalt(salt).setLastTimeMs(id).build()));
+            after.setSalt(salt).setLastTimeMs(ErasureImage.idOf(all.getLast())).build()));
     return done(id);
   }
 
-  /**
-   * A store that has outlived its origin stands for it, also under another name. An erasure in a
-   * mere copy must not cost the origin anything at its next restore.
-   */
-  private List<String> names(StoreDescriptor store) {
-    Stream<String> outlived =
-        store.facts().getRestore().getRestoredFromList().stream()
-            .filter(name -> edit.store(name).filter(s -> s.state() == StoreState.LIVE).isEmpty());
-    return Stream.concat(Stream.of(store.name()), outlived).distinct().toList();
+  /** The erasure, and then one for each restored copy. Those need no entry in the list. */
+  private List<OpenErasure> withCopies(OpenErasure original, StoreDescriptor store) {
+    List<OpenErasure> all = new ArrayList<>(List.of(original));
+    CatalogImage image = edit.image();
+    if (!original.getIsListed() || !image.activeVersion().isAtLeast(ClusterVersion.V0_8)) {
+      return all;
+    }
+    for (StoreDescriptor copy : RestoredCopies.of(image, store)) {
+      long id = Math.max(ErasureImage.idOf(all.getLast()) + 1, copy.createTimeMillis());
+      all.add(
+          OpenErasure.newBuilder()
+              .setErasure(
+                  original.getErasure().toBuilder()
+                      .setTimeMs(id)
+                      .clearStores()
+                      .addStores(copy.name()))
+              .setStoreId(copy.storeId())
+              .addAllKeys(original.getKeysList())
+              .setOriginalId(ErasureImage.idOf(original))
+              .build());
+    }
+    return all;
   }
 
   private CatalogOutcome applied(long erasureId) {
@@ -178,7 +192,10 @@ final class ErasureChanges {
         end.getErasureIdsList().stream().flatMap(id -> erasures.find(id).stream()).toList();
     if (!open.isEmpty()) {
       List<EndedErasure> ended = new ArrayList<>(erasures.settings().getEndedList());
-      open.stream().map(ErasureChanges::ended).forEach(ended::add);
+      open.stream()
+          .filter(one -> one.getOriginalId() == 0)
+          .map(ErasureChanges::ended)
+          .forEach(ended::add);
       ErasureSettings settings =
           erasures.settings().toBuilder()
               .clearEnded()
@@ -208,6 +225,23 @@ final class ErasureChanges {
             .clearUsedTargets()
             .addAllUsedTargets(used)
             .setUnlistedUntilMs(unlistedUntilMillis));
+  }
+
+  private CatalogOutcome forgetTarget(String location) {
+    ErasureSettings before = erasures.settings();
+    List<UsedTarget> rest =
+        before.getUsedTargetsList().stream()
+            .filter(used -> !used.getLocation().equals(location))
+            .toList();
+    if (rest.size() == before.getUsedTargetsCount()) {
+      return Outcomes.invalid("target", "is not known");
+    }
+    return changeSettings(
+        before.toBuilder()
+            .clearUsedTargets()
+            .addAllUsedTargets(rest)
+            .removeMissedTargets(location)
+            .setHasForgottenTargets(true));
   }
 
   static EndedErasure ended(OpenErasure open) {

@@ -44,7 +44,7 @@ public final class ErasureImage {
 
   /** Backups until this time may be in targets that the settings do not list; 0 if none are. */
   public long unlistedUntilMillis(ClusterNodes nodes) {
-    return settings.getUsedTargetsCount() == 0
+    return settings.getUsedTargetsCount() == 0 && !settings.getHasForgottenTargets()
         ? nodes.getLastBackupMs()
         : settings.getUnlistedUntilMs();
   }

@@ -3,6 +3,7 @@ package io.tideline.manager;
 import io.tideline.proto.internal.v1.BeginRestore;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.RestoredStores;
+import io.tideline.proto.internal.v1.StoreExists;
 import io.tideline.proto.internal.v1.StoreRecord;
 import io.tideline.proto.internal.v1.StoreState;
 import java.util.ArrayList;
@@ -10,7 +11,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** Stores are registered for a restore, and become live together. */
+/**
+ * Stores are registered for a restore, and become live together. One that replaces another gets the
+ * name only then, in the change that purges the other.
+ */
 final class RestoreChanges {
 
   private final CatalogEdit edit;
@@ -21,7 +25,20 @@ final class RestoreChanges {
     this.timeMillis = timeMillis;
   }
 
+  /** Whether a store has a name that it does not hold yet. */
+  static boolean awaitsName(StoreDescriptor store) {
+    return store.state() == StoreState.RESTORING
+        && store.facts().getRestore().getReplacesStoreId() != 0;
+  }
+
   CatalogOutcome begin(BeginRestore begin, long createTimeMillis) {
+    for (StoreDescriptor store : edit.stores()) {
+      if (awaitsName(store)
+          && store.name().equals(begin.getStore().getName())
+          && store.isOf(begin.getStore().getRequestId())) {
+        return Outcomes.done(store); // A repetition, which the name's holder cannot tell.
+      }
+    }
     StoreRecord.Builder facts = StoreRecord.newBuilder();
     if (begin.hasLastDelivery()) {
       facts.setLastDelivery(begin.getLastDelivery());
@@ -42,13 +59,48 @@ final class RestoreChanges {
         facts -> facts.setRestore(facts.getRestore().toBuilder().setRenewTimeMs(timeMillis)));
   }
 
-  CatalogOutcome end(RestoredStores stores) {
+  CatalogOutcome end(RestoredStores named) {
+    List<StoreDescriptor> stores =
+        named.getStoreIdsList().stream().flatMap(id -> edit.store(id).stream()).toList();
+    List<StoreDescriptor> due =
+        stores.stream().filter(store -> store.state() == StoreState.RESTORING).toList();
+    if (stores.size() == named.getStoreIdsCount()
+        && stores.stream().allMatch(RestoreChanges::isNotGivenUp)
+        && !due.isEmpty()) {
+      if (named.hasLastErasureMs()
+          && named.getLastErasureMs() != edit.erasures().settings().getLastTimeMs()) {
+        return Outcomes.invalid("last_erasure_ms", "is not that of the last erasure");
+      }
+      Optional<CatalogOutcome> refusal = purgeReplaced(due);
+      if (refusal.isPresent()) {
+        return refusal.get();
+      }
+    }
     return changeAll(
-        stores,
+        named,
         facts ->
             facts
                 .setState(StoreState.LIVE)
                 .setRestore(facts.getRestore().toBuilder().setEndTimeMs(timeMillis)));
+  }
+
+  /** Purges none if a name has gone to a store that the restore has not seen. */
+  private Optional<CatalogOutcome> purgeReplaced(List<StoreDescriptor> restored) {
+    List<StoreDescriptor> replaced = new ArrayList<>();
+    for (StoreDescriptor store : restored) {
+      StoreDescriptor holder = edit.store(store.name()).orElse(null);
+      if (!awaitsName(store) || holder == null) {
+        continue;
+      }
+      if (holder.storeId() != store.facts().getRestore().getReplacesStoreId()) {
+        StoreExists.Builder taken =
+            StoreExists.newBuilder().setName(holder.name()).setState(holder.state());
+        return Optional.of(CatalogOutcome.newBuilder().setStoreExists(taken).build());
+      }
+      replaced.add(holder);
+    }
+    replaced.forEach(store -> edit.put(store.with(StoreState.PURGING)));
+    return Optional.empty();
   }
 
   /** Changes nothing if one of them was given up, and leaves alone those that have been live. */

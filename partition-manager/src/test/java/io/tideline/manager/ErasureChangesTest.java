@@ -9,6 +9,7 @@ import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.EndErasures;
 import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.proto.internal.v1.ErasureChange;
+import io.tideline.proto.internal.v1.OpenErasure;
 import io.tideline.proto.internal.v1.RestoreRecord;
 import io.tideline.proto.internal.v1.StoreRecord;
 import io.tideline.proto.internal.v1.StoreState;
@@ -134,6 +135,35 @@ class ErasureChangesTest {
     // Catalogs have these bytes.
     assertThat(HexFormat.of().formatHex(image.erasures().settings().toByteArray()))
         .isEqualTo("2a07" + "0a022f62" + "12016e" + "3007");
+  }
+
+  @Test
+  void anErasureReachesCopiesOnlyFromVersion08() {
+    var _ = begin(1, "", "salt");
+    assertThat(image.erasures().open()).map(OpenErasure::getStoreId).containsExactly(1L);
+    ClusterNodes nodes =
+        ClusterNodes.newBuilder().setActiveVersion(ClusterVersion.V0_8.number()).build();
+    image = CatalogImage.of(image.stores(), 5, 1, Set.of(), nodes);
+
+    assertThat(begin(1, "", "salt").delta().erasures().listed()).hasSize(1);
+    var _ = begin(3, "", "salt");
+    var _ = begin(4, "", "salt");
+
+    assertThat(image.erasures().open())
+        .map(OpenErasure::getStoreId)
+        .containsExactly(1L, 3L, 3L, 4L, 2L);
+    // Catalogs have these bytes.
+    assertThat(HexFormat.of().formatHex(image.erasures().find(101).orElseThrow().toByteArray()))
+        .isEqualTo(
+            "0a20"
+                + "0865"
+                + "1204636f7079"
+                + "1a0473616c74"
+                + "2210"
+                + "85394cb5a36f3533e26a76216997ea1f"
+                + "1003"
+                + "2203026100"
+                + "3064");
   }
 
   private void use(String location) {

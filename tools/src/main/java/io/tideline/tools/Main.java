@@ -11,6 +11,7 @@ import io.tideline.tools.access.LoginCommands;
 import io.tideline.tools.access.TokenCommands;
 import io.tideline.tools.backup.BackupCommands;
 import io.tideline.tools.backup.BackupCreateCommand;
+import io.tideline.tools.backup.BackupForgetCommand;
 import io.tideline.tools.backup.RestoreCommand;
 import io.tideline.tools.certs.CertsCommands;
 import io.tideline.tools.changes.ChangesCommand;
@@ -348,6 +349,7 @@ public final class Main implements Runnable {
         new BackupCommands.ListBackups(context),
         new BackupCommands.Verify(context),
         new BackupCommands.PruneBackups(context),
+        new BackupForgetCommand(context),
         new BackupCommands.Keygen(context));
   }
 

@@ -206,6 +206,7 @@ final class LargestRequests {
             smallest("BackupService/CreateBackup"),
             smallest("BackupService/StartBackup"),
             smallest("BackupService/DescribeBackups"),
+            smallest("BackupService/ForgetBackupTarget"),
             entry(
                 "RestoreService/Restore",
                 RestoreRequest.newBuilder()

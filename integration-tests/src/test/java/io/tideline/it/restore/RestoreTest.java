@@ -46,6 +46,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -80,6 +81,12 @@ final class RestoreTest {
     node.close();
   }
 
+  /** The folder goes with the case, and later erasures would wait for it. */
+  @AfterEach
+  void forgetTheTarget() {
+    var _ = client.backups().forget(target());
+  }
+
   @Test
   void aLiveStoreIsNeverOverwrittenAndGetsACopyBesideIt() {
     Chats chats = chats("live", "m");
@@ -88,8 +95,8 @@ final class RestoreTest {
     chats.change(20);
     List<Fact> now = Content.of(client, "live");
 
-    assertRefused(spec, ErrorCode.STORE_ALREADY_EXISTS, "never overwrites");
-    assertRefused(RestoreSpec.from(target()), ErrorCode.STORE_ALREADY_EXISTS, "never overwrites");
+    assertRefused(spec, ErrorCode.STORE_ALREADY_EXISTS, "--replace");
+    assertRefused(RestoreSpec.from(target()), ErrorCode.STORE_ALREADY_EXISTS, "--replace");
     assertThat(client.restores().plan(spec.withNewName("beside")).stores()).hasSize(1);
     assertThat(names()).doesNotContain("beside");
     List<RestoreProgress.Stage> stages = new ArrayList<>();
@@ -244,18 +251,19 @@ final class RestoreTest {
         other -> {
           var _ = other.restores().restore(old);
           assertThat(Content.of(other, "once")).isEqualTo(neighbours);
-          assertThat(other.stores().eraseAndReport(user, _ -> {}).missedBackupTargets())
-              .containsOnlyKeys(target());
+          assertThatThrownBy(() -> other.stores().erase(user))
+              .hasMessageContainingAll("it belongs to cluster", "backup forget " + target());
         });
   }
 
-  /** Erases while a target is away, as an unplugged disk is. */
+  /** Erases while a target is away, and has the cluster take it for gone. */
   private void eraseWithout(String target, TidelineClient through, String store)
       throws IOException {
     Path away = Files.move(Path.of(target), own.resolve("away"));
+    assertThat(through.backups().forget(target)).isTrue();
     ErasureReport report =
         through.stores().eraseAndReport(ErasureSpec.of(store).withTimeline("erased-user"), _ -> {});
-    assertThat(report.missedBackupTargets()).containsKey(target);
+    assertThat(report.unlistedBackupsUntil()).isEmpty();
     assertThat(report.result().backupTargets()).doesNotContain(target);
     assertThat(Path.of(target)).doesNotExist();
     Files.move(away, Path.of(target));

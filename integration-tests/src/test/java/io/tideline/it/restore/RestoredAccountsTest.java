@@ -39,6 +39,8 @@ final class RestoredAccountsTest {
     String target = directory.resolve("backups").toString();
     NewToken valid;
     NewToken revoked;
+    NewToken ofDropped;
+    List<Grant> grants;
     NewToken ofOldOperator;
     AccessKeyInfo key;
     Issuer issuer;
@@ -52,11 +54,25 @@ final class RestoredAccountsTest {
       ofOldOperator = account(admin, "ops", Grant.onCluster(Role.VIEWER));
       old.tideline("issuer create phones --dir ./ chat:own");
       first = admin.backups().create(target).time();
-      var _ = admin.access().revokeToken(revoked.info().id());
-      var _ = admin.access().revokeUser("phones", "mallory");
       var _ = admin.stores().create(Chats.store("later").build());
-      issuer = admin.access().issuer("phones");
+      ofDropped = account(admin, "dropped", Grant.on("chat", Role.READER));
+      AccessKeyInfo leaked = admin.access().createAccessKey("app", "", Duration.ZERO).info();
+      old.tideline("issuer create tablets --dir ./ chat:own");
+      old.tideline("account grant app reader:later");
       var _ = admin.backups().create(target);
+
+      // No backup follows these.
+      Path away = Files.move(Path.of(target), directory.resolve("away"));
+      assertRefused(() -> admin.access().dropAccount("dropped"), ErrorCode.BACKUP_FAILED);
+      assertThat(admin.access().accounts()).noneMatch(one -> one.name().equals("dropped"));
+      Files.move(away, Path.of(target));
+      var _ = admin.access().revokeToken(revoked.info().id());
+      var _ = admin.access().revokeAccessKey(leaked.id());
+      var _ = admin.access().revokeUser("phones", "mallory");
+      var _ = admin.access().dropIssuer("tablets");
+      old.tideline("account revoke app reader:later");
+      issuer = admin.access().issuer("phones");
+      grants = admin.access().account("app").grants();
     }
 
     try (ClosedNode fresh = node("new");
@@ -80,21 +96,28 @@ final class RestoredAccountsTest {
       assertThat(done.accounts()).containsExactly("app");
       assertThat(done.warnings())
           .anyMatch(warning -> warning.contains("keeps its own account ops"))
-          .anyMatch(warning -> warning.contains("Revoke again"))
+          .noneMatch(warning -> warning.contains("Revoke again"))
           .anyMatch(warning -> warning.contains("aud " + fresh.certificates().clusterId()));
       assertThat(operator.access().issuer("phones"))
           .usingRecursiveComparison()
           .ignoringFields("clusterId")
           .isEqualTo(issuer);
+      assertThat(done.issuers()).containsExactly("phones");
+      assertThat(operator.access().account("app").grants()).hasSize(1).isEqualTo(grants);
       assertThat(issuer.revokedUsers()).isEqualTo(1);
       assertThat(operator.access().accessKeys()).containsExactly(key);
       assertThat(admin.admin().nodes().get(0).warnings())
           .anyMatch(
               warning -> warning.contains("made with master key " + key.masterKeyFingerprint()));
       assertThat(as(anybody, valid).stores().list()).hasSize(1);
-      for (NewToken dead : List.of(revoked, ofOldOperator)) {
+      for (NewToken dead : List.of(revoked, ofDropped, ofOldOperator)) {
         assertRefused(() -> as(anybody, dead).stores().list(), ErrorCode.UNAUTHENTICATED);
       }
+
+      // The old cluster's target does not hear of this.
+      var _ = admin.access().dropAccount("app");
+      assertThat(operator.restores().restore(spec.besideExisting()).accounts()).isEmpty();
+      assertRefused(() -> as(anybody, valid).stores().list(), ErrorCode.UNAUTHENTICATED);
     }
   }
 

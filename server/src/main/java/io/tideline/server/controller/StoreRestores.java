@@ -1,6 +1,7 @@
 package io.tideline.server.controller;
 
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BeginRestore;
 import io.tideline.proto.internal.v1.CatalogChange;
@@ -111,9 +112,18 @@ public final class StoreRestores {
       return worst;
     }
 
-    /** Makes all its stores live, or none. */
-    public WriteOutcome<Changed> end() throws InterruptedException {
-      return persist(CatalogChange.newBuilder().setEndRestore(stores));
+    /**
+     * Makes all its stores live, or none.
+     *
+     * @param lastErasureMillis from cluster version 0.8 the outcome is invalid unless this is still
+     *     the time of the cluster's last erasure
+     */
+    public WriteOutcome<Changed> end(long lastErasureMillis) throws InterruptedException {
+      RestoredStores.Builder end = stores.clone();
+      if (log.stored().activeVersion().isAtLeast(ClusterVersion.V0_8)) {
+        end.setLastErasureMs(lastErasureMillis);
+      }
+      return persist(CatalogChange.newBuilder().setEndRestore(end));
     }
 
     /** Gives up the stores that are not live. Their names are free if the catalog answers. */

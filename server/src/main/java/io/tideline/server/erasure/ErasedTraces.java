@@ -18,11 +18,8 @@ import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierValue;
-import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.Reaction;
-import io.tideline.proto.v1.StringList;
-import io.tideline.proto.v1.Value;
 import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.PartitionOptions;
 import io.tideline.server.command.delivery.InboxRows;
@@ -32,21 +29,15 @@ import io.tideline.server.command.delivery.ReactionRecords;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.TaggedKeys;
-import io.tideline.server.fields.FieldTimes;
 import io.tideline.server.fields.ReactionCounts;
-import io.tideline.server.fields.Recalls;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.identifier.IdentifierTooLargeException;
-import io.tideline.server.messenger.UserNames;
-import io.tideline.server.text.ImportedReaction;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 
 /**
  * Does to the files of a restored messenger what later erasures did to the live one, before anybody
@@ -67,6 +58,7 @@ public final class ErasedTraces {
   private final StoreDescriptor conversations;
   private final long timeMillis;
   private final LoadingCache<IdentifierValue, Boolean> erased;
+  private final EntryTraces traces;
   private final WriteBatch out = new WriteBatch();
   private boolean hasChanged;
 
@@ -82,6 +74,12 @@ public final class ErasedTraces {
     this.timeMillis = timeMillis;
     this.erased =
         Caffeine.newBuilder().executor(Runnable::run).maximumSize(NAMES_CACHED).build(this::lookUp);
+    this.traces =
+        new EntryTraces(
+            conversations.lastDelivery().getSenderField(),
+            erased::get,
+            user -> users.hasLostMessagesAfter(user, timeMillis),
+            users::isReaction);
     begin();
   }
 
@@ -137,7 +135,7 @@ public final class ErasedTraces {
     if (IdentifierCodec.prefixes(origin.getConversation().toByteArray()).stream()
         .anyMatch(prefix -> ofConversations.millisOf(prefix) > timeMillis)) {
       out.delete(inbox, row.sequenceId());
-    } else if (InboxRows.mayHaveContent(origin) && !cleaned(copy).equals(copy)) {
+    } else if (InboxRows.mayHaveContent(origin) && !traces.cleaned(copy).equals(copy)) {
       out.put(inbox, row.sequenceId(), row.timestampMillis(), row.kind(), format.reference(origin));
     }
   }
@@ -153,7 +151,7 @@ public final class ErasedTraces {
     try (RowCursor rows = view.scan(conversation, 1, Long.MAX_VALUE, Direction.FORWARD)) {
       while (rows.next()) {
         Entry stored = Entry.parseFrom(rows.value());
-        Entry.Builder clean = cleaned(stored).toBuilder();
+        Entry.Builder clean = traces.cleaned(stored).toBuilder();
         List<Reaction> gone = reactions.getOrDefault(rows.sequenceId(), List.of());
         gone.forEach(one -> ReactionCounts.remove(clean, one));
         for (Reaction one : gone) {
@@ -223,6 +221,7 @@ public final class ErasedTraces {
           }
           int leaving = MemberIds.isPresent(member) ? 1 : 0;
           records.deleteMember(ByteString.copyFrom(user));
+          records.dropMovedCursor(ByteString.copyFrom(user));
           records.putState(
               records.state().toBuilder()
                   .setMemberCount(records.state().getMemberCount() - leaving));
@@ -230,69 +229,6 @@ public final class ErasedTraces {
         }
       }
     }
-  }
-
-  private Entry cleaned(Entry entry) {
-    Map<String, Value> fields = entry.getMessage().getFieldsMap();
-    Value sender =
-        fields.getOrDefault(
-            conversations.lastDelivery().getSenderField(), Value.getDefaultInstance());
-    if (InboxRows.identifierOf(sender)
-        .filter(user -> erased.get(user) && users.hasLostMessagesAfter(user, timeMillis))
-        .isPresent()) {
-      return Recalls.apply(entry, List.of());
-    }
-    Message.Builder message = entry.getMessage().toBuilder();
-    fields.forEach(
-        (field, value) -> {
-          List<String> before = value.getStringListValue().getValuesList();
-          List<String> after =
-              field.equals(ImportedReaction.FIELD)
-                  ? before.stream().flatMap(text -> withoutErased(text, fields).stream()).toList()
-                  : before.stream()
-                      .filter(name -> !users.isReaction(field) || !isErased(name))
-                      .toList();
-          if (after.isEmpty() && !before.isEmpty()) {
-            message.removeFields(field);
-          } else if (!after.equals(before)) {
-            message.putFields(
-                field,
-                Value.newBuilder()
-                    .setStringListValue(StringList.newBuilder().addAllValues(after))
-                    .build());
-          }
-        });
-    return message.getFieldsMap().equals(fields)
-        ? entry
-        : FieldTimes.withFields(entry, message.build())
-            .setRevision(entry.getRevision() + 1)
-            .build();
-  }
-
-  /** Of a text in {@link ImportedReaction#FIELD}; empty if nobody is left. */
-  private Optional<String> withoutErased(String text, Map<String, Value> fields) {
-    ImportedReaction reaction = ImportedReaction.parse(text).orElse(null);
-    if (reaction == null) {
-      return Optional.of(text);
-    }
-    Set<String> known =
-        Set.copyOf(
-            fields
-                .getOrDefault(
-                    ErasedUsers.REACTION_PREFIX + reaction.emoji(), Value.getDefaultInstance())
-                .getStringListValue()
-                .getValuesList());
-    ImportedReaction rest = reaction;
-    for (String name : reaction.users(name -> known.contains(name) || isErased(name))) {
-      rest = isErased(name) ? rest.without(name, known) : rest;
-    }
-    return rest.equals(reaction)
-        ? Optional.of(text)
-        : Optional.of(rest).filter(left -> left.count() > 0).map(ImportedReaction::text);
-  }
-
-  private boolean isErased(String name) {
-    return UserNames.withText(name).stream().anyMatch(erased::get);
   }
 
   private boolean lookUp(IdentifierValue user) {

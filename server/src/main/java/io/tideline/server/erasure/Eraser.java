@@ -38,11 +38,13 @@ import org.slf4j.LoggerFactory;
  * So the node that was called and the catalog's leader both work on an erasure, and either may die.
  *
  * <ol>
- *   <li>The catalog records the identifiers, and lists their hashes for restores.
+ *   <li>The catalog records the identifiers, and lists their hashes for restores. Each restored
+ *       copy of the store gets an erasure of its own.
  *   <li>The logs of their partitions get the erasure. From here on nobody can read them.
  *   <li>The catalog forgets the identifiers. Partitions whose boundary is one of them are merged.
- *   <li>Every node clears its files, and copies the hashes to its backup target ({@link OwnFiles}).
- *   <li>The catalog ends the erasure.
+ *   <li>Every node clears its files, and copies the hashes to its backup targets ({@link
+ *       OwnFiles}).
+ *   <li>The catalog ends the erasure, once every known target has it.
  * </ol>
  *
  * <p>Threading: safe for many threads. Each store with open erasures has one thread, which runs
@@ -188,10 +190,11 @@ public final class Eraser implements AutoCloseable {
    * Works on an erasure that this node's catalog knows, until it is complete or blocked, or the
    * time is over.
    *
+   * @param needsTargets false if it is enough that all nodes are done
    * @return empty if it is complete
    */
-  public synchronized Optional<Progress> await(long storeId, long erasureId, long millis)
-      throws InterruptedException {
+  public synchronized Optional<Progress> await(
+      long storeId, long erasureId, boolean needsTargets, long millis) throws InterruptedException {
     Timeout end = scheduler.after(millis, TimeUnit.MILLISECONDS);
     Work work = workOn(storeId);
     work.wantedUntilMillis =
@@ -199,7 +202,8 @@ public final class Eraser implements AutoCloseable {
     work.isRoundWanted = true;
     notifyAll();
     long earlierRounds = work.roundsBegun;
-    while (catalog.image().erasures().find(erasureId).isPresent()) {
+    while (catalog.image().erasures().find(erasureId).isPresent()
+        && (needsTargets || !work.progress.cleared().contains(erasureId))) {
       boolean isFresh = work.progressRound > earlierRounds;
       // A round that waits for a silent node outlasts any call, so the last one has to speak for
       // it.
@@ -284,7 +288,7 @@ public final class Eraser implements AutoCloseable {
     }
   }
 
-  /** Changes what the catalog knows of the work before an erasure. */
+  /** Changes what the catalog knows of the work before an erasure, or of backup targets. */
   public CompletableFuture<WriteOutcome<Changed>> change(ErasureChange.Builder change) {
     return controller.changeErasures(change);
   }

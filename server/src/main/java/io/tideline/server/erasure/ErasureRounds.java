@@ -2,6 +2,8 @@ package io.tideline.server.erasure;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.ErasureImage;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
@@ -110,16 +112,17 @@ public final class ErasureRounds {
     List<String> waits = new ArrayList<>();
     deliver(waits, obstacles);
     if (store().filter(store -> store.state() == StoreState.DROPPED).isPresent()) {
-      obstacles.add("the store was dropped meanwhile; purge or recover it");
+      obstacles.add("the store is dropped and still has its data; purge or recover it");
     }
     // Before the nodes are asked: what they clear includes the catalog's record of the boundary.
     List<OpenErasure> ready = mergeAtBoundaries(waits);
     Map<String, ClearFilesResponse> answers = askNodes(waits, obstacles);
     boolean isWorking = answers.values().stream().anyMatch(ClearFilesResponse::getIsRewriting);
-    if (obstacles.isEmpty()) {
-      end(ready, answers, waits);
-    }
+    Set<Long> cleared = obstacles.isEmpty() ? cleared(ready, answers) : Set.of();
     before = obstacles.isEmpty() ? answers : Map.of();
+    if (!cleared.isEmpty()) {
+      end(cleared, answers, waits, obstacles);
+    }
     blockedRounds =
         obstacles.isEmpty() || isWorking
             ? 0
@@ -127,7 +130,8 @@ public final class ErasureRounds {
     return new Progress(
         waits.isEmpty() && obstacles.isEmpty() ? List.of("the nodes confirm it") : waits,
         obstacles,
-        blockedRounds >= ROUNDS_UNTIL_BLOCKED);
+        blockedRounds >= ROUNDS_UNTIL_BLOCKED,
+        cleared);
   }
 
   private Optional<StoreDescriptor> store() {
@@ -321,9 +325,8 @@ public final class ErasureRounds {
     return answers;
   }
 
-  private void end(
-      List<OpenErasure> ready, Map<String, ClearFilesResponse> answers, List<String> waits)
-      throws InterruptedException {
+  /** The ids of those of which all nodes were clean in this round and the one before. */
+  private Set<Long> cleared(List<OpenErasure> ready, Map<String, ClearFilesResponse> answers) {
     Set<Long> ids = new TreeSet<>();
     ready.forEach(open -> ids.add(ErasureImage.idOf(open)));
     answers.forEach(
@@ -336,19 +339,31 @@ public final class ErasureRounds {
                   ? Set.copyOf(earlier.getErasureIdsList())
                   : Set.of());
         });
-    if (!ids.isEmpty()) {
-      Failpoint.ERASURE_CLEARED.pass();
-      UsedTargets.Outcome targets =
-          UsedTargets.ofCluster(
-              cluster.catalog.image().erasures().settings().getUsedTargetsList(), answers.values());
-      EndErasures.Builder end =
-          EndErasures.newBuilder()
-              .addAllErasureIds(ids)
-              .addAllBackupTargets(targets.updated())
-              .putAllMissedTargets(targets.missed());
-      if (change(ErasureChange.newBuilder().setEnd(end), waits)) {
-        LOG.info("{} erasures in store {} are complete", ids.size(), storeId);
-      }
+    return ids;
+  }
+
+  private void end(
+      Set<Long> ids,
+      Map<String, ClearFilesResponse> answers,
+      List<String> waits,
+      List<String> obstacles)
+      throws InterruptedException {
+    Failpoint.ERASURE_CLEARED.pass();
+    CatalogImage image = cluster.catalog.image();
+    UsedTargets.Outcome targets =
+        UsedTargets.ofCluster(image.erasures().settings().getUsedTargetsList(), answers.values());
+    // Before that version no target can be forgotten, so the erasure ends and its call fails.
+    if (!targets.missed().isEmpty() && image.activeVersion().isAtLeast(ClusterVersion.V0_8)) {
+      obstacles.add(UsedTargets.describeMissed(targets.missed()));
+      return;
+    }
+    EndErasures.Builder end =
+        EndErasures.newBuilder()
+            .addAllErasureIds(ids)
+            .addAllBackupTargets(targets.updated())
+            .putAllMissedTargets(targets.missed());
+    if (change(ErasureChange.newBuilder().setEnd(end), waits)) {
+      LOG.info("{} erasures in store {} are complete", ids.size(), storeId);
     }
   }
 

@@ -295,7 +295,8 @@ public final class OwnFiles {
   /** Last, because a target that hangs must not delay the clearing. */
   private void offerToUsedTargets(Clearing clearing) throws IOException, InterruptedException {
     Set<Long> ready = Set.copyOf(Sets.intersection(clearing.cleared, clearing.copied));
-    if (!clearing.done.containsAll(ready)) {
+    if (!clearing.done.containsAll(ready)
+        || (!ready.isEmpty() && usedTargets.isDue(clearing.usedTargets, clearing.target))) {
       clearing.usedTargets = usedTargets.updateAllBut(clearing.target);
       clearing.done = ready;
     }

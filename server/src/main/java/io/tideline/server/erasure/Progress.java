@@ -1,6 +1,7 @@
 package io.tideline.server.erasure;
 
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -9,8 +10,10 @@ import java.util.stream.Stream;
  * @param waits what is under way, for people
  * @param obstacles what somebody has to see to, such as a node that is away
  * @param isBlocked whether nothing more can be done before that
+ * @param cleared ids of the erasures that have left all nodes, and wait only for backup targets
  */
-public record Progress(List<String> waits, List<String> obstacles, boolean isBlocked) {
+public record Progress(
+    List<String> waits, List<String> obstacles, boolean isBlocked, Set<Long> cleared) {
 
   static final Progress BEGUN = new Progress(List.of("it has just begun"), List.of(), false);
 
@@ -20,6 +23,11 @@ public record Progress(List<String> waits, List<String> obstacles, boolean isBlo
   public Progress {
     waits = List.copyOf(waits);
     obstacles = List.copyOf(obstacles);
+    cleared = Set.copyOf(cleared);
+  }
+
+  Progress(List<String> waits, List<String> obstacles, boolean isBlocked) {
+    this(waits, obstacles, isBlocked, Set.of());
   }
 
   /** All reasons in one line, the obstacles first. */

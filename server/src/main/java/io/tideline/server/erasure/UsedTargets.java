@@ -20,14 +20,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The targets of earlier backups and restores. An erasure tries each once, and names those that it
- * could not update. It does not wait for them, since they may be gone for good.
+ * The targets of earlier backups and restores. An erasure waits until each has it, or until an
+ * operator has the cluster forget one that is gone for good.
+ *
+ * <p>Threading: safe for many threads.
  */
 public final class UsedTargets {
 
@@ -55,6 +58,9 @@ public final class UsedTargets {
   private final Writer writer;
   private final Members members;
 
+  /** Locations whose updates have outlasted their time and still run, with their threads. */
+  private final Map<String, Thread> hanging = new ConcurrentHashMap<>();
+
   public UsedTargets(Catalog catalog, Writer writer, Members members) {
     this.catalog = catalog;
     this.writer = writer;
@@ -76,15 +82,7 @@ public final class UsedTargets {
    */
   Outcome updateAllBut(String configured) throws IOException, InterruptedException {
     String self = members.self().nodeId();
-    List<String> others = members.others().stream().map(Member::nodeId).toList();
-    List<String> locations =
-        catalog.image().erasures().settings().getUsedTargetsList().reversed().stream()
-            .filter(
-                used ->
-                    !others.contains(used.getNodeId()) && !used.getLocation().equals(configured))
-            .map(UsedTarget::getLocation)
-            .distinct()
-            .toList();
+    List<String> locations = allBut(configured);
     if (locations.isEmpty()) {
       return Outcome.NONE;
     }
@@ -107,13 +105,60 @@ public final class UsedTargets {
     return new Outcome(updated, missed);
   }
 
+  /** Whether an update has left something to do. */
+  boolean isDue(Outcome last, String configured) {
+    return !last.missed().isEmpty() || !last.updated().containsAll(allBut(configured));
+  }
+
+  private List<String> allBut(String configured) {
+    return ofThisNode(catalog.image(), members).stream()
+        .filter(location -> !location.equals(configured))
+        .toList();
+  }
+
+  /** The targets that this node has used, or a node that has left. The last one comes first. */
+  public static List<String> ofThisNode(CatalogImage image, Members members) {
+    List<String> others = members.others().stream().map(Member::nodeId).toList();
+    return image.erasures().settings().getUsedTargetsList().reversed().stream()
+        .filter(used -> !others.contains(used.getNodeId()))
+        .map(UsedTarget::getLocation)
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * Names targets that lack something, and the way out.
+   *
+   * @param missed by location, the reason
+   */
+  public static String describeMissed(Map<String, String> missed) {
+    Map.Entry<String, String> first = new TreeMap<>(missed).firstEntry();
+    return ("backup target %s%s was not updated (%s). Make it reachable; if it is gone for good or"
+            + " not this cluster's, run `tideline backup forget %s --yes`")
+        .formatted(
+            first.getKey(),
+            missed.size() == 1 ? "" : ", like " + (missed.size() - 1) + " more,",
+            first.getValue(),
+            first.getKey());
+  }
+
   private List<Future<String>> tryAll(List<String> locations, List<Erasure> erasures)
       throws InterruptedException {
     List<Callable<String>> updates = new ArrayList<>();
+    Map<String, Thread> running = new ConcurrentHashMap<>();
+    hanging.values().removeIf(thread -> !thread.isAlive());
     for (String location : locations) {
       updates.add(
           () -> {
-            writer.update(location, erasures);
+            if (hanging.containsKey(location)) {
+              throw new IOException("an earlier attempt still hangs");
+            }
+            running.put(location, Thread.currentThread());
+            try {
+              writer.update(location, erasures);
+            } finally {
+              running.remove(location);
+            }
             return location;
           });
     }
@@ -125,6 +170,7 @@ public final class UsedTargets {
       return threads.invokeAll(updates, TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } finally {
       threads.shutdownNow();
+      hanging.putAll(running);
     }
   }
 
@@ -148,6 +194,8 @@ public final class UsedTargets {
             target.getNodeId() + " first used it, or left, during the erasure");
       }
     }
+    // A node may answer for one that has just been forgotten.
+    missed.keySet().retainAll(used.stream().map(UsedTarget::getLocation).toList());
     updated.removeAll(missed.keySet());
     return new Outcome(List.copyOf(updated), missed);
   }

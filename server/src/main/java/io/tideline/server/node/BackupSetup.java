@@ -131,6 +131,7 @@ final class BackupSetup {
   void start(NodeMetrics metrics) {
     backups.bindTo(metrics);
     health.bindTo(metrics);
+    backups.accessMirror().start();
     schedule.start();
     archive.start();
   }

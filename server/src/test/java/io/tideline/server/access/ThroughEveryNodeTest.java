@@ -159,6 +159,7 @@ final class ThroughEveryNodeTest {
       CancelJob {"jobId":"<ListJobs.jobs.0.job_id>"}
       StartBackup {}
       DescribeBackups {}
+      ForgetBackupTarget {"target":"/no/such/target"}
       ListPartitions {"store":$O,"allNodes":true}
       ListRanges {"store":$O,$T}
       GetUsage {"store":$O}

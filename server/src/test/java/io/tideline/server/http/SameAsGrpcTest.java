@@ -83,6 +83,7 @@ final class SameAsGrpcTest {
       FinalizeUpgrade {}
       ReloadConfig {}
       DescribeBackups {}
+      ForgetBackupTarget {"target":"/no/such/target"}
       PlanCluster {}
       """
           + SampleRequests.OF_PARTITIONS

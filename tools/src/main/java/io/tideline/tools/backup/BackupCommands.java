@@ -10,6 +10,7 @@ import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.repository.RepositoryKey;
 import io.tideline.server.backup.repository.RestorableTimes;
 import io.tideline.server.backup.repository.Verification;
+import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
@@ -131,11 +132,11 @@ public final class BackupCommands {
         "",
         "It then plans restores to both ends of each backup's listed times, and checks the log",
         "between them. The exit code is 65 if it finds a problem.",
+        "It marks damaged tables at the target, so that the next backup sends them again.",
         "",
         "Examples:",
         "  tideline backup verify --from /mnt/backups/chat",
         "  tideline backup verify --from /mnt/backups/chat --drill",
-        "  tideline backup verify --from /mnt/backups/chat --discard-damaged",
       })
   public static final class Verify implements Callable<Integer> {
     private final ToolContext context;
@@ -145,8 +146,8 @@ public final class BackupCommands {
     @Option(
         names = "--discard-damaged",
         description =
-            "Delete damaged tables, so that the next backup sends them again if the cluster still"
-                + " has them.")
+            "Also delete damaged tables. Single timelines can then no longer be restored from their"
+                + " intact parts.")
     private boolean discards;
 
     @Option(
@@ -173,12 +174,14 @@ public final class BackupCommands {
     }
 
     private int verify(Repository repository) throws IOException {
+      Set<String> marked = Verification.marked(repository);
       Verification.Result result;
       try (Progress bar = new Progress(context, "verify", "MiB")) {
         result =
             Verification.run(
                 repository, (done, total) -> bar.update(done >> 20, (double) done / total));
       }
+      String advice = mark(repository, marked, result);
       List<String> discarded =
           discards ? Verification.discardDamagedTables(repository, result) : List.of();
       List<Verification.Problem> found =
@@ -216,17 +219,28 @@ public final class BackupCommands {
       if (!discarded.isEmpty()) {
         lines.add("Deleted " + counted(discarded.size(), "damaged table") + ". Make a new backup.");
       } else if (!problems.isEmpty()) {
-        lines.add(
-            result.problems().stream().noneMatch(Verification.Problem::isDamagedTable)
-                ? "Take these objects from a copy of the target. Without one, delete the damaged ones while the cluster still runs, and make a new backup."
-                : "New backups reuse damaged tables: run this with --discard-damaged, then make a"
-                    + " new backup.");
+        lines.add(advice);
       }
       if (drills && problems.isEmpty()) {
         drill(repository, lines, json);
       }
       format.output(context).done(lines, json);
       return problems.isEmpty() ? ExitCode.OK : ExitCode.DATA;
+    }
+
+    /** Returns what to do about the problems. */
+    private String mark(Repository repository, Set<String> marked, Verification.Result result)
+        throws IOException {
+      try {
+        int count = Verification.markDamaged(repository, marked, result);
+        return count == 0
+            ? "Take these objects from a copy of the target. Without one, delete the damaged ones while the cluster still runs, and make a new backup."
+            : "Marked %s. Make a new backup, which sends again what the cluster still has."
+                .formatted(counted(count, "damaged object"));
+      } catch (TargetException e) {
+        format.output(context).warn("The marks of damage cannot be written: " + e.getMessage());
+        return "New backups reuse damaged tables until you run this with the permission to write to the target.";
+      }
     }
 
     private Path newWorkDirectory() throws IOException {

@@ -62,7 +62,7 @@ import picocli.CommandLine.Spec;
       "  tideline restore --from s3://acme-backups/chat --dry-run",
       "  tideline restore --store chat --as chat_before --time 2026-01-31T14:04",
       "  tideline restore --store chat --timeline family --time now-2h",
-      "  tideline restore --messenger chat --time now-2h",
+      "  tideline restore --messenger chat --time now-2h --replace --yes",
       "  tideline restore --messenger chat --timeline family --time now-2h --in-place",
     })
 public final class RestoreCommand implements Callable<Integer> {
@@ -148,8 +148,9 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--replace",
       description =
-          "First drop and purge the stores that have taken the names since the restored time, as on a"
-              + " rebuilt cluster. Their content is lost, also if the restore then fails.")
+          "Put the restored stores in the place of those that have their names, which are purged only once"
+              + " the restore is complete. Without --store or --messenger, only stores that were created"
+              + " after the restored time are replaced, as on a rebuilt cluster.")
   private boolean replaces;
 
   @Option(names = "--yes", description = "Required to confirm that --replace purges stores.")
@@ -177,10 +178,10 @@ public final class RestoreCommand implements Callable<Integer> {
       }
       spec = withTimelines(spec, restores);
       if (messenger != null && timelines.isEmpty()) {
-        requireWholeMessenger(restores.plan(spec.besideExisting()));
+        requireWholeMessenger(restores.plan(replaces ? spec : spec.besideExisting()));
       }
-      if (replaces) {
-        Namesakes.find(client, spec).purge(yes, output);
+      if (replaces && !yes && !isDryRun) {
+        requireFreeNames(client, restores.plan(spec));
       }
       FollowedRestore restore = new FollowedRestore(client, output);
       plan = isDryRun ? restores.plan(spec) : restore.run(spec, watch::update);
@@ -197,7 +198,7 @@ public final class RestoreCommand implements Callable<Integer> {
       throw new ToolException(
           ExitCode.FAILED,
           "users cannot read all that was restored: " + shortfalls.getFirst(),
-          "The stores stay. To restore one again, drop and purge it first.");
+          "The stores stay. To restore one again, use --store with --replace.");
     }
     return plan.leavesStoresOut() ? ExitCode.FAILED : ExitCode.OK;
   }
@@ -259,6 +260,20 @@ public final class RestoreCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
+  private static void requireFreeNames(TidelineClient client, RestorePlan plan) {
+    List<String> taken =
+        client.stores().listWithDropped().stream()
+            .map(store -> store.name())
+            .filter(name -> plan.stores().stream().anyMatch(one -> one.sourceName().equals(name)))
+            .toList();
+    if (!taken.isEmpty()) {
+      throw new ToolException(
+          ExitCode.USAGE,
+          "--replace would purge " + String.join(", ", taken) + " with all content",
+          "Confirm that with --yes, or keep them with --beside.");
+    }
+  }
+
   /** An older node would restore the conversations alone. */
   private void requireWholeMessenger(RestorePlan plan) {
     if (plan.stores().size() < MESSENGER_STORES) {
@@ -299,9 +314,8 @@ public final class RestoreCommand implements Callable<Integer> {
     if (store == null && (newName != null || !timelines.isEmpty())) {
       throw wrong((newName != null ? "--as" : "--timeline") + " needs --store");
     }
-    if (replaces && (isBeside || isDryRun || newName != null || !timelines.isEmpty())) {
-      throw wrong(
-          "--replace excludes --beside, --as, --timeline and --dry-run; --beside --dry-run shows the taken names");
+    if (replaces && (isBeside || newName != null || !timelines.isEmpty())) {
+      throw wrong("--replace excludes --beside, --as and --timeline");
     }
     RestoreSpec spec =
         RestoreSpec.from(
@@ -318,6 +332,7 @@ public final class RestoreCommand implements Callable<Integer> {
       spec = messenger != null && timelines.isEmpty() ? spec.withDeliveryStores() : spec;
       spec = newName == null ? spec : spec.withNewName(newName);
       spec = isBeside ? spec.besideExisting() : spec;
+      spec = replaces ? spec.replacingExisting() : spec;
       spec = ttl == null ? spec : spec.withTtl(ttl);
     } catch (IllegalArgumentException wrongForm) {
       throw wrong(String.valueOf(wrongForm.getMessage()));
@@ -350,7 +365,7 @@ public final class RestoreCommand implements Callable<Integer> {
           case STORE_NOT_FOUND, TIMELINE_NOT_FOUND ->
               "Nothing was restored. 'tideline backup list' shows which times --time can name.";
           case STORE_ALREADY_EXISTS ->
-              "Nothing was restored. --store STORE --as NAME restores one beside the live one, and --beside all. --replace purges only stores that were created, not restored, after the restored time.";
+              "Nothing was restored. --store STORE --as NAME restores one beside the live one, and --beside all. Without --store or --messenger, --replace takes only stores that were created, not restored, after the restored time.";
           case BACKUP_FAILED ->
               refused.field().equals("job_id")
                   ? "Run the restore again if it is still wanted."

@@ -31,7 +31,8 @@ import picocli.CommandLine.Parameters;
       "",
       "It returns when all nodes are done, and fails if one is away. Once it has begun, the cluster",
       "completes it even without this command. It may be repeated.",
-      "It updates every backup target that the cluster has used, and warns of those it cannot reach.",
+      "It also erases in the copies that restores have made of the store.",
+      "It fails until every backup target that the cluster has used has learnt of it: see `tideline backup forget`.",
       "A user's cursors in other timelines stay: use `tideline cursor remove`, and again after a restore.",
       "",
       "Examples:",
@@ -161,7 +162,7 @@ public final class EraseCommand implements Callable<Integer> {
       output.warn(
           "store "
               + related
-              + " may hold the same timelines because of a restore; erase them there too");
+              + " is the original of this copy, or another copy, and keeps its timelines; an erasure in the original reaches all");
     }
   }
 

@@ -5,16 +5,18 @@ import io.tideline.tools.cli.ExitCode;
 import picocli.CommandLine.Option;
 
 /**
- * Whether an erasure fails for a backup target that it could not update. By default it does not: a
- * target that was deleted, or is another cluster's, would fail every later erasure.
+ * An erasure fails for a backup target that it could not update. A node before 0.8.0 only names
+ * such a target, so the command decides then.
  */
 public final class MissedTargetFlag {
+
   @Option(
       names = "--require-all-targets",
-      description = "Exit with 1 if a backup target that was ever used could not be updated.")
+      description = "Changes nothing: an erasure always needs all backup targets.")
+  @SuppressWarnings("unused") // Scripts that ask for what now always holds keep working.
   private boolean requiresAll;
 
   public int exitCode(ErasureReport report) {
-    return requiresAll && !report.missedBackupTargets().isEmpty() ? ExitCode.FAILED : ExitCode.OK;
+    return report.missedBackupTargets().isEmpty() ? ExitCode.OK : ExitCode.FAILED;
   }
 }

@@ -158,6 +158,7 @@ final class BackupJob {
         failures = List.copyOf(copier.failures.values());
       }
       ErasureCopies.copy(cluster.catalog().erasures(), repository);
+      AccessMirror.update(cluster, repository);
       job.beginCommit("the backup is copied, and is being made visible");
       repository.putBackup(manifest, lease);
       return new Made(manifest, failures);

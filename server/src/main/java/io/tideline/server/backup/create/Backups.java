@@ -51,6 +51,7 @@ public final class Backups {
   private final Jobs jobs;
   private final RateLimit automaticRate;
   private final UploadService uploadService;
+  private final AccessMirror accessMirror;
   private final LongAdder failures = new LongAdder();
   private final LongAdder sentBytes = new LongAdder();
 
@@ -67,12 +68,17 @@ public final class Backups {
     this.jobs = jobs;
     this.settings = settings;
     this.automaticRate = AutomaticRate.limit(cluster.logSyncs(), cluster.monotonic());
+    this.accessMirror = new AccessMirror(cluster, settings);
     this.uploadService = new UploadService(cluster, settings, automaticRate);
   }
 
   /** What other nodes call for their backups. */
   public BindableService uploadService() {
     return uploadService;
+  }
+
+  public AccessMirror accessMirror() {
+    return accessMirror;
   }
 
   /** This node's {@code backup.target}. */
@@ -303,6 +309,7 @@ public final class Backups {
 
   public void close() throws InterruptedException {
     uploadService.close();
+    accessMirror.close();
     jobs.stop(JobKind.JOB_KIND_BACKUP);
     for (Job<?> job : unfinished()) {
       if (!job.awaitEnd(TimeUnit.SECONDS.toMillis(STOP_SECONDS))) {

@@ -42,6 +42,7 @@ final class TableUploads {
   private final Uploaders uploaders;
   private final Lease lease;
   private final Predicate<SnapshotFile> wasPresent;
+  private final Predicate<SnapshotFile> wasDamaged;
   private final BackupRate rate;
   private final BackupProgress progress;
   private final Semaphore streams = new Semaphore(STREAMS_MAX, true);
@@ -64,6 +65,7 @@ final class TableUploads {
     this.uploaders = uploaders;
     this.lease = lease;
     this.wasPresent = repository.tables().present();
+    this.wasDamaged = repository.tables().damaged();
     this.rate = rate;
     this.progress = progress;
   }
@@ -93,6 +95,9 @@ final class TableUploads {
       }
       if (!delegate(source, file)) {
         uploadFromHere(source, file);
+      }
+      if (wasDamaged.test(described)) {
+        onPlatformThread(() -> repository.tables().mended(described));
       }
       sent.add(content);
     } finally {

@@ -15,12 +15,20 @@ public final class ErasureCopies {
 
   private ErasureCopies() {}
 
-  /** Adds those that the repository lacks. */
+  /** Adds those that the repository lacks, or has only with a mark of damage. */
   public static void copy(List<Erasure> erasures, Repository repository) throws IOException {
+    if (erasures.isEmpty()) {
+      return;
+    }
     Set<String> present = erasures.size() > 1 ? Set.copyOf(repository.erasureNames()) : Set.of();
+    Set<String> damaged = repository.damageMarks().all();
     for (Erasure erasure : erasures) {
-      if (!present.contains(name(erasure))) {
+      String object = Layout.erasure(name(erasure));
+      if (!present.contains(name(erasure)) || damaged.contains(object)) {
         repository.putErasure(name(erasure), erasure.toByteArray());
+      }
+      if (damaged.contains(object)) {
+        repository.damageMarks().remove(object);
       }
     }
   }

@@ -3,6 +3,7 @@ package io.tideline.server.backup.repository;
 import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.storage.ObjectStore.Stored;
 import java.util.HexFormat;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -17,6 +18,8 @@ final class Layout {
   static final String ARCHIVE = "archive";
   static final String PROGRESS = ARCHIVE + "/progress";
   static final String ERASURES = "erasures";
+  static final String ACCESS = "access";
+  static final String DAMAGED = "damaged";
   static final String LEASES = "leases";
 
   private static final String NUMBER = "([0-9]{1,18})";
@@ -29,6 +32,7 @@ final class Layout {
               "(backups|erasures)/" + WORD,
               "tables/[0-9a-f]{32}-N-N-[0-9a-f]{8}".replace("N", NUMBER),
               CHUNK.pattern(),
+              "access/[0-9]{18}-[0-9]{18}",
               "lineage/N|archive/progress".replace("N", NUMBER)));
 
   private Layout() {}
@@ -44,6 +48,15 @@ final class Layout {
 
   static String erasure(String name) {
     return ERASURES + "/" + word(name);
+  }
+
+  /** These names sort as their numbers do. */
+  static String access(long number, long index) {
+    return String.format(Locale.ROOT, "%s/%018d-%018d", ACCESS, number, index);
+  }
+
+  static long accessNumber(String name) {
+    return Long.parseLong(name.substring(ACCESS.length() + 1, name.lastIndexOf('-')));
   }
 
   /** A file without a fingerprint is named by its checksum. */

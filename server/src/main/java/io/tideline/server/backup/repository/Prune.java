@@ -183,7 +183,10 @@ public final class Prune {
     return new Plan(List.copyOf(all), List.copyOf(keptIds), kept, whyNotSwept);
   }
 
-  /** Backups that lack a table do not count: they must not push whole ones out. */
+  /**
+   * Backups that lack a table, or have a damaged one, do not count: they must not push whole ones
+   * out.
+   */
   private List<BackupManifest> choose(List<BackupManifest> backups, Choice choice)
       throws IOException {
     Predicate<SnapshotFile> isPresent = repository.tables().present();
@@ -251,9 +254,18 @@ public final class Prune {
   private List<Stored> needlessTables(List<BackupManifest> kept) throws IOException {
     Set<String> named =
         kept.stream().flatMap(Prune::filesOf).map(Layout::table).collect(Collectors.toSet());
-    return store.list(Layout.TABLES).stream()
-        .filter(table -> Layout.isKnown(table.name()) && !named.contains(table.name()))
-        .toList();
+    List<Stored> needless =
+        store.list(Layout.TABLES).stream()
+            .filter(table -> Layout.isKnown(table.name()) && !named.contains(table.name()))
+            .toList();
+    // A mark goes only in a later prune than its table, which a backup would otherwise reuse.
+    Set<String> staying = new HashSet<>(named);
+    needless.forEach(table -> staying.add(table.name()));
+    Stream<Stored> marks =
+        repository.damageMarks().all().stream()
+            .filter(object -> object.startsWith(Layout.TABLES) && !staying.contains(object))
+            .map(object -> new Stored(DamageMarks.markOf(object), 0, 0));
+    return Stream.concat(needless.stream(), marks).toList();
   }
 
   static Stream<SnapshotFile> filesOf(BackupManifest backup) {

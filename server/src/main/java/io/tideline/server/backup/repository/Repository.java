@@ -63,6 +63,7 @@ public final class Repository implements Closeable {
       Marker.create(store, owner.clusterId(), owner.foundingMillis(), key);
       RepositoryMarker found = Marker.read(store, key);
       new Repository(store, key, found).requireOwnedBy(owner);
+      store.restrict();
       RepositoryMarker own = found.toBuilder().setFoundingMs(owner.foundingMillis()).build();
       if (!own.equals(found)) {
         Marker.write(store, own);
@@ -196,7 +197,8 @@ public final class Repository implements Closeable {
         if (!isPresent.test(file)) {
           throw new TargetException(
               Kind.MISSING,
-              objects.where(Layout.table(file)) + " vanished during the backup; try again");
+              objects.where(Layout.table(file))
+                  + " vanished, or was found damaged, during the backup; try again");
         }
       }
     }
@@ -271,6 +273,10 @@ public final class Repository implements Closeable {
         .filter(Layout::isKnown)
         .map(Layout::lastPart)
         .toList();
+  }
+
+  DamageMarks damageMarks() {
+    return new DamageMarks(store, objects);
   }
 
   ObjectStore store() {

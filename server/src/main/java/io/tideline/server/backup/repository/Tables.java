@@ -6,6 +6,7 @@ import io.tideline.lsm.fs.StorageFile;
 import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.storage.ObjectStore;
 import io.tideline.server.backup.storage.ObjectStore.Stored;
+import io.tideline.server.backup.storage.TargetException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -18,6 +19,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
@@ -32,10 +34,12 @@ import java.util.zip.CheckedOutputStream;
 public final class Tables {
   private final ObjectStore store;
   private final CheckedObjects objects;
+  private final DamageMarks marks;
 
   Tables(ObjectStore store, CheckedObjects objects) {
     this.store = store;
     this.objects = objects;
+    this.marks = new DamageMarks(store, objects);
   }
 
   /** A file as a manifest names it. */
@@ -61,12 +65,24 @@ public final class Tables {
     return store.find(Layout.table(file)).filter(found -> found.size() == size).isPresent();
   }
 
-  /** As {@link #has} for any number of files, from one listing. */
+  /** As {@link #has} for any number of files, from one listing, without the {@link #damaged}. */
   public Predicate<SnapshotFile> present() throws IOException {
     Map<String, Long> sizes =
         store.list(Layout.TABLES).stream().collect(Collectors.toMap(Stored::name, Stored::size));
+    sizes.keySet().removeAll(marks.all());
     return file ->
         sizes.getOrDefault(Layout.table(file), -1L) == objects.storedBytes(file.getSize());
+  }
+
+  /** The files that a verification or a restore has found damaged, and that were not sent since. */
+  public Predicate<SnapshotFile> damaged() throws IOException {
+    Set<String> marked = marks.all();
+    return file -> marked.contains(Layout.table(file));
+  }
+
+  /** Notes that a {@link #damaged} file was sent again. */
+  public void mended(SnapshotFile file) throws IOException {
+    marks.remove(Layout.table(file));
   }
 
   /** Stores a file, or nothing if the stream has another size or checksum. Does not close it. */
@@ -89,7 +105,7 @@ public final class Tables {
     FileChannel channel =
         FileChannel.open(destination, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     try (channel) {
-      copy(file, Channels.newOutputStream(channel));
+      copyOrMark(file, Channels.newOutputStream(channel));
       channel.force(false);
     } catch (IOException | RuntimeException e) {
       Files.deleteIfExists(destination);
@@ -99,7 +115,7 @@ public final class Tables {
 
   /** Fills an empty file and syncs it. After a failure the caller must discard it. */
   public void get(SnapshotFile file, StorageFile destination) throws IOException {
-    copy(
+    copyOrMark(
         file,
         new OutputStream() {
           private long position;
@@ -116,6 +132,21 @@ public final class Tables {
           }
         });
     destination.force();
+  }
+
+  private void copyOrMark(SnapshotFile file, OutputStream out) throws IOException {
+    try {
+      copy(file, out);
+    } catch (TargetException failure) {
+      try {
+        if (failure.kind() == TargetException.Kind.DAMAGED) {
+          marks.add(Layout.table(file));
+        }
+      } catch (TargetException unmarked) {
+        failure.addSuppressed(unmarked); // A restore may only be allowed to read.
+      }
+      throw failure;
+    }
   }
 
   /** Reads parts of one file. It holds no resource. */

@@ -1,5 +1,6 @@
 package io.tideline.server.backup.repository;
 
+import com.google.common.collect.Sets;
 import io.tideline.proto.internal.v1.ArchiveProgress;
 import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.internal.v1.LogCursor;
@@ -36,7 +37,7 @@ public final class Verification {
   public record Problem(String object, Kind kind, String message, List<String> backups) {
 
     public boolean isDamagedTable() {
-      return kind != Kind.MISSING && object.startsWith(Layout.TABLES + "/");
+      return kind == Kind.DAMAGED && object.startsWith(Layout.TABLES + "/");
     }
   }
 
@@ -81,8 +82,36 @@ public final class Verification {
   }
 
   /**
-   * Deletes the tables that a verification has found damaged. A backup takes a table that is there
-   * for intact, so only then does the next one send it again.
+   * Marks what a verification has found damaged, so that the next backup sends it again instead of
+   * reusing it. Takes the marks from what has been mended otherwise, as from a copy of the target.
+   *
+   * @param earlier the result of {@link #marked} from before the verification
+   * @return how many objects are marked now
+   */
+  public static int markDamaged(Repository repository, Set<String> earlier, Result result)
+      throws IOException {
+    Set<String> damaged =
+        result.problems().stream()
+            .filter(problem -> problem.kind() == Kind.DAMAGED)
+            .map(Problem::object)
+            .filter(DamageMarks::isReused)
+            .collect(Collectors.toSet());
+    for (String object : Sets.difference(damaged, earlier)) {
+      repository.damageMarks().add(object);
+    }
+    for (String object : Sets.difference(earlier, damaged)) {
+      repository.damageMarks().remove(object);
+    }
+    return damaged.size();
+  }
+
+  /** The objects that earlier verifications and restores have marked as damaged. */
+  public static Set<String> marked(Repository repository) throws IOException {
+    return repository.damageMarks().all();
+  }
+
+  /**
+   * Deletes the tables that a verification has found damaged.
    *
    * @return their names
    */
@@ -173,7 +202,8 @@ public final class Verification {
 
   private Map<String, Stored> listAllButLog() throws IOException {
     Map<String, Stored> objects = new LinkedHashMap<>();
-    for (String folder : List.of(Layout.ERASURES, Layout.ARCHIVE, Layout.LINEAGE, Layout.TABLES)) {
+    for (String folder :
+        List.of(Layout.ACCESS, Layout.ERASURES, Layout.ARCHIVE, Layout.LINEAGE, Layout.TABLES)) {
       for (Stored object : repository.store().list(folder)) {
         if (Layout.isKnown(object.name())) {
           objects.put(object.name(), object);

@@ -12,10 +12,13 @@
  * lineage/PARTITION                                PartitionLineage
  * archive/progress                                 ArchiveProgress
  * erasures/NAME                                    Erasure
+ * access/NUMBER-INDEX                              AccessCopy; the last one counts
+ * damaged/OBJECT                                   nothing; marks a table or an erasure
  * leases/PURPOSE-UUID                              nothing
  * </pre>
  *
- * The messages are those of {@code repository.proto}.
+ * The messages are those of {@code repository.proto}, {@code erasures.proto} and {@code
+ * accounts.proto}.
  *
  * <h2>Layout</h2>
  *

@@ -19,13 +19,18 @@ import java.util.Objects;
  * @param source as the backup has it
  * @param nodes ids of those that may get its replicas
  * @param pieces one for each partition, in key order
+ * @param replacedStoreId of the store that has the name until this one is live; 0 for none
+ * @param replicasGoal how many replicas it gets as nodes become available; 0 before cluster version
+ *     0.8
  */
 record PlannedStore(
     StoreDescriptor source,
     String name,
     StoreOptions options,
     List<String> nodes,
-    List<Piece> pieces) {
+    List<Piece> pieces,
+    long replacedStoreId,
+    int replicasGoal) {
 
   /**
    * What a new partition has of the backup.
@@ -71,6 +76,7 @@ record PlannedStore(
             .setName(name)
             .addAllIdentifierSchema(source.schema())
             .setOptions(options)
+            .setReplicasGoal(replicasGoal)
             .addAllNodes(nodes);
     for (Piece piece : pieces.subList(1, pieces.size())) {
       create.addSplitPoints(ByteString.copyFrom(Objects.requireNonNull(piece.range().start())));
@@ -81,6 +87,7 @@ record PlannedStore(
   RestoreRecord origin() {
     return RestoreRecord.newBuilder()
         .setOldestEntryTimeMs(source.oldestEntryTimeMillis())
+        .setReplacesStoreId(replacedStoreId)
         .addRestoredFrom(source.name())
         .addAllRestoredFrom(
             source.facts().getRestore().getRestoredFromList().stream()

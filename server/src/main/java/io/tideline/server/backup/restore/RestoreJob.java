@@ -8,11 +8,13 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.manager.AccessImage;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.AccessChange;
+import io.tideline.proto.internal.v1.AccessCopy;
 import io.tideline.proto.internal.v1.AccessOutcome;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CatalogOutcome;
@@ -25,6 +27,7 @@ import io.tideline.proto.v1.RestoreStage;
 import io.tideline.server.backup.replay.History;
 import io.tideline.server.backup.replay.Replay;
 import io.tideline.server.backup.replay.RestorePoint;
+import io.tideline.server.backup.repository.AccessCopies;
 import io.tideline.server.backup.repository.ErasureCopies;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.restore.PlannedStore.Piece;
@@ -106,12 +109,12 @@ final class RestoreJob {
     RestoreRequest request = order.request();
     try (RestorePoint point = point()) {
       Replay replay = point.replay();
-      requireVersionOf(replay);
+      requireVersion(replay.catalog().activeVersion());
       StorePlanner planner =
           new StorePlanner(order, point, node.catalog(), node.clock().millis(), plan::addWarnings);
       List<PlannedStore> stores = planner.plan();
       RestoredAccess access = planAccess(replay);
-      if (stores.isEmpty() && (request.getTimeMs() == 0 || access.equals(RestoredAccess.NONE))) {
+      if (stores.isEmpty() && (request.getTimeMs() == 0 || !access.addsAny())) {
         throw new RestoreException(
             ERROR_REASON_STORE_NOT_FOUND,
             "",
@@ -172,8 +175,7 @@ final class RestoreJob {
   }
 
   /** What a newer cluster version has written must not reach a node that may still go back. */
-  private void requireVersionOf(Replay replay) throws RestoreException {
-    ClusterVersion needed = replay.catalog().activeVersion();
+  private void requireVersion(ClusterVersion needed) throws RestoreException {
     ClusterVersion active = node.catalog().image().activeVersion();
     if (!active.isAtLeast(needed)) {
       throw new RestoreException(
@@ -201,22 +203,35 @@ final class RestoreJob {
   }
 
   private RestoredAccess newestAccess(Replay replay) throws IOException {
+    Optional<AccessCopy> copy = AccessCopies.newest(repository);
+    if (copy.isPresent()) {
+      requireVersion(ClusterVersion.V0_8);
+      return accessOf(
+          AccessCopies.imageOf(copy.get()),
+          "as their cluster last told this target, at "
+              + Instant.ofEpochMilli(copy.get().getTimeMs()));
+    }
     long newestMillis = History.at(repository, replay.timeMillis()).newestMillis();
     if (newestMillis == replay.timeMillis()) {
       return accessOf(replay);
     }
     try (Replay newest = replay(newestMillis, "newest")) {
-      requireVersionOf(newest);
+      requireVersion(newest.catalog().activeVersion());
       return accessOf(newest);
     }
   }
 
+  /** Of a cluster that has not told its targets of revocations. */
   private RestoredAccess accessOf(Replay newest) throws RestoreException {
-    return RestoredAccess.plan(
+    return accessOf(
         newest.catalog().access(),
-        newest.timeMillis(),
-        node.catalog().image().access(),
-        plan::addWarnings);
+        "as they were at %s. Revoke again whatever was revoked later"
+            .formatted(Instant.ofEpochMilli(newest.timeMillis())));
+  }
+
+  private RestoredAccess accessOf(AccessImage newest, String age) throws RestoreException {
+    boolean hasSameId = node.members().clusterId().equals(repository.clusterId());
+    return RestoredAccess.plan(newest, age, hasSameId, node.catalog().image(), plan::addWarnings);
   }
 
   private void carryOut(Replay replay, List<PlannedStore> stores, RestoredAccess access, Job<?> job)
@@ -243,13 +258,14 @@ final class RestoreJob {
       for (CatalogChange.Builder change : RestoredErasures.inherit(ofTarget, stores, before)) {
         var _ = applied(restore.persist(change));
       }
-      requireNoNewErasure(stores, erased);
+      Set<String> concerned = concernedNames(stores, replay.catalog());
+      requireNoNewErasure(concerned, erased);
       job.beginCommit("its stores are copied and go live; drop them if they are not wanted");
       for (AccessChange change : access.changes()) {
         add(restore, change);
       }
       if (!stores.isEmpty()) {
-        end(restore);
+        end(restore, concerned, erased);
       }
       for (int i = 0; i < registered.size(); i++) {
         plan.getStoresBuilder(i)
@@ -335,11 +351,23 @@ final class RestoreJob {
     }
   }
 
-  /** An erasure that began meanwhile has not reached the stores that are being restored. */
-  private void requireNoNewErasure(List<PlannedStore> stores, List<Erasure> obeyed)
-      throws IOException, InterruptedException {
+  /** The stores whose erasures these must obey: their origins, and those of their messengers. */
+  private static Set<String> concernedNames(List<PlannedStore> stores, CatalogImage backup) {
     Set<String> names = new HashSet<>();
     stores.forEach(store -> names.addAll(store.origin().getRestoredFromList()));
+    for (StoreDescriptor conversations : backup.storesByName()) {
+      List<String> targets = conversations.deliveryTargets();
+      if (names.contains(conversations.name()) || !Collections.disjoint(names, targets)) {
+        names.add(conversations.name());
+        names.addAll(targets);
+      }
+    }
+    return names;
+  }
+
+  /** An erasure that began meanwhile has not reached the stores that are being restored. */
+  private void requireNoNewErasure(Set<String> names, List<Erasure> obeyed)
+      throws IOException, InterruptedException {
     Set<Erasure> known = new HashSet<>(obeyed);
     for (Erasure erasure : node.catalog().erasures()) {
       if (!known.contains(erasure) && !Collections.disjoint(erasure.getStoresList(), names)) {
@@ -408,7 +436,7 @@ final class RestoreJob {
         applied(restore.persist(CatalogChange.newBuilder().setAccess(change)))
             .outcome()
             .getAccess();
-    // One that exists was made meanwhile, or by an earlier attempt of this change.
+    // One that exists or is retired was made or dropped meanwhile, or by an earlier attempt.
     if (outcome.hasTooManyAccounts() || outcome.hasTooManyIssuers() || outcome.hasTokenIdTaken()) {
       plan.addWarnings(
           "%s %s %s"
@@ -423,9 +451,16 @@ final class RestoreJob {
     }
   }
 
-  private static void end(StoreRestores.Restore restore)
-      throws RestoreException, InterruptedException {
-    WriteOutcome<Changed> outcome = restore.end();
+  /** An erasure either comes before this and is noticed, or after it and finds the stores live. */
+  private void end(StoreRestores.Restore restore, Set<String> concerned, List<Erasure> obeyed)
+      throws IOException, InterruptedException {
+    WriteOutcome<Changed> outcome;
+    do {
+      long lastErasureMillis = node.catalog().image().erasures().settings().getLastTimeMs();
+      requireNoNewErasure(concerned, obeyed);
+      outcome = restore.end(lastErasureMillis);
+    } while (outcome instanceof WriteOutcome.Applied<Changed> answered
+        && answered.result().outcome().hasInvalid());
     if (outcome instanceof WriteOutcome.Unknown<Changed>(String why)) {
       throw new RestoreException(
           ERROR_REASON_OUTCOME_UNKNOWN,
@@ -433,7 +468,12 @@ final class RestoreJob {
           "the catalog has not confirmed the last step (%s). Either all stores are restored or none is; `tideline store list` shows which"
               .formatted(why));
     }
-    if (!applied(outcome).outcome().hasDone()) {
+    CatalogOutcome ended = applied(outcome).outcome();
+    if (ended.hasStoreExists()) {
+      throw StorePlanner.nameTaken(
+          ended.getStoreExists().getName(), ended.getStoreExists().getState());
+    }
+    if (!ended.hasDone()) {
       throw unavailable(
           "the cluster has given up the restore: a store was purged, or this node was cut off");
     }

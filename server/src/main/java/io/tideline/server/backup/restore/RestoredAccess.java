@@ -2,11 +2,16 @@ package io.tideline.server.backup.restore;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
 
+import com.google.common.collect.Lists;
+import com.google.common.collect.Streams;
 import io.tideline.manager.AccessImage;
+import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.IssuerImage;
 import io.tideline.proto.internal.v1.AccessChange;
 import io.tideline.proto.internal.v1.AccountRecord;
-import java.time.Instant;
+import io.tideline.proto.internal.v1.Retirement;
+import io.tideline.proto.internal.v1.Retirements;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -15,26 +20,53 @@ import java.util.stream.Stream;
  * The accounts and issuers that a restore of all stores adds.
  *
  * <p>They come from the newest state that the target has, whatever time the stores go back to. So
- * no token returns that is known to be revoked. Those that the cluster has stay as they are, and so
- * does its access mode, so the caller is not locked out.
+ * nothing returns that either cluster has revoked or dropped. Those that the cluster has stay as
+ * they are, and so does its access mode, so the caller is not locked out.
+ *
+ * @param merged issuers whose names the cluster has; those get only the revocations
+ * @param retirements what the backup's cluster has dropped, so that it cannot be used here either
  */
-record RestoredAccess(List<AccountRecord> accounts, List<IssuerImage> issuers) {
+record RestoredAccess(
+    List<AccountRecord> accounts,
+    List<IssuerImage> issuers,
+    List<IssuerImage> merged,
+    List<Retirement> retirements) {
 
-  static final RestoredAccess NONE = new RestoredAccess(List.of(), List.of());
+  static final RestoredAccess NONE = new RestoredAccess(List.of(), List.of(), List.of(), List.of());
+
+  /** In one log entry, of about 100 bytes each. */
+  private static final int RETIREMENTS_AT_ONCE = 1_000;
 
   /**
-   * @param newestMillis the time that {@code newest} stands for
+   * @param age tells people what {@code newest} stands for
+   * @param hasSameId whether credentials of the backup's cluster may count in this one
    */
   static RestoredAccess plan(
-      AccessImage newest, long newestMillis, AccessImage live, Consumer<String> warnings)
+      AccessImage newest,
+      String age,
+      boolean hasSameId,
+      CatalogImage cluster,
+      Consumer<String> warnings)
       throws RestoreException {
+    AccessImage live = cluster.access();
+    boolean merges = cluster.activeVersion().isAtLeast(ClusterVersion.V0_8);
     RestoredAccess added =
         new RestoredAccess(
             newest.accounts().stream()
                 .filter(record -> live.find(record.getAccount().getName()).isEmpty())
+                .filter(record -> !live.retirements().covers(record.getAccount()))
                 .toList(),
             newest.issuers().stream()
                 .filter(image -> live.issuer(image.issuer().getName()).isEmpty())
+                .filter(image -> !live.retirements().covers(image.issuer()))
+                .toList(),
+            newest.issuers().stream()
+                .filter(image -> merges && live.issuer(image.issuer().getName()).isPresent())
+                .toList(),
+            // A mere namesake in another cluster must not lock out an account of this one.
+            newest.retirements().all().stream()
+                .filter(retired -> !live.retirements().covers(retired))
+                .filter(retired -> hasSameId || live.find(retired.getAccount()).isEmpty())
                 .toList());
     requireRoom(
         "accounts", live.accounts().size() + added.accounts.size(), AccessImage.ACCOUNTS_MAX);
@@ -53,10 +85,8 @@ record RestoredAccess(List<AccountRecord> accounts, List<IssuerImage> issuers) {
     if (!kept.isEmpty()) {
       warnings.accept("the cluster keeps its own " + StorePlanner.names(kept));
     }
-    if (!added.equals(NONE)) {
-      warnings.accept(
-          "accounts and issuers return as they were at %s. Revoke again whatever was revoked later"
-              .formatted(Instant.ofEpochMilli(newestMillis)));
+    if (added.addsAny()) {
+      warnings.accept("accounts and issuers return " + age);
     }
     if (newest.settings().getEnforced() && !live.settings().getEnforced()) {
       warnings.accept(
@@ -84,11 +114,18 @@ record RestoredAccess(List<AccountRecord> accounts, List<IssuerImage> issuers) {
     return issuers.stream().map(image -> image.issuer().getName()).toList();
   }
 
-  /** One for each: all together could be too large for a log entry. */
+  boolean addsAny() {
+    return !accounts.isEmpty() || !issuers.isEmpty();
+  }
+
+  /** Retirements first, then one for each: all together could be too large for a log entry. */
   List<AccessChange> changes() {
-    return Stream.concat(
+    return Streams.concat(
+            Lists.partition(retirements, RETIREMENTS_AT_ONCE).stream()
+                .map(some -> Retirements.newBuilder().addAllRetirements(some))
+                .map(some -> AccessChange.newBuilder().setRestoreRetirements(some)),
             accounts.stream().map(record -> AccessChange.newBuilder().setRestoreAccount(record)),
-            issuers.stream()
+            Stream.concat(issuers.stream(), merged.stream())
                 .map(image -> AccessChange.newBuilder().setRestoreIssuer(image.toRestored())))
         .map(change -> change.setByEntryTime(true).build())
         .toList();

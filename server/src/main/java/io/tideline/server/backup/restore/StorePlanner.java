@@ -1,11 +1,14 @@
 package io.tideline.server.backup.restore;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_ALREADY_EXISTS;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 
 import io.tideline.lsm.KeyRange;
+import io.tideline.manager.ClusterVersion;
+import io.tideline.manager.ReplicaCounts;
 import io.tideline.manager.Storage;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StoreState;
@@ -62,10 +65,14 @@ final class StorePlanner {
 
   List<PlannedStore> plan() throws IOException {
     List<PlannedStore> stores = new ArrayList<>();
+    List<StoreDescriptor> staying =
+        live.list(true).stream().filter(store -> !isReplaced(store)).toList();
     for (StoreDescriptor source : sources()) {
       String name = source.name().equals(request.getStore()) ? request.getNewName() : source.name();
       Optional<StoreDescriptor> holder = live.image().find(name);
-      if (holder.isPresent()) {
+      long replacedStoreId =
+          holder.filter(this::isReplaced).map(StoreDescriptor::storeId).orElse(0L);
+      if (holder.isPresent() && replacedStoreId == 0) {
         if (!goesBeside(holder.get())) {
           throw nameTaken(name, holder.get().state());
         }
@@ -73,14 +80,26 @@ final class StorePlanner {
       }
       StoreOptions options = RestoredOptions.withNewStream(fitted(name, withTtl(name, source)));
       boolean isCopy = !name.equals(source.name()) || request.getTimelinesCount() > 0;
-      options = RestoredOptions.withSafeDelivery(name, options, isCopy, live.list(true), warnings);
+      options = RestoredOptions.withSafeDelivery(name, options, isCopy, staying, warnings);
+      if (replacedStoreId != 0) {
+        requireWorthReplacing(name, options);
+        warnings.accept(
+            "the present store %s is purged once the restore is complete".formatted(name));
+      }
       if (!options.getLoading().isEmpty()) {
         warnings.accept(
             "store %s is incomplete: it was being loaded at that time. Repeat the load to finish it"
                 .formatted(name));
       }
       stores.add(
-          new PlannedStore(source, name, options, nodes(Storage.of(options)), pieces(source)));
+          new PlannedStore(
+              source,
+              name,
+              options,
+              nodes(Storage.of(options)),
+              pieces(source),
+              replacedStoreId,
+              replicasGoal(source)));
     }
     return stores;
   }
@@ -90,11 +109,39 @@ final class StorePlanner {
     return expired;
   }
 
+  /** A restore of everything must not take a cluster back that was called by mistake. */
+  private boolean isReplaced(StoreDescriptor store) {
+    return request.getReplace()
+        && chosen.stream().anyMatch(source -> source.name().equals(store.name()))
+        && (request.getStore().isEmpty()
+            ? isRecreated(store)
+            : store.state() == StoreState.LIVE || store.state() == StoreState.DROPPED);
+  }
+
+  private boolean isRecreated(StoreDescriptor holder) {
+    return holder.state() == StoreState.LIVE
+        && !holder.facts().hasRestore()
+        && holder.createTimeMillis() > replay.timeMillis();
+  }
+
+  /** A store that serves must not make way for one that nobody can use. */
+  private void requireWorthReplacing(String name, StoreOptions restored) throws RestoreException {
+    if (expired.contains(name) || !restored.getLoading().isEmpty()) {
+      throw new RestoreException(
+          ERROR_REASON_CONDITION_FAILED,
+          name,
+          "store \"%s\" is not replaced: %s"
+              .formatted(
+                  name,
+                  expired.contains(name)
+                      ? "all restored entries would expire at once; restore with a longer TTL"
+                      : "it was being loaded at that time; choose another time"));
+    }
+  }
+
   private boolean goesBeside(StoreDescriptor holder) {
     if (request.getBesideRecreated()) {
-      return holder.state() == StoreState.LIVE
-          && !holder.facts().hasRestore()
-          && holder.createTimeMillis() > replay.timeMillis();
+      return isRecreated(holder);
     }
     return request.getBeside() && holder.state() != StoreState.RESTORING;
   }
@@ -159,11 +206,11 @@ final class StorePlanner {
               "store \"NAME\" is being restored already. If the node that did so is gone, the name"
                   + " is free again in about a minute";
           case DROPPED, PURGING ->
-              "a dropped store still holds the name \"NAME\". Restore under another name, or free"
-                  + " this one with `tideline store purge NAME`";
+              "a dropped store still holds the name \"NAME\". Restore under another name, or"
+                  + " replace it with `--store NAME --replace`";
           case CREATING, LIVE, UNRECOGNIZED ->
-              "there is a store \"NAME\" already, and a restore never overwrites one. Restore under"
-                  + " another name, or drop and purge it first";
+              "there is a store \"NAME\" already. Restore under another name, or replace it with"
+                  + " `--store NAME --replace`";
         };
     return new RestoreException(
         ERROR_REASON_STORE_ALREADY_EXISTS, name, message.replace("NAME", name));
@@ -221,16 +268,17 @@ final class StorePlanner {
     int replicas = Math.min(wanted, nodes % 2 == 0 ? nodes - 1 : nodes);
     if (replicas < wanted) {
       warnings.accept(
-          ("store %s gets %d %s instead of %d, because only %s. `tideline store alter %s"
-                  + " --replicas %d` adds the others later")
+          "store %s gets %d %s instead of %d, because only %s. %s"
               .formatted(
                   name,
                   replicas,
                   replicas == 1 ? "replica" : "replicas",
                   wanted,
                   available(nodes),
-                  name,
-                  wanted));
+                  followsTheCluster()
+                      ? "It gets the others as nodes become available"
+                      : "`tideline store alter %s --replicas %d` adds the others later"
+                          .formatted(name, wanted)));
     }
     StoreOptions.Builder fitted = options.toBuilder().setReplicas(replicas);
     Storage storage = Storage.of(options);
@@ -252,6 +300,17 @@ final class StorePlanner {
       fitted.setStorageType(StorageType.STORAGE_TYPE_ANY);
     }
     return fitted.build();
+  }
+
+  private boolean followsTheCluster() {
+    return live.image().activeVersion().isAtLeast(ClusterVersion.V0_8);
+  }
+
+  private int replicasGoal(StoreDescriptor source) {
+    if (!followsTheCluster()) {
+      return 0;
+    }
+    return request.getReplicas() == 0 ? ReplicaCounts.goalOf(source) : request.getReplicas();
   }
 
   private static String available(int nodes) {

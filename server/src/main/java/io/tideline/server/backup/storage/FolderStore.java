@@ -2,6 +2,7 @@ package io.tideline.server.backup.storage;
 
 import io.tideline.lsm.fs.DiskFullException;
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.lsm.fs.OwnerOnly;
 import io.tideline.lsm.fs.StorageFile;
 import io.tideline.lsm.fs.SystemError;
 import io.tideline.server.backup.storage.TargetException.Kind;
@@ -56,6 +57,15 @@ final class FolderStore implements ObjectStore {
   @Override
   public String location() {
     return root.toString();
+  }
+
+  @Override
+  public void restrict() throws IOException {
+    try {
+      OwnerOnly.close(root);
+    } catch (IOException e) {
+      throw failure("restrict access to", root, e);
+    }
   }
 
   @Override

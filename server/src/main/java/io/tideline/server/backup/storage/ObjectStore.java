@@ -52,6 +52,9 @@ public interface ObjectStore extends Closeable {
   /** Makes the target's folder if its parent exists. A bucket must exist already. */
   void create() throws IOException;
 
+  /** Closes a folder to the machine's other users. A bucket has a policy of its own. */
+  default void restrict() throws IOException {}
+
   /** The name of anything that is at the target, to tell whether it is in use. */
   Optional<String> anyName() throws IOException;
 

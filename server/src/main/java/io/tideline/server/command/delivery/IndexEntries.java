@@ -14,6 +14,13 @@ import io.tideline.proto.internal.v1.Preview;
  * any order.
  */
 public final class IndexEntries {
+
+  /**
+   * Of a notice that erases a name from a restored copy, where no other notice can be under way. It
+   * leaves the entry's version as it is. From cluster version 0.8.
+   */
+  public static final long ANY_VERSION = Long.MAX_VALUE;
+
   private IndexEntries() {}
 
   /**
@@ -89,6 +96,9 @@ public final class IndexEntries {
     IndexEntry.Builder entry =
         IndexEntry.newBuilder().setHot(before.getHot()).setVersion(write.getNotify().getVersion());
     if (notice.getErased()) {
+      if (write.getNotify().getVersion() == ANY_VERSION) {
+        entry.setVersion(before.getVersion());
+      }
       return entry.setChangeNumber(number).build();
     }
     long last = write.getNotify().getLastSequenceId();

@@ -7,15 +7,20 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SHUTTING_DOWN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 
 import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.CatalogOutcome;
+import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.v1.CreateBackupRequest;
 import io.tideline.proto.v1.CreateBackupResponse;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.ForgetBackupTargetRequest;
+import io.tideline.proto.v1.ForgetBackupTargetResponse;
 import io.tideline.proto.v1.Need;
 import io.tideline.server.backup.create.BackupDuty;
 import io.tideline.server.backup.create.Backups;
 import io.tideline.server.backup.create.IncompleteBackupException;
 import io.tideline.server.backup.create.RunningBackup;
 import io.tideline.server.backup.storage.TargetName;
+import io.tideline.server.erasure.Eraser;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.OpenStream;
@@ -32,7 +37,7 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Starts backups for callers, and streams their progress. */
+/** Starts backups for callers and streams their progress, and forgets targets. */
 public final class BackupCalls {
 
   private static final long REPORT_MILLIS = 200;
@@ -44,9 +49,11 @@ public final class BackupCalls {
 
   private final Backups backups;
   private final BackupDuty duty;
+  private final Eraser eraser;
   private final VersionGate gate;
 
-  public BackupCalls(Backups backups, BackupDuty duty, VersionGate gate) {
+  public BackupCalls(Backups backups, BackupDuty duty, Eraser eraser, VersionGate gate) {
+    this.eraser = eraser;
     this.backups = backups;
     this.duty = duty;
     this.gate = gate;
@@ -80,6 +87,21 @@ public final class BackupCalls {
         backup.cancel();
       }
     };
+  }
+
+  public Reply forget(ForgetBackupTargetRequest request, CallContext context) throws Exception {
+    if (request.getTarget().isEmpty()) {
+      throw wrong(ERROR_REASON_REQUIRED, "is empty; name the target that is gone");
+    }
+    String target = canonical(request.getTarget());
+    gate.require(ClusterVersion.V0_8, "forgetting a backup target");
+    CatalogOutcome outcome =
+        context
+            .awaitApplied(eraser.change(ErasureChange.newBuilder().setForgetTarget(target)))
+            .result()
+            .outcome();
+    return Reply.of(
+        ForgetBackupTargetResponse.newBuilder().setForgotten(!outcome.hasInvalid()).build());
   }
 
   private String ownTarget() throws InterruptedException {

@@ -9,6 +9,7 @@ import io.tideline.manager.CatalogImage;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.ErasureHash;
 import io.tideline.manager.ErasureImage;
+import io.tideline.manager.RestoredCopies;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.ClearFilesRequest;
@@ -19,13 +20,13 @@ import io.tideline.proto.internal.v1.OpenErasure;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.EraseResponse;
-import io.tideline.proto.v1.MissedBackupTarget;
 import io.tideline.proto.v1.Need;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.command.Command;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.erasure.ErasureJobs;
 import io.tideline.server.erasure.Progress;
+import io.tideline.server.erasure.UsedTargets;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -40,7 +41,9 @@ import io.tideline.server.service.validate.StoreValidator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -125,20 +128,92 @@ public final class ErasureCalls {
     return erasureId;
   }
 
-  /** Throws ERASURE_RUNNING or ERASURE_BLOCKED unless the erasure ends within the call's time. */
-  public EraseResponse await(StoreDescriptor store, long erasureId, CallContext context)
+  /**
+   * An erasure reaches the copies of its store. Those of a namesake are not the caller's for that
+   * reason alone: anybody who may create a store of a free name could erase in them.
+   */
+  public void requireRightsOnCopies(StoreDescriptor store, CallContext context) {
+    for (StoreDescriptor copy : copies(store)) {
+      if (!RestoredCopies.haveOneOrigin(store, copy)) {
+        context.permit().requireAlso(Need.NEED_MANAGE, copy.name());
+      }
+    }
+  }
+
+  /** The live and dropped stores that an erasure in this one reaches too. */
+  public List<StoreDescriptor> copies(StoreDescriptor store) {
+    CatalogImage image = catalog.image();
+    return image.activeVersion().isAtLeast(ClusterVersion.V0_8)
+        ? RestoredCopies.of(image, store)
+        : List.of();
+  }
+
+  /** Whether a live or dropped store has its inboxes or memberships in this one. */
+  public boolean isDeliveredTo(StoreDescriptor store) {
+    return catalog.list(true).stream()
+        .anyMatch(
+            other ->
+                other.options().hasDelivery() && other.deliveryTargets().contains(store.name()));
+  }
+
+  /**
+   * Throws ERASURE_RUNNING or ERASURE_BLOCKED unless all nodes are done with an erasure within the
+   * call's time. Neither copies nor used backup targets hold this up.
+   */
+  public void awaitNodes(StoreDescriptor store, long erasureId, CallContext context)
       throws InterruptedException {
     // Half, so that the answer says why it is not complete before the caller gives up.
-    Optional<Progress> open = eraser.await(store.storeId(), erasureId, context.millisLeft() / 2);
+    Optional<Progress> open =
+        eraser.await(store.storeId(), erasureId, false, context.millisLeft() / 2);
     if (open.isPresent()) {
-      throw incomplete(open.get()).withStore(store.name()).toException();
+      throw incomplete("", open.get()).withStore(store.name()).toException();
     }
+  }
+
+  /**
+   * Throws as above unless an erasure is complete, with all that led up to it in these stores and
+   * their copies.
+   *
+   * @param all the store that the caller has named comes first
+   */
+  public EraseResponse await(List<StoreDescriptor> all, long erasureId, CallContext context)
+      throws InterruptedException {
+    Set<StoreDescriptor> reached = new LinkedHashSet<>(all);
+    all.forEach(store -> reached.addAll(copies(store)));
+    for (StoreDescriptor store : reached) {
+      for (OpenErasure due : catalog.image().erasures().open(store.storeId())) {
+        long id = ErasureImage.idOf(due);
+        Optional<Progress> open =
+            id <= erasureId || (due.getOriginalId() != 0 && due.getOriginalId() <= erasureId)
+                ? eraser.await(store.storeId(), id, true, context.millisLeft() / 2)
+                : Optional.empty();
+        if (open.isPresent()) {
+          String where = all.contains(store) ? "" : " in the copy " + store.name();
+          throw incomplete(where, open.get()).withStore(all.getFirst().name()).toException();
+        }
+      }
+    }
+
     CatalogImage image = catalog.image();
+    Map<String, String> missed = image.erasures().settings().getMissedTargetsMap();
+    if (!missed.isEmpty()) {
+      throw Failure.of(
+              ERROR_REASON_ERASURE_BLOCKED,
+              "the timelines have left all nodes, but %s after `tideline cluster finalize`. Then erase again"
+                  .formatted(UsedTargets.describeMissed(missed)))
+          .withStore(all.getFirst().name())
+          .toException();
+    }
+    List<String> names = reached.stream().map(StoreDescriptor::name).toList();
     return EraseResponse.newBuilder()
         .addAllBackupTargets(image.erasures().settings().getBackupTargetsList())
-        .addAllMissedBackupTargets(missedTargets(image))
         .setUnlistedBackupsUntilMs(image.erasures().unlistedUntilMillis(image.nodes()))
-        .addAllRelatedStores(related(store, context))
+        .addAllRelatedStores(
+            all.stream()
+                .flatMap(store -> related(store, context).stream())
+                .filter(name -> !names.contains(name))
+                .distinct()
+                .toList())
         .build();
   }
 
@@ -230,30 +305,22 @@ public final class ErasureCalls {
     return keys;
   }
 
-  private static List<MissedBackupTarget> missedTargets(CatalogImage image) {
-    return image.erasures().settings().getMissedTargetsMap().entrySet().stream()
-        .map(
-            missed ->
-                MissedBackupTarget.newBuilder()
-                    .setTarget(missed.getKey())
-                    .setReason(missed.getValue())
-                    .build())
-        .toList();
-  }
-
-  private static Failure incomplete(Progress progress) {
+  private static Failure incomplete(String where, Progress progress) {
     return progress.isBlocked()
         ? Failure.of(
             ERROR_REASON_ERASURE_BLOCKED,
-            "the erasure is not complete: "
+            "the erasure is not complete"
+                + where
+                + ": "
                 + progress.describe()
                 + ". The cluster completes it as soon as it can")
         : Failure.of(
-            ERROR_REASON_ERASURE_RUNNING, "the erasure is under way: " + progress.describe());
+            ERROR_REASON_ERASURE_RUNNING,
+            "the erasure is under way" + where + ": " + progress.describe());
   }
 
   /** The stores that may hold the same timelines, as far as the caller may know of them. */
-  public List<String> related(StoreDescriptor store, CallContext context) {
+  private List<String> related(StoreDescriptor store, CallContext context) {
     return catalog.list(true).stream()
         .filter(other -> other.storeId() != store.storeId())
         .filter(other -> !Collections.disjoint(names(store), names(other)))

@@ -77,6 +77,9 @@ public final class RestoreCalls {
             : BackupCalls.canonical(asked.getTarget());
     RestoreRequest request = RestoreValidator.settled(asked, target);
     gate.require(ClusterVersion.V0_3, "restore");
+    if (request.getReplace()) {
+      gate.require(ClusterVersion.V0_8, "a restore that replaces stores");
+    }
     stores.awaitCurrent();
     RestoreOrder order =
         new RestoreOrder(

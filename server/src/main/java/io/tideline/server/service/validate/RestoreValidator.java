@@ -54,6 +54,18 @@ public final class RestoreValidator {
           "false",
           "excludes new_name and timelines: a copy gets no delivery");
     }
+    if (request.getReplace()
+        && (request.getTimelinesCount() > 0
+            || !settled.getNewName().equals(request.getStore())
+            || request.getBeside()
+            || request.getBesideRecreated())) {
+      throw Check.refuse(
+          ErrorReason.ERROR_REASON_MALFORMED_REQUEST,
+          FieldPath.of("replace"),
+          "true",
+          "false",
+          "excludes new_name, timelines, beside and beside_recreated");
+    }
     if (request.getTtlMs() != 0) {
       Check.range(
           FieldPath.of("ttl_ms"),

@@ -37,6 +37,7 @@ record Cleanup(
               steps, user, ByteString.copyFrom(stores.user(FieldPath.of("user"), user.getUser())))
           .run();
     }
+    new CopyErasure(steps).run();
   }
 
   OpenCleanup toRecord(String nodeId) {

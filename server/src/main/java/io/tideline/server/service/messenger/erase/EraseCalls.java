@@ -2,8 +2,10 @@ package io.tideline.server.service.messenger.erase;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 
+import com.google.common.collect.Iterables;
 import com.google.common.hash.Hashing;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.EraseResponse;
 import io.tideline.proto.v1.EraseUserRequest;
@@ -16,10 +18,11 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.DeliveryStores;
+import io.tideline.server.service.validate.Feeds;
 import io.tideline.server.service.validate.UserValidator;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /** ErasureService.Erase and UserService.EraseUser. */
 public final class EraseCalls {
@@ -37,16 +40,18 @@ public final class EraseCalls {
     StoreDescriptor store = erasures.requireStore(request.getStore(), context);
     if (!store.options().hasDelivery()) {
       requireNoCopies(store);
-      return Reply.of(complete(store, request, context));
+      erasures.requireRightsOnCopies(store, context);
     }
-    DeliveryStores all = requireManaged(store, context);
+    // Also a store without delivery may have a copy that has been given one.
+    List<DeliveryStores> messengers = messengers(store, context);
     var _ = ErasureCalls.keys(request, store);
     EraseRequest named =
-        request.getRequestId().isEmpty()
+        request.getRequestId().isEmpty() && !messengers.isEmpty()
             ? request.toBuilder().setRequestId(UUID.randomUUID().toString()).build()
             : request;
-    jobs.await(new Cleanup(handlers, all, named, null), context);
-    return Reply.of(withRelated(complete(store, named, context), all, context));
+    List<Cleanup> cleanups =
+        messengers.stream().map(all -> new Cleanup(handlers, all, named, null)).toList();
+    return Reply.of(complete(store, named, cleanups, context));
   }
 
   /**
@@ -72,19 +77,34 @@ public final class EraseCalls {
 
   public Reply eraseUser(EraseUserRequest request, CallContext context) throws Exception {
     UserValidator.validate(request);
-    DeliveryStores all =
-        requireManaged(erasures.requireStore(request.getStore(), context), context);
+    StoreDescriptor store = erasures.requireStore(request.getStore(), context);
+    DeliveryStores all = requireManaged(store, context);
     var _ = all.user(FieldPath.of("user"), request.getUser());
     EraseRequest last =
         EraseRequest.newBuilder()
             .addPrefixes(TimelineId.newBuilder().addFields(request.getUser()))
             .setRequestId(idOf(request))
             .build();
-    jobs.await(new Cleanup(handlers, all, last, request), context);
+    List<Cleanup> cleanups = new ArrayList<>();
+    for (DeliveryStores one : messengers(store, context)) {
+      if (Feeds.isFeed(one.conversations().options())) {
+        cleanups.add(new Cleanup(handlers, one, pageOf(request), null));
+      }
+      cleanups.add(new Cleanup(handlers, one, last, request));
+    }
     return Reply.of(
         EraseUserResponse.newBuilder()
-            .setErasure(withRelated(complete(all.memberships(), last, context), all, context))
+            .setErasure(complete(store, last, cleanups, context))
             .build());
+  }
+
+  /** The user's conversation in a feed, which the next owner of the name must not inherit. */
+  private static EraseRequest pageOf(EraseUserRequest request) {
+    return EraseRequest.newBuilder()
+        .setStore(request.getStore())
+        .addTimelines(TimelineId.newBuilder().addFields(request.getUser()))
+        .setRequestId("page/" + Hashing.sha256().hashUnencodedChars(request.getRequestId()))
+        .build();
   }
 
   /** A request that asks for more than an earlier one with its id must not pass for done. */
@@ -106,17 +126,39 @@ public final class EraseCalls {
     return handlers.stores().requireDelivery(store.name(), context);
   }
 
-  private EraseResponse complete(StoreDescriptor store, EraseRequest request, CallContext context)
-      throws Exception {
-    return erasures.await(store, erasures.record(store, request, context), context);
+  /**
+   * Of the store's copies and the store, those that deliver. Each needs a cleanup of its own.
+   * Copies come first, because the original's erasure takes the members by which their cleanups go.
+   */
+  private List<DeliveryStores> messengers(StoreDescriptor store, CallContext context) {
+    List<DeliveryStores> messengers = new ArrayList<>();
+    for (StoreDescriptor one : Iterables.concat(erasures.copies(store), List.of(store))) {
+      if (one.state() == StoreState.LIVE && one.options().hasDelivery()) {
+        context.permit().requireAlso(Need.NEED_MANAGE, one.name());
+        messengers.add(requireManaged(one, context));
+        three(messengers.getLast()).forEach(its -> erasures.requireRightsOnCopies(its, context));
+      }
+    }
+    return messengers;
   }
 
-  private EraseResponse withRelated(EraseResponse reply, DeliveryStores all, CallContext context) {
-    List<String> related =
-        Stream.of(all.conversations(), all.inboxes(), all.memberships())
-            .flatMap(store -> erasures.related(store, context).stream())
-            .distinct()
-            .toList();
-    return reply.toBuilder().clearRelatedStores().addAllRelatedStores(related).build();
+  private EraseResponse complete(
+      StoreDescriptor named, EraseRequest last, List<Cleanup> cleanups, CallContext context)
+      throws Exception {
+    List<StoreDescriptor> stores = new ArrayList<>(List.of(named));
+    long newestId = 0;
+    for (Cleanup cleanup : cleanups) {
+      jobs.await(cleanup, context);
+      stores.addAll(three(cleanup.stores()));
+      newestId = Math.max(newestId, erasures.record(cleanup.lastStore(), cleanup.last(), context));
+    }
+    if (!named.options().hasDelivery()) {
+      newestId = Math.max(newestId, erasures.record(named, last, context));
+    }
+    return erasures.await(stores, newestId, context);
+  }
+
+  private static List<StoreDescriptor> three(DeliveryStores all) {
+    return List.of(all.conversations(), all.inboxes(), all.memberships());
   }
 }

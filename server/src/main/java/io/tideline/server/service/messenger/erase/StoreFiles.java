@@ -3,14 +3,20 @@ package io.tideline.server.service.messenger.erase;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_BLOCKED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_RUNNING;
 
+import com.google.common.base.Utf8;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.CompactStoreRequest;
 import io.tideline.proto.v1.CompactStoreResponse;
 import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.NodeCompaction;
+import io.tideline.proto.v1.RemoveCursorsRequest;
+import io.tideline.proto.v1.RemoveCursorsResponse;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.messenger.UserNames;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.Limits;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
@@ -32,7 +38,7 @@ record StoreFiles(Steps steps, StoreDescriptor store) {
 
   void awaitErasure(long erasureId) throws Exception {
     steps.report("erasing in store " + store.name());
-    steps.run(context -> steps.handlers().erasures().await(store, erasureId, context));
+    steps.run(context -> steps.handlers().erasures().awaitNodes(store, erasureId, context));
   }
 
   /** Returns when no file has what was removed before. */
@@ -78,5 +84,28 @@ record StoreFiles(Steps steps, StoreDescriptor store) {
             .toException();
       }
     }
+  }
+
+  /** Those of a user and of their devices, in all timelines. */
+  void removeCursors(IdentifierValue user) throws Exception {
+    String reader = UserNames.textOf(user).orElse("");
+    if (reader.isEmpty() || Utf8.encodedLength(reader) > Limits.READER_BYTES_MAX) {
+      return; // No cursor has such a name.
+    }
+    steps.report("removing cursors");
+    RemoveCursorsRequest.Builder remove =
+        RemoveCursorsRequest.newBuilder()
+            .setStore(store.name())
+            .setReader(reader)
+            .setWithDevices(true)
+            .setAllTimelines(true);
+    do {
+      Reply reply =
+          steps.ask(context -> steps.handlers().cursors().remove(remove.build(), context));
+      remove.setPageToken(
+          RemoveCursorsResponse.parser()
+              .parseFrom(reply.bytes(), 0, reply.size())
+              .getNextPageToken());
+    } while (!remove.getPageToken().isEmpty());
   }
 }

@@ -1,6 +1,5 @@
 package io.tideline.server.service.messenger.erase;
 
-import com.google.common.base.Utf8;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.ListRostersRequest;
@@ -10,13 +9,8 @@ import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.Projection;
-import io.tideline.proto.v1.RemoveCursorsRequest;
-import io.tideline.proto.v1.RemoveCursorsResponse;
 import io.tideline.proto.v1.TimelineHead;
 import io.tideline.server.identifier.IdentifierCodec;
-import io.tideline.server.messenger.UserNames;
-import io.tideline.server.service.call.Marshallers.Reply;
-import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Listing;
 import io.tideline.server.service.validate.Identifiers;
@@ -78,7 +72,7 @@ final class UserErasure {
   }
 
   private void clearStores(DeliveryStores all) throws Exception {
-    removeCursors();
+    new StoreFiles(steps, all.conversations()).removeCursors(request.getUser());
     StoreFiles inboxes = new StoreFiles(steps, all.inboxes());
     inboxes.awaitErasure(inboxes.beginErasure(List.of(Identifiers.decode(user.toByteArray()))));
     inboxes.compact();
@@ -127,27 +121,5 @@ final class UserErasure {
           .setVersion(Long.MAX_VALUE);
       conversation.write(forget);
     }
-  }
-
-  private void removeCursors() throws Exception {
-    String reader = UserNames.textOf(request.getUser()).orElse("");
-    if (reader.isEmpty() || Utf8.encodedLength(reader) > Limits.READER_BYTES_MAX) {
-      return; // No cursor has such a name.
-    }
-    steps.report("removing cursors");
-    RemoveCursorsRequest.Builder remove =
-        RemoveCursorsRequest.newBuilder()
-            .setStore(steps.store())
-            .setReader(reader)
-            .setWithDevices(true)
-            .setAllTimelines(true);
-    do {
-      Reply reply =
-          steps.ask(context -> steps.handlers().cursors().remove(remove.build(), context));
-      remove.setPageToken(
-          RemoveCursorsResponse.parser()
-              .parseFrom(reply.bytes(), 0, reply.size())
-              .getNextPageToken());
-    } while (!remove.getPageToken().isEmpty());
   }
 }

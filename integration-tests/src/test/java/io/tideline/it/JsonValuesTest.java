@@ -146,7 +146,9 @@ final class JsonValuesTest {
   }
 
   private static List<Message> messages(ScanSpec.Builder scan) {
-    return client.scanPage(scan.build()).entries().stream().map(Entry::message).toList();
+    return client.scanPage(scan.messagesOnly().build()).entries().stream()
+        .map(Entry::message)
+        .toList();
   }
 
   @ParameterizedTest
@@ -173,7 +175,11 @@ final class JsonValuesTest {
       return node.metas().getMeta(get).getMeta().getFields();
     }
     ScanRequest scan =
-        ScanRequest.newBuilder().setStore(store).setTimeline(TestNode.timeline(name)).build();
+        ScanRequest.newBuilder()
+            .setStore(store)
+            .setTimeline(TestNode.timeline(name))
+            .setMessagesOnly(true)
+            .build();
     return node.timelines().scan(scan).getEntriesList().getLast().getMessage();
   }
 

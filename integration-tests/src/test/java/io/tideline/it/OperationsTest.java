@@ -204,7 +204,7 @@ final class OperationsTest {
         "an entry that is not recalled",
         () -> client.update(room, id, second));
     assertRefused(
-        ErrorCode.ENTRY_NOT_FOUND, "sequence_id", "", () -> client.update(room, id + 1, second));
+        ErrorCode.ENTRY_NOT_FOUND, "sequence_id", "", () -> client.update(room, id + 99, second));
   }
 
   @Test
@@ -250,7 +250,9 @@ final class OperationsTest {
     assertThat(recalled.recalled()).isTrue();
     assertThat(recalled.message().fields()).isEmpty();
     assertThat(recalled.revision()).isGreaterThan(revision.get());
-    assertThat(client.head(room).appendedCount()).isEqualTo(2);
+    assertThat(client.head(room).appendedCount())
+        .as("the message, and a notice of each revision")
+        .isEqualTo(1 + recalled.revision());
   }
 
   private static void reactUntil(
@@ -414,7 +416,7 @@ final class OperationsTest {
         .contains("--increment needs an int64");
     var _ = client.append(TimelineKey.of("chat", "typed"), Message.of("text", "hello"));
     assertThat(run(ExitCode.OK, "timeline update chat typed 1 --increment views=1"))
-        .contains("Updated entry 1, revision 1.", "{\"views\":1}");
+        .contains("Updated entry 1, revision 1; announced as entry 2.", "{\"views\":1}");
   }
 
   private static EntryUpdate.Builder reaction(int user) {

@@ -116,7 +116,7 @@ final class RemovalsTest {
         ErrorCode.CONDITION_FAILED,
         () -> client.update(room, 1, text.increment("replies", 1).build()));
     assertFails(ErrorCode.INVALID_NAME, () -> client.tryRecall(room, 1, false, ""));
-    assertFails(ErrorCode.ENTRY_NOT_FOUND, () -> client.tryRecall(room, 9, false, "replies"));
+    assertFails(ErrorCode.ENTRY_NOT_FOUND, () -> client.tryRecall(room, 9_999, false, "replies"));
   }
 
   @Test
@@ -130,7 +130,7 @@ final class RemovalsTest {
                     client.tryRecall(room, 1, true),
                     client.tryRecall(room, 1, true))
                 .map(recall -> recall.changed() + " " + recall.changeSequenceId().orElseThrow()))
-        .containsExactly("true 2", "false 2", "true 3", "false 3");
+        .containsExactly("true 3", "false 3", "true 4", "false 4");
     assertThat(client.get(room, 1).orElseThrow().message().fields()).isEmpty();
     assertFails(ErrorCode.CONDITION_FAILED, () -> client.tryRecall(room, 2, false, "replies"));
   }

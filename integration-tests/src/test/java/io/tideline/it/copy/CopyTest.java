@@ -235,9 +235,10 @@ class CopyTest {
               var _ = source.append(room, HELLO);
             },
             "has another entry 4"),
-        new Stranger("update", room -> target.update(room, 2, edit), "has another entry 2"),
-        new Stranger("recall", room -> target.recall(room, 2, false), "has another entry 2"),
-        new Stranger("delete", room -> target.delete(room, 2, false), "has lost entry 2"),
+        new Stranger(
+            "update", room -> target.update(outgrown(room), 2, edit), "has another entry 2"),
+        new Stranger("recall", room -> target.recall(outgrown(room), 2), "has another entry 2"),
+        new Stranger("delete", room -> target.delete(outgrown(room), 2), "has lost entry 2"),
         new Stranger("trim", room -> target.trim(room, 1), "is trimmed further"),
         new Stranger("drop", room -> target.deleteTimeline(room), "was deleted here"),
         new Stranger("cursor", room -> target.cursors().commit(room, "bo", 1), "has reader bo"),
@@ -246,6 +247,12 @@ class CopyTest {
             "timeline",
             room -> target.append(TimelineKey.of(room.store(), 9L, "mine"), HELLO),
             "9,mine is not in the source"));
+  }
+
+  /** The source goes on, so that the notice of an edit does not make the target the longer one. */
+  private static TimelineKey outgrown(TimelineKey room) {
+    var _ = source.append(room, HELLO);
+    return room;
   }
 
   @ParameterizedTest

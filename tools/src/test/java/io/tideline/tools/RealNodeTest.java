@@ -476,9 +476,9 @@ class RealNodeTest {
     assertThat(run(ExitCode.OK, "timeline", "scan", "edited", "a"))
         .contains("(recalled) {\"text\"");
     assertThat(run(ExitCode.OK, "timeline", "recall", "edited", "a", "2"))
-        .contains("Recalled entry 2.");
+        .contains("Recalled entry 2; announced as entry 6.");
     assertThat(run(ExitCode.OK, "timeline", "delete", "edited", "a", "3", "--announce"))
-        .contains("Deleted entry 3; announced as entry 5.");
+        .contains("Deleted entry 3; announced as entry 7.");
     assertThat(run(ExitCode.OK, "timeline", "recall", "edited", "a", "2"))
         .contains("Entry 2 was already recalled.");
     assertThat(run(ExitCode.OK, "timeline", "delete", "edited", "a", "3", "-o", "json"))
@@ -487,7 +487,7 @@ class RealNodeTest {
         .anyMatch(line -> line.startsWith(" 1 ") && line.contains("{\"text\":\"new\"}"))
         .anyMatch(line -> line.startsWith(" 2 ") && line.contains("(recalled)"))
         .anyMatch(line -> line.startsWith(" 4 ") && line.contains("(entry 1 updated)"))
-        .anyMatch(line -> line.startsWith(" 5 ") && line.contains("(entry 3 deleted)"));
+        .anyMatch(line -> line.startsWith(" 7 ") && line.contains("(entry 3 deleted)"));
     assertThat(
             run(
                 ExitCode.OK,

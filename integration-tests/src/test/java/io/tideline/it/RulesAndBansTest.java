@@ -188,7 +188,7 @@ final class RulesAndBansTest {
                 .code())
         .isEqualTo(ErrorCode.NOT_A_MEMBER);
 
-    chat.change("forged", by("ana").unban("mallory").build());
+    chat.change("forged", ConversationChange.builder().unban("mallory").message(forged).build());
     assertThat(chat.join("forged", "mallory").changedCount()).isEqualTo(1);
   }
 

@@ -328,6 +328,10 @@ final class MovedMessengerTest {
     assertThat(run("messenger roster cli team -o json"))
         .contains("\"shared\":{\"role\":\"admin\"}");
     assertThat(run("messenger roster cli team --banned")).contains("eve").doesNotContain("ana");
+    assertThat(run("messenger roster cli team --where-shared role=admin")).contains("ana");
+    assertThat(run("messenger roster cli team --where-shared role=guest")).doesNotContain("ana");
+    run("messenger create pages --feed --no-index");
+    assertThat(client.messenger("pages").isFeed()).isTrue();
     assertThat(run("timeline get cli_conversations team 1")).contains("fixed", "[like 1]", "typo");
     assertThat(run("messenger export-user cli eve -o json"))
         .contains("\"membership\"", "fixed", "typo", "\"like\"", "\"withheld\":true")

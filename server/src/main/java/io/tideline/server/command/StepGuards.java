@@ -162,7 +162,11 @@ record StepGuards(
     }
     if (user.isEmpty()) {
       // As with a plain join, a notice of who comes or goes is the application's.
-      require(rules.checkSender(conversation, step.getEntry(), withRules && !namesUsers()));
+      StepOutcome named =
+          rules.checkSender(conversation, step.getEntry(), withRules && !namesUsers());
+      if (named != null && !unbans(named.getRefusal().getValue())) {
+        throw new Refused(named.toBuilder());
+      }
     }
     MessageChange update = step.getUpdate();
     if (update.hasReaction() && !update.getReaction().getRemove()) {
@@ -170,6 +174,10 @@ record StepGuards(
       require(rules.check(conversation, ByteString.copyFrom(reactor), withRules));
     }
     require(rules.checkSets(conversation, update.getOperationsMap(), withRules));
+  }
+
+  private boolean unbans(String user) {
+    return step.getUnbanList().stream().map(RuleChecks::textOf).anyMatch(user::equals);
   }
 
   private boolean namesUsers() {

@@ -152,13 +152,13 @@ final class SearchJsonTest {
 
     counters.append("a", "calls", json("{'tokens': [-0.5, 2]}"));
     assertThat(counters.names(term("calls.tokens", 2, -1)))
-        .containsExactlyInAnyOrder("a1", "a2", "a5");
+        .containsExactlyInAnyOrder("a1", "a2", "a9");
     assertThat(counters.names(tokens(1, false, 9, false)))
-        .containsExactlyInAnyOrder("a1", "a2", "a3", "a5");
+        .containsExactlyInAnyOrder("a1", "a2", "a3", "a9");
     assertThat(counters.names(tokens(2, true, 3, true))).containsExactly("a3");
     assertThat(counters.names(tokens(0, false, 2, false)))
-        .containsExactlyInAnyOrder("a1", "a2", "a5");
-    assertThat(counters.names(tokens(-1, true, 0, true))).containsExactly("a5");
+        .containsExactlyInAnyOrder("a1", "a2", "a9");
+    assertThat(counters.names(tokens(-1, true, 0, true))).containsExactly("a9");
     assertThat(counters.names(tokens(-9, false, -1, false))).isEmpty();
   }
 

@@ -208,9 +208,6 @@ public final class ExportCommand implements Callable<Integer> {
             partial,
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
             OwnerOnly.FILE)) {
-      if (exists) {
-        Files.setPosixFilePermissions(partial, Files.getPosixFilePermissions(target));
-      }
       OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES);
       if (target.toString().endsWith(".gz")) {
         GZIPOutputStream gzip = new GZIPOutputStream(out, BUFFER_BYTES);

@@ -612,8 +612,8 @@ class RealNodeTest {
     run(ExitCode.CANNOT_CREATE, "export", link.toString(), "--overwrite");
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(exported)))
         .isEqualTo("rw-------");
-    Set<PosixFilePermission> own = PosixFilePermissions.fromString("rw-r-----");
-    Files.setPosixFilePermissions(exported, own);
+    Set<PosixFilePermission> own = Files.getPosixFilePermissions(exported);
+    Files.setPosixFilePermissions(exported, PosixFilePermissions.fromString("rw-r--r--"));
     run(ExitCode.OK, "export", exported.toString(), "--overwrite");
     assertThat(Files.getPosixFilePermissions(exported)).isEqualTo(own);
 

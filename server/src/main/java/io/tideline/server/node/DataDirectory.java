@@ -79,13 +79,13 @@ final class DataDirectory implements Closeable {
       DataParts parts = new DataParts(files, path);
       if (!IdentityFile.exists(files, path)) {
         requireUnused(files, path, parts);
-        files.closeToOthers(path); // Only now: a wrong path must not change a stranger's directory.
         NodeIdentity begun = begin(files, path, others.take(newIdentity.make()));
+        closeToOthers(files, path);
         return new DataDirectory(files, path, begun, List.of(), true, others, lock);
       }
       NodeIdentity identity = IdentityFile.read(files, path);
       refuseForeign(path, identity, nodeId, clusterId);
-      files.closeToOthers(path);
+      closeToOthers(files, path);
       List<String> problems = new ArrayList<>(parts.problems(identity));
       problems.addAll(others.problems(identity));
       DataDirectory opened =
@@ -311,6 +311,19 @@ final class DataDirectory implements Closeable {
               + " write only where ReadWritePaths= allows it (`systemctl edit tideline`)."
               + " A new node can take another node.data_directory",
           e);
+    }
+  }
+
+  /**
+   * Only of a directory that is known to be a node's: a wrong path must not change a stranger's. A
+   * part may be a link to another disk, where the data directory does not shield it.
+   */
+  private static void closeToOthers(FileSystem files, Path path) throws IOException {
+    files.closeToOthers(path);
+    for (String part : List.of(ReplicaHost.LOG_DIRECTORY, ReplicaHost.PARTITIONS)) {
+      if (IdentityFile.exists(files, path.resolve(part))) {
+        files.closeToOthers(path.resolve(part));
+      }
     }
   }
 

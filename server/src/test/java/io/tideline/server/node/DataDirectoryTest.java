@@ -53,6 +53,9 @@ final class DataDirectoryTest {
   void otherUsersAreKeptOutOfNewAndOfExistingDirectories() throws Exception {
     Path data = directory.resolve("data");
     Path disk = directory.resolve("hdd");
+    Path linked = Files.createDirectory(directory.resolve("log-disk"));
+    openToAll(linked);
+    Files.createSymbolicLink(Files.createDirectory(data).resolve("log"), linked);
     for (int start = 0; start < 2; start++) {
       try (DataDirectory _ =
           DataDirectory.open(
@@ -62,12 +65,12 @@ final class DataDirectoryTest {
               Optional.empty(),
               List.of(disk),
               () -> IDENTITY)) {
-        assertThat(List.of(mode(data), mode(disk), mode(data.resolve("log"))))
-            .containsOnly("rwx------");
+        assertThat(List.of(mode(data), mode(disk), mode(linked))).containsOnly("rwx------");
         assertThat(mode(data.resolve(IdentityFile.NAME))).isEqualTo("rw-------");
       }
       openToAll(data); // As earlier releases left them.
       openToAll(disk);
+      openToAll(linked);
     }
   }
 

@@ -45,7 +45,10 @@ final class ConversationWrites {
 
   /** These also clean a restored copy, which has no delivery. */
   private static boolean isOfAnErasure(ConversationWrite write) {
-    return write.hasForget() || write.hasDoubtReactions() || write.hasSweepReactions();
+    return write.hasForget()
+        || write.hasExpire()
+        || write.hasDoubtReactions()
+        || write.hasSweepReactions();
   }
 
   private ConversationOutcome.Builder apply(ConversationWrite write) throws IOException {
@@ -99,7 +102,7 @@ final class ConversationWrites {
         }
       }
       case SET_TTL_MS -> setTtl(write.getSetTtlMs());
-      case EXPIRE -> expire();
+      case EXPIRE -> new Expiries(context, conversation).expire(true);
       case SETTLE -> settle(write.getSettle());
       case RECHECK -> recheck();
       case CLOSE -> close();

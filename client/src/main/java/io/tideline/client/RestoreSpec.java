@@ -79,7 +79,8 @@ public final class RestoreSpec {
 
   /**
    * As {@link #besideExisting}, but only beside live stores that were created, and not restored,
-   * after the restored time. Applications make those on a rebuilt cluster.
+   * after the restored time. Applications make those on a rebuilt cluster. It cannot be planned;
+   * plan {@link #replacingExisting} instead.
    */
   public RestoreSpec besideRecreated() {
     return new RestoreSpec(request.toBuilder().setBesideRecreated(true));

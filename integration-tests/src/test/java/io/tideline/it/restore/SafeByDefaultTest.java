@@ -1,9 +1,11 @@
 package io.tideline.it.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.ErasureSpec;
+import io.tideline.client.Identifier;
 import io.tideline.client.Job;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
@@ -18,8 +20,10 @@ import io.tideline.server.node.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -81,6 +85,8 @@ final class SafeByDefaultTest {
     assertThat(InProcessCli.run(65, "backup verify --from " + target()))
         .contains(damaged.getFileName().toString(), "Make a new backup");
     var _ = client.backups().create(target());
+    var _ = damageTableWith("live-text"); // Nobody verifies this time.
+    var _ = client.backups().create(target());
     append("notes", "rubbish");
 
     assertThat(run(2, "restore --store notes --replace --from " + target())).contains("--yes");
@@ -127,6 +133,32 @@ final class SafeByDefaultTest {
     for (String text : erased) {
       assertThat(Places.filesWith(data, text)).as(text).isEmpty();
     }
+  }
+
+  @Test
+  void anErasureTakesMessagesThatHaveExpiredInACopy() throws IOException {
+    Messenger chat = messenger();
+    var _ = client.backups().create(target());
+    run(0, "restore --messenger m --timeline team --from " + target());
+    client
+        .history()
+        .conversations("m_conversations_restored")
+        .loadTtls(Map.of(Identifier.of("team"), Duration.ofSeconds(1)));
+    await()
+        .atMost(Places.PATIENCE)
+        .until(() -> texts("m_conversations_restored", "team").isEmpty());
+
+    var _ = chat.eraseUser("zed-name", true);
+
+    assertThat(Places.filesWith(data, "zeds-secret")).isEmpty();
+  }
+
+  @Test
+  void theQuestionThatPrecedesAPurgeByTheCommandLineOf07IsRefused() {
+    RestoreSpec spec = RestoreSpec.from(target()).besideRecreated();
+
+    assertThatThrownBy(() -> client.restores().plan(spec))
+        .hasMessageContaining("command line of 0.8");
   }
 
   @Test

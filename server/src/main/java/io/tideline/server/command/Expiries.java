@@ -80,11 +80,19 @@ final class Expiries {
 
   /** Removes what has ended by the partition's time. */
   void expire() throws IOException {
+    expire(context.conversations().areDelivered());
+  }
+
+  /**
+   * @param removes true also without delivery, for an erasure that cleans a restored copy. There
+   *     nobody is told of a deletion
+   */
+  void expire(boolean removes) throws IOException {
     if (records.state().hasRestoring()) {
       records.putNextExpiry(ExpiryRecords.NEVER); // The end of the restore sets it again.
       return;
     }
-    if (context.conversations().areDelivered()) {
+    if (removes) {
       long ttlMillis = records.state().getTtlMs();
       long through =
           ttlMillis == 0
@@ -123,6 +131,9 @@ final class Expiries {
   /** Each deletion is announced, and must leave half of the backlog to senders. */
   private int backlogRoom() throws IOException {
     Conversations all = context.conversations();
+    if (!all.areDelivered()) {
+      return Integer.MAX_VALUE;
+    }
     long waiting =
         context.head(conversation).appendedCount() - all.due(conversation).getDeliveredCount();
     return (int)
@@ -132,6 +143,9 @@ final class Expiries {
   private void delete(long sequenceId) throws IOException {
     if (context.row(conversation, sequenceId) != null) {
       context.out.delete(conversation, sequenceId);
+      if (!context.conversations().areDelivered()) {
+        return;
+      }
       Entry change =
           Entry.newBuilder()
               .setKind(EntryKind.ENTRY_KIND_CHANGE)

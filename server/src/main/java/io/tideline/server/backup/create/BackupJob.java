@@ -142,12 +142,12 @@ final class BackupJob {
       requireCurrentCatalog(cluster, patienceMillis);
       listTarget(cluster, repository.location(), patienceMillis);
       uploaders.probe();
-      ReplicaChoice choice =
-          new ReplicaChoice(
-              cluster.members().self(),
-              uploaders::includes,
-              Backups.newestIn(repository).orElse(BackupManifest.getDefaultInstance()));
-      TableUploads uploads = new TableUploads(repository, lease, uploaders, rate, progress);
+      BackupManifest last =
+          Backups.newestIn(repository).orElse(BackupManifest.getDefaultInstance());
+      ReplicaChoice choice = new ReplicaChoice(cluster.members().self(), uploaders::includes, last);
+      Rereads rereads = new Rereads(last.getStartedMs(), startedMillis);
+      TableUploads uploads =
+          new TableUploads(repository, lease, uploaders, rereads, rate, progress);
       BackupManifest manifest;
       List<String> failures;
       try (LogCopier log =

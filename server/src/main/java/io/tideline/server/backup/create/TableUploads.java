@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -43,12 +44,13 @@ final class TableUploads {
   private final Lease lease;
   private final Predicate<SnapshotFile> wasPresent;
   private final Predicate<SnapshotFile> wasDamaged;
+  private final Rereads rereads;
   private final BackupRate rate;
   private final BackupProgress progress;
   private final Semaphore streams = new Semaphore(STREAMS_MAX, true);
 
-  /** Files that this backup has sent, without their names. */
-  private final Set<SnapshotFile> sent = ConcurrentHashMap.newKeySet();
+  /** Files that this backup has sent or reused, without their names. */
+  private final Set<SnapshotFile> settled = ConcurrentHashMap.newKeySet();
 
   /** The successors of a split share files, and only one of them should send each. */
   private final Map<SnapshotFile, Lock> sending = new ConcurrentHashMap<>();
@@ -58,6 +60,7 @@ final class TableUploads {
       Repository repository,
       Lease lease,
       Uploaders uploaders,
+      Rereads rereads,
       BackupRate rate,
       BackupProgress progress)
       throws IOException {
@@ -66,6 +69,7 @@ final class TableUploads {
     this.lease = lease;
     this.wasPresent = repository.tables().present();
     this.wasDamaged = repository.tables().damaged();
+    this.rereads = rereads;
     this.rate = rate;
     this.progress = progress;
   }
@@ -89,20 +93,35 @@ final class TableUploads {
     Lock lock = sending.computeIfAbsent(content, _ -> new ReentrantLock());
     lock.lockInterruptibly();
     try {
-      if (wasPresent.test(described) || sent.contains(content)) {
+      boolean isPresent = wasPresent.test(described);
+      if (settled.contains(content) || (isPresent && mayReuse(described))) {
+        settled.add(content);
         progress.advance(source.partitionId(), file.size());
         return;
       }
       if (!delegate(source, file)) {
         uploadFromHere(source, file);
       }
-      if (wasDamaged.test(described)) {
+      if (isPresent || wasDamaged.test(described)) {
         onPlatformThread(() -> repository.tables().mended(described));
       }
-      sent.add(content);
+      settled.add(content);
     } finally {
       lock.unlock();
     }
+  }
+
+  private boolean mayReuse(SnapshotFile file) throws IOException, InterruptedException {
+    AtomicBoolean isIntact = new AtomicBoolean(true);
+    if (rereads.isDue(file)) {
+      streams.acquire();
+      try {
+        onPlatformThread(() -> isIntact.set(repository.tables().isIntact(file)));
+      } finally {
+        streams.release();
+      }
+    }
+    return isIntact.get();
   }
 
   /** Returns whether the node that has the file has uploaded it. */

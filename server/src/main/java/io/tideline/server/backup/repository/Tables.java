@@ -80,6 +80,19 @@ public final class Tables {
     return file -> marked.contains(Layout.table(file));
   }
 
+  /** Reads a file that is there against its checksums, and marks it if it is damaged. */
+  public boolean isIntact(SnapshotFile file) throws IOException {
+    try {
+      return objects.copy(Layout.table(file), OutputStream.nullOutputStream()) == file.getSize();
+    } catch (TargetException e) {
+      if (e.kind() != TargetException.Kind.DAMAGED) {
+        throw e;
+      }
+      marks.add(Layout.table(file));
+      return false;
+    }
+  }
+
   /** Notes that a {@link #damaged} file was sent again. */
   public void mended(SnapshotFile file) throws IOException {
     marks.remove(Layout.table(file));

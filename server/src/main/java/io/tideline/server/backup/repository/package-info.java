@@ -56,8 +56,8 @@
  * and so do the successors of a split. A cloned disk can write another table with the same engine,
  * number and size. The <em>fingerprint</em> tells them apart: it is a CRC32C of the table's
  * properties and of its blocks' checksums. The engine's manifest has what it needs, so a backup
- * reads no table that the target has. In the oldest table format, it covers only the properties and
- * the blocks' lengths.
+ * need not read its own copy of a table that the target has. In the oldest table format, it covers
+ * only the properties and the blocks' lengths.
  *
  * <p>Replicas have different tables, so a target's first backup chooses one replica of each
  * partition, and later ones stay with it. A backup's manifest is written last, after a check that

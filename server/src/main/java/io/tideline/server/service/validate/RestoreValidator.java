@@ -66,6 +66,15 @@ public final class RestoreValidator {
           "false",
           "excludes new_name, timelines, beside and beside_recreated");
     }
+    // After this question, `restore --replace` of 0.7 purges the stores, and only then restores.
+    if (request.getBesideRecreated() && request.getDryRun()) {
+      throw Check.refuse(
+          ErrorReason.ERROR_REASON_MALFORMED_REQUEST,
+          FieldPath.of("beside_recreated"),
+          "true",
+          "false",
+          "excludes dry_run; plan with replace instead. For --replace, use the command line of 0.8, which purges nothing before the restore is complete");
+    }
     if (request.getTtlMs() != 0) {
       Check.range(
           FieldPath.of("ttl_ms"),

@@ -11,6 +11,7 @@ import io.tideline.proto.internal.v1.ArchiveProgress;
 import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.internal.v1.LogCursor;
 import io.tideline.proto.internal.v1.PartitionLineage;
+import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.repository.Verification.Problem;
 import io.tideline.server.backup.storage.TargetException.Kind;
 import io.tideline.server.clock.MonotonicClock;
@@ -123,6 +124,30 @@ final class VerificationTest extends RepositoryFixture {
     samples.table(1);
 
     assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void aMarkedTableIsNotReusedUntilItIsIntactAgain() throws IOException {
+    create(false);
+    samples.three();
+    SnapshotFile table = samples.table(1);
+    flip(Layout.table(table), 99);
+
+    assertThat(verifyAndMark()).isEqualTo(1);
+    assertThat(repository.tables().present()).rejects(table);
+    // Backup targets have this name.
+    assertThat(names()).contains(Layout.table(table), "damaged/" + Layout.table(table));
+
+    flip(Layout.table(table), 99);
+    assertThat(verifyAndMark()).isZero();
+    assertThat(repository.tables().present()).accepts(table);
+  }
+
+  private int verifyAndMark() throws IOException {
+    return Verification.markDamaged(
+        repository,
+        Verification.marked(repository),
+        Verification.run(repository, ProgressListener.NONE));
   }
 
   @Test

@@ -186,6 +186,7 @@ final class CopyErasure {
             copy.replace(timeline, entry, traces.cleaned(entry));
           }
         });
+    copy.removeEnded();
     copy.forgetMember(ByteString.copyFrom(IdentifierCodec.encode(List.of(request.getUser()))));
     copy.files().removeCursors(request.getUser());
     copy.files().compact();

@@ -10,7 +10,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
-import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.ListRostersRequest;
@@ -19,6 +18,7 @@ import io.tideline.proto.internal.v1.LoadedReactions;
 import io.tideline.proto.internal.v1.Notice;
 import io.tideline.proto.internal.v1.Notices;
 import io.tideline.proto.internal.v1.ReadRosterRequest;
+import io.tideline.proto.internal.v1.ReadRosterResponse;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.IdentifierValue;
@@ -70,13 +70,17 @@ record CopySteps(Steps steps, StoreDescriptor copy) {
 
   /** Visits all messages of all timelines. */
   void forPages(PageVisitor visitor) throws Exception {
+    forTimelines(timeline -> forPages(timeline, visitor));
+  }
+
+  private void forTimelines(ConversationSteps.Visitor<TimelineId> visitor) throws Exception {
     ListTimelinesRequest.Builder list = ListTimelinesRequest.newBuilder().setStore(copy.name());
     do {
       Listing.Page<TimelineHead> heads =
           steps.ask(
               context -> handlers().timelines().page(list.build(), present(context), context));
       for (TimelineHead head : heads.items()) {
-        forPages(head.getTimeline(), visitor);
+        visitor.visit(head.getTimeline());
       }
       list.setPageToken(heads.nextPageToken());
     } while (!list.getPageToken().isEmpty());
@@ -192,6 +196,20 @@ record CopySteps(Steps steps, StoreDescriptor copy) {
     }
   }
 
+  /** Removes the expired messages, which scans leave out and no courier removes. */
+  void removeEnded() throws Exception {
+    forTimelines(
+        timeline -> {
+          ByteString key = ByteString.copyFrom(IdentifierCodec.encode(timeline.getFieldsList()));
+          ReadRosterResponse now = roster(key);
+          long readMillis = now.getReadTimeMs();
+          while (now.getOverdueSinceMs() != 0 && now.getOverdueSinceMs() <= readMillis) {
+            var _ = write(key, ConversationWrite.newBuilder().setExpire(true));
+            now = roster(key);
+          }
+        });
+  }
+
   /** Removes the user from all rosters, and the reactions to messages that are gone. */
   void forgetMember(ByteString user) throws Exception {
     forRosters(
@@ -210,22 +228,22 @@ record CopySteps(Steps steps, StoreDescriptor copy) {
   }
 
   private void sweepReactions(ByteString key) throws Exception {
-    if (state(key).hasReactions()) {
+    if (roster(key).getState().hasReactions()) {
       var _ = write(key, ConversationWrite.newBuilder().setDoubtReactions(true));
       do {
         var _ = write(key, ConversationWrite.newBuilder().setSweepReactions(true));
-      } while (ReactionSweep.isDue(state(key)));
+      } while (ReactionSweep.isDue(roster(key).getState()));
     }
   }
 
-  private ConversationState state(ByteString key) throws Exception {
+  private ReadRosterResponse roster(ByteString key) throws Exception {
     ReadRosterRequest request =
         ReadRosterRequest.newBuilder()
             .setStore(copy.name())
             .setConversation(key)
             .setLimit(1)
             .build();
-    return steps.ask(context -> handlers().rosters().read(request, context)).getState();
+    return steps.ask(context -> handlers().rosters().read(request, context));
   }
 
   private void forRosters(

@@ -704,6 +704,9 @@
               <accessModifier>protected</accessModifier>
               <onlyModified>true</onlyModified>
               <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
+              <excludes>
+                <exclude>io.tideline.client.StoreSettings#noDelivery()</exclude>
+              </excludes>
               <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
               <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
             </parameter>

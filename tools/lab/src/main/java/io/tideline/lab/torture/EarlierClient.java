@@ -2,6 +2,7 @@ package io.tideline.lab.torture;
 
 import io.tideline.client.AppendItem;
 import io.tideline.client.Entry;
+import io.tideline.client.EntryKind;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
@@ -170,7 +171,9 @@ public final class EarlierClient {
   private List<String> entries(TimelineKey timeline) {
     List<String> entries = new ArrayList<>();
     for (Entry entry : client.scan(ScanSpec.of(timeline))) {
-      entries.add(entry.sequenceId() + " " + entry.message().getString("text").orElse(""));
+      if (entry.kind() == EntryKind.MESSAGE) { // From cluster version 0.8, the edit is announced.
+        entries.add(entry.sequenceId() + " " + entry.message().getString("text").orElse(""));
+      }
     }
     return entries;
   }

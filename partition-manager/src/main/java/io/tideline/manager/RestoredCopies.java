@@ -1,42 +1,61 @@
 package io.tideline.manager;
 
 import io.tideline.proto.internal.v1.StoreState;
-import java.util.Collections;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Which stores an erasure reaches beyond its own. It goes by names, as restores obey erasures, so a
- * copy loses just what it would lack if it were restored again.
+ * Which stores an erasure reaches beyond its own: only those that are plainly its copies. Any other
+ * relative may be the one that applications use, and the named store a scratch copy of it.
  */
 public final class RestoredCopies {
+
+  /** Ends the names that a restore chooses for copies, perhaps with a number after it. */
+  private static final String SUFFIX = "_restored";
 
   private RestoredCopies() {}
 
   /**
    * The store's name, and those of the origins that it has outlived and so stands for. An erasure
-   * in a mere copy must not cost a live origin anything, now or at its next restore.
+   * in a mere copy must not cost a live origin anything, now or at its next restore. From cluster
+   * version 0.8, a live origin stands for those before it.
    */
   static List<String> names(CatalogImage image, StoreDescriptor store) {
+    Predicate<String> isGone =
+        name -> image.find(name).filter(holder -> holder.state() == StoreState.LIVE).isEmpty();
+    Stream<String> earlier = origins(store).stream().filter(name -> !name.equals(store.name()));
     Stream<String> outlived =
-        origins(store).stream()
-            .filter(name -> image.find(name).filter(s -> s.state() == StoreState.LIVE).isEmpty());
+        image.activeVersion().isAtLeast(ClusterVersion.V0_8)
+            ? earlier.takeWhile(isGone)
+            : earlier.filter(isGone);
     return Stream.concat(Stream.of(store.name()), outlived).distinct().toList();
   }
 
   /**
-   * The live and dropped stores, by name, that were restored from one of those {@link #names} or
-   * are such an origin.
+   * By name: the live and dropped copies of a store, and the dropped origins that it stands for.
    */
   public static List<StoreDescriptor> of(CatalogImage image, StoreDescriptor store) {
     List<String> names = names(image, store);
     return image.storesByName().stream()
         .filter(other -> other.state() == StoreState.LIVE || other.state() == StoreState.DROPPED)
-        .filter(other -> other.storeId() != store.storeId())
+        .filter(other -> other.storeId() != store.storeId() && types(other).equals(types(store)))
         .filter(
-            other -> names.contains(other.name()) || !Collections.disjoint(names, origins(other)))
-        .filter(other -> types(other).equals(types(store)))
+            other ->
+                isCopy(other, store)
+                    || (names.contains(other.name()) && haveOneOrigin(other, store)))
         .toList();
+  }
+
+  private static boolean isCopy(StoreDescriptor other, StoreDescriptor store) {
+    List<String> own = origins(store);
+    // Of two that were restored from each other, the one with the first name is the original.
+    if (!origins(other).contains(store.name())
+        || (own.contains(other.name()) && !own.getLast().equals(store.name()))) {
+      return false;
+    }
+    // What a lost cluster had under this name counts only if a restore has put it beside this one.
+    return haveOneOrigin(other, store) || other.name().startsWith(store.name() + SUFFIX);
   }
 
   /** False for the copy of a namesake, such as a store that a lost cluster had. */

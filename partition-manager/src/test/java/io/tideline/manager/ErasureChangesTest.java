@@ -166,6 +166,40 @@ class ErasureChangesTest {
                 + "3064");
   }
 
+  @Test
+  void anErasureSparesEveryRelativeThatIsNotPlainlyACopy() {
+    StoreDescriptor namesake = store(8, "old", StoreState.LIVE);
+    image =
+        CatalogImage.of(
+            List.of(
+                store(1, "production", StoreState.LIVE, "lost"),
+                store(2, "staging", StoreState.LIVE, "production", "lost"),
+                store(3, "sibling", StoreState.LIVE, "lost"),
+                store(4, "mail", StoreState.LIVE, "scratch", "mail"),
+                store(5, "scratch", StoreState.LIVE, "mail"),
+                store(6, "renamed", StoreState.LIVE, "old"),
+                store(7, "old_restored", StoreState.LIVE, "old"),
+                namesake.with(namesake.facts().toBuilder().clearRestore().setCreateTimeMs(9))),
+            9,
+            1,
+            Set.of(),
+            ClusterNodes.newBuilder().setActiveVersion(ClusterVersion.V0_8.number()).build());
+
+    assertThat(copiesOf("production")).containsExactly("staging");
+    assertThat(copiesOf("staging")).isEmpty();
+    assertThat(copiesOf("sibling")).isEmpty();
+    assertThat(copiesOf("mail")).containsExactly("scratch");
+    assertThat(copiesOf("scratch")).isEmpty();
+    assertThat(copiesOf("old")).containsExactly("old_restored");
+    assertThat(listed(begin(2, "", "salt")).getStoresList()).containsExactly("staging");
+  }
+
+  private List<String> copiesOf(String name) {
+    return RestoredCopies.of(image, image.find(name).orElseThrow()).stream()
+        .map(StoreDescriptor::name)
+        .toList();
+  }
+
   private void use(String location) {
     apply(
         ErasureChange.newBuilder()

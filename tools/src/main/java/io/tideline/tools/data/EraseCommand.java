@@ -162,7 +162,7 @@ public final class EraseCommand implements Callable<Integer> {
       output.warn(
           "store "
               + related
-              + " is the original of this copy, or another copy, and keeps its timelines; an erasure in the original reaches all");
+              + " shares an origin with this one but is not its copy, and keeps its timelines; erase there too if they must go");
     }
   }
 

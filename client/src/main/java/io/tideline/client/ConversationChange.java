@@ -41,7 +41,7 @@ public final class ConversationChange {
    * A step that fails with NOT_A_MEMBER unless this user is one. They are its message's sender.
    *
    * <p>They change only their own messages; else CONDITION_FAILED. On another's message that they
-   * can see, they may increment, put their own name into a set or take it out, and react. {@link
+   * can see, they may count by one, put their own name into a set or take it out, and react. {@link
    * Builder#onlyOwnOr} lets moderators do more.
    */
   public static Builder by(String user) {

@@ -21,6 +21,7 @@ import io.tideline.client.MetaUpdate;
 import io.tideline.client.ReactionCount;
 import io.tideline.client.ReactionPage;
 import io.tideline.client.ReactionSpec;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
@@ -33,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -213,6 +215,10 @@ final class FeedTest {
       old.send(author, "cy", hello);
     }
     asFeed.createStores(settings).follow("dora", "ana");
+    Map<String, byte[]> own = Map.of("schema", new byte[] {2});
+    client.stores().alter(old.store(), StoreAlteration.builder().annotations(own).build());
+    assertThat(client.stores().annotations(old.store()))
+        .containsOnlyKeys("schema", "tideline.feed");
     assertThat(old.isFeed()).isTrue();
     assertRefused("feed", () -> old.send("ana", "cy", hello));
   }

@@ -413,6 +413,7 @@ final class GuardedStepsTest {
             step -> step.edit(1, debt),
             step -> step.edit(1, EntryUpdate.builder().increment("n", 1).remove("text").build()),
             step -> step.edit(1, EntryUpdate.builder().setIfAbsent("note", "paid").build()),
+            step -> step.edit(1, EntryUpdate.builder().increment("amount", 99).build()),
             step -> step.edit(1, adding("votes", "cy")),
             step -> step.edit(1, EntryUpdate.builder().removeFromSet("files", "a.pdf").build()),
             step -> step.removeReaction(1, "ana", "like"),

@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  * Decides whether the acting user of a {@link ConversationStep} may change its earlier message. A
  * step without one is the application's, and may change any. It writes nothing.
  *
- * <p>A message is its sender's. Others who were given it may only <em>take part</em>: count, put
- * their own name into a set or take it out, and react in their own name. A moderator, who matches
- * {@code or_member}, may do all but act in another's name. Before cluster version 0.8, only a step
- * with {@code only_own} is limited so.
+ * <p>A message is its sender's. Others who were given it may only <em>take part</em>: count by one,
+ * put their own name into a set or take it out, and react in their own name. A moderator, who
+ * matches {@code or_member}, may do all but act in another's name. Before cluster version 0.8, only
+ * a step with {@code only_own} is limited so.
  */
 record EditRights(
     ApplyContext context, byte[] conversation, ConversationStep step, StepChecks checks) {
@@ -92,11 +92,16 @@ record EditRights(
 
   private static boolean takesPart(FieldOperation operation, List<String> name) {
     return switch (operation.getOperationCase()) {
-      case INCREMENT -> true;
+      case INCREMENT -> isByOne(operation.getIncrement());
       case ADD_TO_SET -> operation.getAddToSet().getValuesList().equals(name);
       case REMOVE_FROM_SET -> operation.getRemoveFromSet().getValuesList().equals(name);
       case SET, REMOVE, SET_IF_ABSENT, OPERATION_NOT_SET -> false;
     };
+  }
+
+  /** Any other amount could give a number in the message whatever value the user likes. */
+  private static boolean isByOne(Value amount) {
+    return Math.abs(amount.getInt64Value()) == 1 || Math.abs(amount.getDoubleValue()) == 1;
   }
 
   /** A user may take their name back from a message that they no longer see. */

@@ -19,10 +19,12 @@ import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Feeds;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Keeps a chat from being marked as a feed, which would let anybody follow its groups, and stop its
- * members from writing.
+ * members from writing. It also keeps a feed from losing its mark by accident.
  *
  * <p>A feed's author joins their page with the first post, whereas a group has no member of its own
  * name. The majority of a sample decides, because an erasure may have taken an author out.
@@ -30,6 +32,26 @@ import java.util.List;
 public record FeedMarks(Stores stores, TimelineListing timelines, MetaListing metas) {
   /** Each takes a read, maybe of another node. */
   private static final int SAMPLED_MAX = 50;
+
+  /**
+   * A program that replaces the annotations with its own must not open a feed to its followers. So
+   * only a request that has seen the mark, in expected_annotations, can remove it.
+   */
+  AlterStoreRequest keepingMark(
+      AlterStoreRequest request, Function<String, Optional<StoreDescriptor>> catalog) {
+    if (!request.getUpdateFieldsList().contains("annotations")
+        || request.hasExpectedAnnotations()) {
+      return request;
+    }
+    stores.awaitCurrent();
+    AlterStoreRequest.Builder kept = request.toBuilder();
+    catalog
+        .apply(request.getName())
+        .map(store -> store.options().getAnnotations().getValuesMap().get(Feeds.MARK))
+        .ifPresent(
+            mark -> kept.getOptionsBuilder().getAnnotationsBuilder().putValues(Feeds.MARK, mark));
+    return kept.build();
+  }
 
   void requireNoChat(AlterStoreRequest request, CallContext context) throws Exception {
     if (!request.getUpdateFieldsList().contains("annotations")

@@ -275,7 +275,9 @@ public final class StoreCalls {
 
   public Reply alter(AlterStoreRequest sent, CallContext context) throws Exception {
     OptionsLayout layout = OptionsLayout.of(sent);
-    AlterStoreRequest request = sent.toBuilder().setOptions(layout.read(sent.getOptions())).build();
+    AlterStoreRequest request =
+        feeds.keepingMark(
+            sent.toBuilder().setOptions(layout.read(sent.getOptions())).build(), catalog::find);
     StoreValidator.validate(request);
     if (request.getUpdateFieldsList().contains("loading")) {
       gate.require(ClusterVersion.V0_3, "loading a store");

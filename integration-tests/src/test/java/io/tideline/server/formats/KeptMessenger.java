@@ -79,7 +79,7 @@ record KeptMessenger(PreviousRelease release) {
                 "messenger ttl chat pair 30d",
                 "messenger join chat team dan",
                 "messenger join chat team eli --with-history",
-                "messenger send chat team ana --field text=four",
+                "messenger send chat team ana --field text=four --field seen=no",
                 "messenger send chat team ana --field text=wrong",
                 "timeline update chat_conversations team 1 --field text=uno",
                 "timeline recall chat_conversations team 5"));

@@ -114,8 +114,8 @@ final class RestoredAccountsTest {
         assertRefused(() -> as(anybody, dead).stores().list(), ErrorCode.UNAUTHENTICATED);
       }
 
-      // The old cluster's target does not hear of this.
-      var _ = admin.access().dropAccount("app");
+      // The target of a cluster with another id is not told of this, and the caller hears so.
+      assertRefused(() -> admin.access().dropAccount("app"), ErrorCode.BACKUP_FAILED);
       assertThat(operator.restores().restore(spec.besideExisting()).accounts()).isEmpty();
       assertRefused(() -> as(anybody, valid).stores().list(), ErrorCode.UNAUTHENTICATED);
     }

@@ -216,7 +216,7 @@ public final class ErasedTraces {
             open = conversation;
           }
           MemberState member = MemberState.parseFrom(all.value());
-          if (member.getBanned()) {
+          if (member.getBanned() && PartitionOptions.isActiveIn(view, ClusterVersion.V0_8)) {
             records.keepBan(ByteString.copyFrom(user), conversations.options().getDeliveryId());
           }
           int leaving = MemberIds.isPresent(member) ? 1 : 0;

@@ -3,6 +3,8 @@ package io.tideline.server.backup.create;
 import io.tideline.manager.AccessImage;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.AccessCopy;
+import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.internal.v1.CatchUpResponse;
 import io.tideline.proto.internal.v1.UsedTarget;
 import io.tideline.server.backup.repository.AccessCopies;
@@ -14,6 +16,7 @@ import io.tideline.server.erasure.UsedTargets;
 import io.tideline.server.partition.PartitionHost;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -219,7 +222,7 @@ public final class AccessMirror {
   private Optional<String> write(String location) throws IOException, InterruptedException {
     try (Repository repository = Repository.open(location, settings.get().access())) {
       if (!isOwn(repository)) {
-        return Optional.empty(); // It has that cluster's accounts, and none of this one's.
+        return writeToForeign(repository);
       }
       if (!UsedTargets.ofThisNode(cluster.catalog().image(), cluster.members()).contains(location)
           && repository.backupIds().isEmpty()) {
@@ -228,6 +231,45 @@ public final class AccessMirror {
       update(cluster, repository);
       return Optional.empty();
     }
+  }
+
+  /**
+   * This cluster has restored from it, and so may have its accounts. As with erasures, only a
+   * cluster with the same id writes to it: a test cluster must not change production's backups.
+   */
+  private Optional<String> writeToForeign(Repository repository)
+      throws IOException, InterruptedException {
+    AccessCopy earlier = AccessCopies.newest(repository).orElse(null);
+    if (earlier == null) {
+      boolean hasNoAccounts =
+          Backups.newestIn(repository).stream().allMatch(AccessMirror::keepsAccessCopies);
+      return hasNoAccounts
+          ? Optional.empty()
+          : Optional.of("it has the backups of another cluster, from before version 0.8");
+    }
+    if (AccessCopies.continued(earlier, cluster.catalog().image().access()).equals(earlier)) {
+      return Optional.empty();
+    }
+    if (!repository.clusterId().equals(cluster.members().clusterId())) {
+      return Optional.of("it belongs to cluster " + repository.clusterId());
+    }
+    AccessCopies.update(
+        repository,
+        () -> {
+          AccessCopies.Present present = present(cluster);
+          AccessCopy now = AccessCopies.continued(earlier, present.access());
+          return new AccessCopies.Present(
+              AccessCopies.imageOf(now), present.index(), present.timeMillis());
+        });
+    return Optional.empty();
+  }
+
+  private static boolean keepsAccessCopies(BackupManifest backup) {
+    return Arrays.stream(ClusterVersion.values())
+        .anyMatch(
+            version ->
+                version.isAtLeast(ClusterVersion.V0_8)
+                    && version.toString().equals(backup.getClusterVersion()));
   }
 
   private boolean isOwn(Repository repository) throws IOException {

@@ -4,8 +4,12 @@ import io.tideline.manager.AccessImage;
 import io.tideline.manager.IssuerDelta;
 import io.tideline.manager.IssuerImage;
 import io.tideline.proto.internal.v1.AccessCopy;
+import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.internal.v1.RestoredIssuer;
 import io.tideline.proto.internal.v1.Retirement;
+import io.tideline.proto.v1.Account;
+import io.tideline.proto.v1.Issuer;
+import io.tideline.proto.v1.IssuerKey;
 import io.tideline.server.backup.storage.ObjectStore;
 import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.backup.storage.TargetException.Kind;
@@ -103,6 +107,48 @@ public final class AccessCopies {
         .setSettings(access.settings())
         .addAllRetirements(access.retirements().all())
         .build();
+  }
+
+  /**
+   * The accounts and issuers of an earlier cluster, with what a cluster that has restored them has
+   * done to them since. Those that it has not restored stay as they are, and its own are not added.
+   */
+  public static AccessCopy continued(AccessCopy earlier, AccessImage heir) {
+    AccessImage all = imageOf(earlier);
+    for (Retirement retired : heir.retirements().all()) {
+      all = all.retirements().covers(retired) ? all : all.with(retired);
+    }
+    AccessCopy.Builder now =
+        earlier.toBuilder()
+            .clearAccounts()
+            .clearIssuers()
+            .clearRetirements()
+            .addAllRetirements(all.retirements().all());
+    for (AccountRecord record : earlier.getAccountsList()) {
+      Account account = record.getAccount();
+      if (!heir.retirements().covers(account)) {
+        now.addAccounts(
+            heir.find(account.getName())
+                .filter(its -> its.getAccount().getCreateTimeMs() == account.getCreateTimeMs())
+                .orElse(record));
+      }
+    }
+    for (RestoredIssuer one : earlier.getIssuersList()) {
+      Issuer issuer = one.getIssuer().getIssuer();
+      Optional<IssuerImage> its =
+          heir.issuer(issuer.getName()).filter(image -> continues(image.issuer(), issuer));
+      if (its.isPresent() || !heir.retirements().covers(issuer)) {
+        now.addIssuers(its.map(IssuerImage::toRestored).orElse(one));
+      }
+    }
+    return now.build();
+  }
+
+  /** Also one that was created again with the same key accepts the earlier one's tokens. */
+  private static boolean continues(Issuer later, Issuer earlier) {
+    List<String> keys = earlier.getKeysList().stream().map(IssuerKey::getPublicKeyPem).toList();
+    return later.getCreateTimeMs() == earlier.getCreateTimeMs()
+        || later.getKeysList().stream().map(IssuerKey::getPublicKeyPem).anyMatch(keys::contains);
   }
 
   public static AccessImage imageOf(AccessCopy copy) {

@@ -3,7 +3,9 @@ package io.tideline.server.backup.repository;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.tideline.manager.AccessImage;
+import io.tideline.proto.internal.v1.AccessCopy;
 import io.tideline.proto.internal.v1.AccessRecord;
 import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.internal.v1.Retirement;
@@ -68,6 +70,37 @@ final class AccessCopiesTest extends RepositoryFixture {
     assertThat(Verification.run(repository, ProgressListener.NONE).problems()).hasSize(1);
     update("a", 7);
     assertThat(newest()).isEqualTo("a");
+  }
+
+  @Test
+  void aRebuiltClusterChangesOnlyTheAccountsThatItHasRestored() {
+    AccountRecord revoked = account("restored", 1);
+    AccessCopy earlier =
+        AccessCopy.newBuilder()
+            .addAccounts(account("dropped", 1))
+            .addAccounts(account("namesake", 1))
+            .addAccounts(revoked.toBuilder().addTokenHashes(ByteString.copyFromUtf8("token")))
+            .addAccounts(account("unknown", 1))
+            .build();
+    Retirement retired = Retirement.newBuilder().setAccount("dropped").setTimeMs(3).build();
+    AccessImage heir =
+        AccessImage.of(
+                List.of(account("namesake", 2), account("own", 2), revoked),
+                AccessRecord.getDefaultInstance())
+            .with(retired);
+
+    AccessCopy now = AccessCopies.continued(earlier, heir);
+
+    assertThat(now.getAccountsList())
+        .containsExactly(account("namesake", 1), revoked, account("unknown", 1));
+    assertThat(now.getRetirementsList()).containsExactly(retired);
+    assertThat(AccessCopies.continued(earlier, AccessImage.EMPTY)).isEqualTo(earlier);
+  }
+
+  private static AccountRecord account(String name, long createMillis) {
+    return AccountRecord.newBuilder()
+        .setAccount(Account.newBuilder().setName(name).setCreateTimeMs(createMillis))
+        .build();
   }
 
   private void update(String account, long index) throws IOException, InterruptedException {

@@ -65,7 +65,7 @@ final class MessengerModelTest {
           case SWEPT_CHANGE_MISSED -> "SYNC of ";
           case GUARD_SKIPPED -> "a step without the role";
           case NOTICE_LOST -> "the row of ";
-          case ERASURE_KEEPS_REACTIONS -> "SEARCH of ";
+          case ERASURE_KEEPS_REACTIONS -> "the latest stars of ";
           case RESUMED_CHANGES_SKIP_ONE -> "the change stream's copy";
           case BARRIER_REUSED, NOTICE_OF_ANOTHER_TERM ->
               throw new AssertionError("needs a torture");

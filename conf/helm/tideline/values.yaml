@@ -18,6 +18,10 @@ replicas: 3
 # Whether `helm install` founds a cluster. The first three pods may do so for 30 minutes, and never after an upgrade.
 bootstrap: true
 
+# Until when they may do so instead, in UTC: "2027-03-10T12:00:00Z". Tools that apply rendered templates, such as
+# Argo CD, found a cluster only with this. Choose the next hour, and leave it there.
+bootstrapUntil: ""
+
 # How long a restart waits after each pod is ready, so that DNS caches forget its old address.
 # Kubernetes before 1.34.3 may ignore it.
 minReadySeconds: 30

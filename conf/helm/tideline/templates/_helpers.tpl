@@ -99,3 +99,15 @@ backup.target: /backups/{{ .Release.Namespace }}.{{ include "tideline.name" . }}
 {{ include "tideline.settings" . }}
 {{- include "tideline.furtherSettings" . }}
 {{- end }}
+
+{{/*
+Until when the first pods may found a cluster; empty for never. To `helm template` each run is an installation, which
+would renew the permission for ever. Only a real one can look something up, such as the secrets that Helm itself lists.
+*/}}
+{{- define "tideline.bootstrapUntil" -}}
+{{- if .Values.bootstrapUntil }}
+{{- .Values.bootstrapUntil }}
+{{- else if and .Values.bootstrap .Release.IsInstall (lookup "v1" "Secret" .Release.Namespace "") }}
+{{- dateInZone "2006-01-02T15:04:05Z" (dateModify "+30m" now) "UTC" }}
+{{- end }}
+{{- end }}

@@ -102,13 +102,28 @@ final class ChartValuesTest {
 
   @Test
   void onlyAnInstallationMayFoundAClusterAndNotForLong() throws Exception {
-    Instant before = Instant.now();
+    String settings = "kubectl get configmap chat -o jsonpath='{.data.tideline\\.yaml}'";
+    try (ControlPlane api = new ControlPlane(directory)) {
+      api.start();
+      Instant before = Instant.now();
 
-    assertThat(Instant.parse(configuration("").text(ConfigKey.CLUSTER_BOOTSTRAP)))
-        .isBetween(before, Instant.now().plus(Duration.ofMinutes(30)));
-    for (String values : List.of("--is-upgrade --set bootstrap=true", "--set bootstrap=false")) {
-      assertThat(configuration(values).text(ConfigKey.CLUSTER_BOOTSTRAP)).isEqualTo("false");
+      shell.run("helm install chat" + CHART);
+      assertThat(
+              Instant.parse(YAML.readTree(shell.run(settings)).path("cluster.bootstrap").asText()))
+          .isBetween(before, Instant.now().plus(Duration.ofMinutes(30)));
+
+      shell.run("helm upgrade chat" + CHART + "--set bootstrap=true");
+      assertThat(shell.run(settings)).contains("cluster.join").doesNotContain("cluster.bootstrap");
     }
+  }
+
+  @Test
+  void renderedTemplatesNeverRenewThePermissionToFoundACluster() throws Exception {
+    String time = "2027-03-10T12:00:00Z";
+
+    assertThat(configuration("").text(ConfigKey.CLUSTER_BOOTSTRAP)).isEqualTo("false");
+    assertThat(configuration("--set bootstrapUntil=" + time).text(ConfigKey.CLUSTER_BOOTSTRAP))
+        .isEqualTo(time);
   }
 
   @Test

@@ -34,11 +34,11 @@ import org.slf4j.LoggerFactory;
  * settle.
  *
  * <p><b>No gaps.</b> An item that fails for good stops its timeline: the later items fail with the
- * same code, for as long as this appender lives. So the rest can be added to a new one, in order.
- * An item that has only found no room may be added again, and its timeline then goes on. Other
- * timelines go on anyway, unless {@link BatchingOptions#withStopAtFailure} says otherwise. An item
- * whose key has another message (MESSAGE_KEY_REUSED) cannot stop those in its own batch, and one
- * with an expected last id cannot stop others with one. Their futures tell what was written.
+ * same code, until you call {@link #resume}. So the rest can be added again, in order. An item that
+ * has only found no room may be added again, and its timeline then goes on. Other timelines go on
+ * anyway, unless {@link BatchingOptions#withStopAtFailure} says otherwise. An item whose key has
+ * another message (MESSAGE_KEY_REUSED) cannot stop those in its own batch, and one with an expected
+ * last id cannot stop others with one. Their futures tell what was written.
  *
  * <p><b>When a batch is sent.</b> When the items that may be sent fill one, or when the first of
  * them has lingered, provided that fewer than {@link BatchingOptions#maxInFlight} batches of the
@@ -491,6 +491,19 @@ public final class BatchingAppender implements AutoCloseable {
       pendingBytes -= item.cost();
     }
     fail(item, failure, actions);
+  }
+
+  /**
+   * Lets a timeline take items again after one has failed. Add the failed ones again first, or
+   * accept the gap. It does not undo {@link BatchingOptions#withStopAtFailure}.
+   */
+  public void resume(TimelineKey timeline) {
+    lock.lock();
+    try {
+      stoppedTimelines.resume(timeline);
+    } finally {
+      lock.unlock();
+    }
   }
 
   // --- Flush and close. ---

@@ -23,12 +23,12 @@ final class StoppedTimelines {
 
   /** For an item that the appender has taken. */
   void stopAt(PendingAppend failed, Failure failure) {
-    hasNews |= stop(failed, failure, "add the rest to a new appender", OptionalInt.empty());
+    hasNews |= stop(failed, failure, "call resume, and add the rest again", OptionalInt.empty());
   }
 
   /** For an item that has found no room. Nothing waits behind it. */
   void pauseAt(PendingAppend refused, Failure failure) {
-    stop(refused, failure, "add that item again first", hashOf(refused));
+    stop(refused, failure, "add that item again first, or call resume", hashOf(refused));
   }
 
   private boolean stop(PendingAppend item, Failure failure, String wayOut, OptionalInt hash) {
@@ -50,6 +50,10 @@ final class StoppedTimelines {
       stops.remove(item.item.timeline());
     }
     return refusalOf(item);
+  }
+
+  void resume(TimelineKey timeline) {
+    stops.remove(timeline);
   }
 
   /** Notes an item that waits to be sent again. */

@@ -555,6 +555,11 @@ class BatchingAppenderTest {
     }
     assertThat(stored(A)).containsExactly("message 1");
     assertThat(appender.metrics().pendingBytes()).isZero();
+
+    appender.resume(A);
+    CompletableFuture<AppendResult> again = appender.add(A, text(2));
+    appender.flush();
+    assertThat(get(again).sequenceId()).isEqualTo(2);
   }
 
   @Test

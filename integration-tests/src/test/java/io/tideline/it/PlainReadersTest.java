@@ -85,6 +85,10 @@ final class PlainReadersTest {
         client.delete(room, 3);
         assertChange(tail, 3, ChangeType.DELETED);
 
+        assertThat(reader.latest(room.store(), List.of(ROOM)).getFirst().entry())
+            .as("the newest message, behind four notices")
+            .returns(4L, Entry::sequenceId);
+
         client.trim(room, 1);
         assertThat(next(tail).coverage().firstRetainedSequenceId()).isEqualTo(2);
         client.deleteTimeline(room);
@@ -108,7 +112,7 @@ final class PlainReadersTest {
       for (SyncSpec spec : List.of(one, two)) {
         List<SyncResult> first = reader.sync(spec);
         assertThat(first.getFirst().coverage().rewound()).isTrue();
-        assertThat(first.getFirst().coverage().hasMore()).isTrue();
+        assertThat(first.getFirst().coverage().hasMore()).isFalse();
         assertThat(reader.sync(spec.advancedBy(first)).getFirst().entries()).hasSize(3);
       }
     }

@@ -127,7 +127,9 @@ public final class TidelineChatMemory implements ChatMemory {
         }
       }
     }
+    // Without a user's message there is no turn to keep whole.
     return messages.stream()
+        .skip(inWholeTurns == 0 ? Math.max(0, messages.size() - room) : 0)
         .dropWhile(message -> message.getMessageType() == MessageType.TOOL)
         .toList();
   }

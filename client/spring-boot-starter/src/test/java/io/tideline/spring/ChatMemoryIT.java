@@ -207,6 +207,9 @@ final class ChatMemoryIT {
 
     memory.add("one", new UserMessage("next"));
     assertThat(memory.get("one")).extracting(Message::getText).containsExactly("brief", "next");
+
+    memory.add("monologue", Collections.nCopies(30, new AssistantMessage("and")));
+    assertThat(memory.get("monologue")).hasSize(20);
   }
 
   @Test

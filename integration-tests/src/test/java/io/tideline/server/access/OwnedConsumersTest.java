@@ -21,6 +21,7 @@ import io.tideline.client.access.AccountKind;
 import io.tideline.client.access.Grant;
 import io.tideline.client.access.Role;
 import io.tideline.it.harness.InProcessCli;
+import io.tideline.proto.v1.ChangeStart;
 import io.tideline.proto.v1.ConsumerServiceGrpc;
 import io.tideline.proto.v1.LeaseSharesRequest;
 import io.tideline.server.node.TestCluster;
@@ -94,6 +95,11 @@ final class OwnedConsumersTest {
       assertDenied(node, stranger, request("plain", name), "belongs to account writer");
       assertDenied(node, manager, request("plain", name), "belongs to account writer");
     }
+    assertDenied(
+        0,
+        stranger,
+        request("plain", "mirror").setStart(ChangeStart.CHANGE_START_SNAPSHOT),
+        "consumer own plain mirror stranger --snapshot");
     lease(0, writer, request("plain", "unowned"));
     assertDenied(1, manager, request("plain", "unowned"), "belongs to account writer");
   }

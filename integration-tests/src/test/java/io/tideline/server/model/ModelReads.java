@@ -12,6 +12,7 @@ import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.CursorResult;
 import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.GetCursorsRequest;
@@ -236,10 +237,9 @@ final class ModelReads {
     if (isStale(timeline, after)) {
       assertThat(coverage.getRewound()).as("rewound from %s", after).isTrue();
       assertThat(coverage.getNextSequenceId()).isEqualTo(1);
-      assertThat(coverage.getHasMore()).isEqualTo(timeline.exists);
       assertThat(result.getEntriesList()).isEmpty();
       positions.put(timeline, 0L);
-      return coverage.getHasMore();
+      return timeline.exists;
     }
     timeline.checkForward(
         timeline.entries, from, Long.MAX_VALUE, result.getEntriesList(), coverage, limit);
@@ -394,14 +394,18 @@ final class ModelReads {
       ModelTimeline timeline = all.get(i);
       LatestResult newest = newests.get(i);
       timeline.checkHead(newest.getCoverage());
+      List<Entry> messages =
+          timeline.entries.values().stream()
+              .filter(entry -> entry.getKind() == EntryKind.ENTRY_KIND_MESSAGE)
+              .toList();
       if (newest.getCoverage().getStatus() == CoverageStatus.COVERAGE_STATUS_MORE) {
         // It had no room in the reply.
         assertThat(newest.hasEntry()).isFalse();
       } else {
-        assertThat(newest.hasEntry()).isEqualTo(!timeline.entries.isEmpty());
+        assertThat(newest.hasEntry()).isEqualTo(!messages.isEmpty());
       }
       if (newest.hasEntry()) {
-        assertThat(newest.getEntry()).isEqualTo(timeline.entries.lastEntry().getValue());
+        assertThat(newest.getEntry()).isEqualTo(messages.getLast());
       } else if (timeline.exists && timeline.entries.isEmpty()) {
         assertThat(newest.getCoverage().getStatus())
             .as("what Latest and Sync say of the empty %s", timeline.name)

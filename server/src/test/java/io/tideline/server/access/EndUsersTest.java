@@ -22,6 +22,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.JsonFormat;
 import io.grpc.Channel;
+import io.grpc.Context;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.CountUnreadRequest;
 import io.tideline.proto.v1.Coverage;
@@ -605,6 +606,19 @@ final class EndUsersTest {
     assertThat(
             timelines(ana).latest(latest.addTimelines(timeline("small")).build()).getResultsList())
         .allMatch(result -> result.getEntry().getMessage().equals(TestNode.message("words")));
+  }
+
+  /** She may have got entries beyond her end before the node heard of it. */
+  @Test
+  void aTailBeyondAnEndedMembershipDoesNotBeginAgain() throws Exception {
+    say("overrun", 8);
+    join(node, "ana", "overrun", 0, 5L);
+    TailRequest.Builder tail = TailRequest.newBuilder().setStore(TALKS);
+    tail.addPositionsBuilder().setTimeline(timeline("overrun")).setAfterSequenceId(8);
+
+    try (Context.CancellableContext call = Context.current().withCancellation()) {
+      assertThat(call.call(() -> timelines(ana).tail(tail.build()).next()).hasHeartbeat()).isTrue();
+    }
   }
 
   @Test

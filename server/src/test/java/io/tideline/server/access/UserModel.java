@@ -432,7 +432,12 @@ final class UserModel {
     TimelineHead head = timelines(user).heads(heads.build()).getResults(0).getHead();
     Entry due = talk.visible().isEmpty() ? Entry.getDefaultInstance() : talk.visible().getLast();
 
-    assertThat(newest.getEntry()).isEqualTo(due);
+    assertThat(newest.getEntry())
+        .isEqualTo(
+            talk.visible().reversed().stream()
+                .filter(entry -> entry.getKind() == EntryKind.ENTRY_KIND_MESSAGE)
+                .findFirst()
+                .orElse(Entry.getDefaultInstance()));
     assertWithin(talk, newest.getCoverage());
     assertThat(head.getLastSequenceId()).isEqualTo(talk.last());
     assertThat(head.getFirstRetainedSequenceId())

@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 /** {@code tideline timeline latest}: reads the newest entries of timelines. */
 @Command(
     name = "latest",
-    description = "Read the newest entry of each of many timelines, in one call.",
+    description = "Read the newest message of each of many timelines, in one call.",
     footer = {"", "Examples:", "  tideline timeline latest inbox ana bob carl"})
 public final class LatestCommand implements Callable<Integer> {
   private static final List<Column> COLUMNS =

@@ -219,6 +219,7 @@ public final class ConsumerCalls {
     if (caller.equals(Caller.ANONYMOUS)) {
       return;
     }
+    String flag = request.getStart() == ChangeStart.CHANGE_START_SNAPSHOT ? " --snapshot" : "";
     if (!owner.isEmpty() && !caller.equals(owner)) {
       throw notOwned(
           request,
@@ -231,8 +232,8 @@ public final class ConsumerCalls {
       throw notOwned(
           request,
           ("%s has no owner, and store %s has owned_consumers; have an account that may manage"
-                  + " the store run `tideline consumer own %2$s %1$s %3$s`")
-              .formatted(name, request.getStore(), caller));
+                  + " the store run `tideline consumer own %2$s %1$s %3$s%4$s`")
+              .formatted(name, request.getStore(), caller, flag));
     }
     // Else a reader could take the application's name, its events, or all of the store's consumers.
     if (owner.isEmpty()
@@ -242,8 +243,8 @@ public final class ConsumerCalls {
       throw notOwned(
           request,
           ("%s has no owner, and account %3$s may only read; have an account that may manage the"
-                  + " store run `tideline consumer own %2$s %1$s %3$s`")
-              .formatted(name, request.getStore(), caller));
+                  + " store run `tideline consumer own %2$s %1$s %3$s%4$s`")
+              .formatted(name, request.getStore(), caller, flag));
     }
   }
 

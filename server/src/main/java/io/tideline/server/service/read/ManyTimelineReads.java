@@ -18,6 +18,7 @@ import io.tideline.proto.v1.LatestResult;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.cluster.PeerCalls;
+import io.tideline.server.command.MessageRows;
 import io.tideline.server.projection.Projector;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -306,11 +307,21 @@ public final class ManyTimelineReads {
     if (!facts.isEmpty()) {
       fits = !room.isFull();
       if (fits) {
+        boolean isChange;
         try (RowCursor rows = view.scan(key, Long.MIN_VALUE, Long.MAX_VALUE, Direction.BACKWARD)) {
           found = rows.next();
-          fits = !found || take(rows, projection, decoder, pace, room, result);
-          CallWatch.current().rowsReturned(found && fits ? 1 : 0);
+          isChange = found && rows.kind() == StoredEntry.KIND_CHANGE;
+          fits = !found || isChange || take(rows, projection, decoder, pace, room, result);
         }
+        if (isChange) { // Only then, because this cursor also reads the timeline's index.
+          try (RowCursor rows =
+              MessageRows.scan(view, key, Long.MIN_VALUE, Long.MAX_VALUE, Direction.BACKWARD)
+                  .pacedBy(pace::passRow)) {
+            found = rows.next();
+            fits = !found || take(rows, projection, decoder, pace, room, result);
+          }
+        }
+        CallWatch.current().rowsReturned(found && fits ? 1 : 0);
       }
     }
     boolean trimmed =

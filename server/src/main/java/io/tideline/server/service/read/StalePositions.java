@@ -27,15 +27,21 @@ public final class StalePositions {
         && !IdFloor.willSkip(after, read.getEpoch(), store);
   }
 
-  /** The coverage that sends the reader back to the first entry. */
-  public static Coverage rewind(Coverage read) {
-    boolean hasMore = read.getTimelineExists();
-    return read.toBuilder()
-        .setStatus(
-            hasMore ? CoverageStatus.COVERAGE_STATUS_MORE : CoverageStatus.COVERAGE_STATUS_COMPLETE)
-        .setHasMore(hasMore)
-        .setNextSequenceId(1)
-        .setRewound(true)
-        .build();
+  /**
+   * The coverage that sends the reader's next Sync back to the first entry. It does not claim more:
+   * a client that never lowers its position would ask for that without end.
+   */
+  static Coverage rewind(Coverage read) {
+    return read.toBuilder().setNextSequenceId(1).setRewound(true).build();
+  }
+
+  /** The same for a tail, which reads on by itself. */
+  public static Coverage rewindAndGoOn(Coverage read) {
+    return read.getTimelineExists()
+        ? rewind(read).toBuilder()
+            .setStatus(CoverageStatus.COVERAGE_STATUS_MORE)
+            .setHasMore(true)
+            .build()
+        : rewind(read);
   }
 }

@@ -46,6 +46,11 @@ public final class EntryFeed implements Feed {
   public interface Source {
     Reply readOn(SyncRequest request, long storeId, CallContext context) throws Exception;
 
+    /** False if a coverage may end below entries that were sent: where a membership has ended. */
+    default boolean showsLastIds() {
+      return true;
+    }
+
     /** After how long without news the tail is read all the same. */
     default long checkMillis() {
       return CHECK_MILLIS;
@@ -130,10 +135,14 @@ public final class EntryFeed implements Feed {
     public Left take(int index, ByteString shown, Consumer<Message> out) {
       int place = places.get(index);
       SyncResult read = response.getResults(index);
-      boolean beginsAgain = StalePositions.isStale(after[place], read.getCoverage(), options);
+      boolean beginsAgain =
+          source.showsLastIds()
+              && StalePositions.isStale(after[place], read.getCoverage(), options);
       SyncResult result =
           beginsAgain
-              ? read.toBuilder().setCoverage(StalePositions.rewind(read.getCoverage())).build()
+              ? read.toBuilder()
+                  .setCoverage(StalePositions.rewindAndGoOn(read.getCoverage()))
+                  .build()
               : read;
       Coverage coverage = result.getCoverage();
       // One that had no room in this read will tell what is gone with its first entries.

@@ -109,12 +109,15 @@ final class SightedPages {
   }
 
   /** His newest entry, if he has one. */
-  Optional<Entry> newest(TimelineId timeline, Sight sight, Projection projection) throws Exception {
+  Optional<Entry> newest(
+      TimelineId timeline, Sight sight, Projection projection, boolean messagesOnly)
+      throws Exception {
     ScanRequest.Builder ask =
         ScanRequest.newBuilder()
             .setTimeline(timeline)
             .setDirection(ScanDirection.SCAN_DIRECTION_BACKWARD)
             .setProjection(projection)
+            .setMessagesOnly(messagesOnly)
             .setLimit(1);
     while (true) {
       ScanResponse page = scan(ask.build(), sight);
@@ -154,7 +157,7 @@ final class SightedPages {
     }
     if (!sight.has(whole.getLastSequenceId())) {
       head.setLastAppendTimeMs(
-          newest(whole.getTimeline(), sight, IDS).map(Entry::getAppendTimeMs).orElse(0L));
+          newest(whole.getTimeline(), sight, IDS, false).map(Entry::getAppendTimeMs).orElse(0L));
     }
     return head.build();
   }

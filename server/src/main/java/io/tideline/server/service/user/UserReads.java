@@ -308,7 +308,7 @@ public final class UserReads {
       if (pages == null) {
         return leftOut(coverage.build());
       }
-      entry = pages.newest(request.getTimelines(place), sight, request.getProjection());
+      entry = pages.newest(request.getTimelines(place), sight, request.getProjection(), true);
     }
     LatestResult.Builder cut = LatestResult.newBuilder();
     entry.ifPresent(cut::setEntry);

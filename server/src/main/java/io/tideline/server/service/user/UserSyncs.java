@@ -78,6 +78,11 @@ public final class UserSyncs {
       }
 
       @Override
+      public boolean showsLastIds() {
+        return !hasMetEnded;
+      }
+
+      @Override
       public long checkMillis() {
         return hasMetEnded ? Memberships.BELIEVED_MILLIS : EntryFeed.Source.super.checkMillis();
       }

@@ -376,8 +376,7 @@ class ImportArrivalTest {
 
     List<Entry> stored = entries(chat);
     assertThat(chat.members("c")).containsExactly("ivy", "kit");
-    assertThat(stored).hasSize(3);
-    assertThat(stored.subList(1, 3)).allMatch(entry -> (entry.revision() > 0) == wasPlain);
+    assertThat(stored).hasSize(3).allMatch(entry -> (entry.revision() > 0) == wasPlain);
     assertThat(reacting(chat, "c", 1)).containsExactlyInAnyOrder("ivy", "jon");
     assertThat(stored.get(0).message().getLong("replies")).hasValue(1);
     assertThat(stored.get(1).message().getLong("thread")).hasValue(1);
@@ -543,6 +542,56 @@ class ImportArrivalTest {
   }
 
   @Test
+  void importsAfterOneWithReactionsKeepTheirTimesOrSaySo() throws Exception {
+    Messenger chat = client.messenger("timed");
+    String record =
+        """
+        {"type":"message","user":"ivy","ts":"171092880%d.0","text":"hi","reactions":[{"name":"+1","count":1,"users":["jon"]}]}
+        """;
+    Path day = directory.resolve("timed.json");
+    String[] options = {"--conversation", "c", "--messenger", "timed"};
+    for (int second = 0; second < 3; second++) {
+      assertThat(run(ExitCode.OK, Files.writeString(day, record.formatted(second)), options))
+          .doesNotContain("warning");
+      assertThat(reacting(chat, "c", second + 1)).containsExactly("jon");
+    }
+    assertThat(entries(chat))
+        .map(entry -> entry.appendTime().getEpochSecond())
+        .containsExactly(1710928800L, 1710928801L, 1710928802L);
+
+    chat.addReaction("c", 1, "ivy", "+1");
+    assertThat(run(ExitCode.OK, Files.writeString(day, record.formatted(3)), options))
+        .contains("times fall");
+  }
+
+  @Test
+  void messagesWithoutTheirOwnTimesThatABanRefusesAreLeftOut() throws Exception {
+    Messenger chat = client.messenger("target").createStores();
+    chat.change("door", ConversationChange.builder().ban("eve").build());
+    Path log = log("door", "1 ana a;2 eve e;3 bo b");
+
+    assertThat(run(ExitCode.OK, log, "--messenger", "target", "--import-time"))
+        .contains("refuse their senders: 1.");
+
+    assertThat(read(chat, "ana", "door")).isEqualTo("a b");
+  }
+
+  @Test
+  void theBanOfAnErasedUserOutlastsAnExportAndItsImport() throws Exception {
+    Messenger source = client.messenger("source").createStores();
+    source.change("wall", ConversationChange.builder().join("ana").ban("mal").build());
+    say(source, "wall", "ana", 1, "hi");
+    source.eraseUser("mal", false);
+    Path log = export(source, "wall");
+
+    run(ExitCode.OK, log, "--messenger", "target");
+
+    assertThat(log).content().doesNotContain("\"mal\"");
+    assertThatThrownBy(() -> client.messenger("target").join("wall", "mal"))
+        .hasMessageContaining("banned");
+  }
+
+  @Test
   void aSenderWhoIsBannedHereStaysOutAndTheOthersJoin() throws Exception {
     Messenger chat = client.messenger("target").createStores();
     chat.change("gate", ConversationChange.builder().ban("eve").build());
@@ -634,6 +683,9 @@ class ImportArrivalTest {
         .containsExactly("ana{}");
     assertThat(read(target, "ana", name)).isEqualTo("before after");
     assertThat(read(target, "eve", name)).isEqualTo("before");
+    Message record =
+        client.meta().get(TimelineKey.of("target_memberships", "eve", name)).orElseThrow().fields();
+    assertThat(record.getLong("through")).as("she left before the next message").hasValue(1);
   }
 
   @ParameterizedTest

@@ -7,6 +7,7 @@ import com.google.common.collect.ImmutableRangeSet;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
+import com.google.common.io.BaseEncoding;
 import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Longs;
 import io.tideline.tools.cli.Json;
@@ -35,9 +36,16 @@ public sealed interface LogNote {
    *
    * @param ttl zero for none, as the timer
    * @param meta its fields, as a JSON object
+   * @param erasedBans the keyed hashes of erased users who are banned, in Base64
    */
   record Conversation(
-      String name, long exportedMillis, Duration ttl, Duration timer, boolean isClosed, String meta)
+      String name,
+      long exportedMillis,
+      Duration ttl,
+      Duration timer,
+      boolean isClosed,
+      String meta,
+      String erasedBans)
       implements LogNote {
 
     /** Without the line break. */
@@ -50,6 +58,7 @@ public sealed interface LogNote {
               .put("ttl_ms", ttl.toMillis())
               .put("timer_ms", timer.toMillis())
               .put("closed", isClosed)
+              .put("erased_bans", erasedBans)
               .set("meta", Json.parseObject(meta)));
     }
   }
@@ -116,7 +125,8 @@ public sealed interface LogNote {
                   Duration.ofMillis(number(fields, "ttl_ms")),
                   Duration.ofMillis(number(fields, "timer_ms")),
                   fields.path("closed").asBoolean(),
-                  object(fields, "meta"));
+                  object(fields, "meta"),
+                  base64(fields, "erased_bans"));
           case "member" -> member(conversation, Standing.MEMBER, fields);
           case "former" -> member(conversation, Standing.FORMER, fields);
           case "banned" -> member(conversation, Standing.BANNED, fields);
@@ -156,6 +166,14 @@ public sealed interface LogNote {
       throw wrong(fields, name, "a whole number from 0");
     }
     return node.asLong();
+  }
+
+  private static String base64(ObjectNode fields, String name) throws MalformedLineException {
+    String text = fields.path(name).asText("");
+    if (!BaseEncoding.base64().canDecode(text)) {
+      throw wrong(fields, name, "Base64");
+    }
+    return text;
   }
 
   private static String object(ObjectNode fields, String name) throws MalformedLineException {

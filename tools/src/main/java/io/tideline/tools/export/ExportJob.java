@@ -127,7 +127,7 @@ final class ExportJob {
       }
       if (lacksMembers) {
         warnings.add(
-            "warning: the log names no members, so nobody joins in its import. The store has no delivery, or this account may not read its membership store.");
+            "warning: the log names no members, so nobody joins in its import. The store has no delivery, its users are no strings, or this account may not read its membership store.");
       }
       return warnings;
     }

@@ -3,11 +3,14 @@ package io.tideline.tools.export;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
+import com.google.common.io.BaseEncoding;
 import com.google.common.primitives.ImmutableLongArray;
+import io.tideline.client.ConversationExpiry;
 import io.tideline.client.ConversationHistory;
 import io.tideline.client.ConversationInfo;
 import io.tideline.client.DeliverySettings;
 import io.tideline.client.ErrorCode;
+import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.Meta;
@@ -51,6 +54,7 @@ final class ExportedMembers {
   private Optional<String> memberships;
 
   private final Map<String, List<String>> formerByConversation = new HashMap<>();
+  private final Map<String, String> erasedBans = new HashMap<>();
   private ImmutableLongArray.Builder ids = ImmutableLongArray.builder();
   private ImmutableLongArray.Builder times = ImmutableLongArray.builder();
 
@@ -70,12 +74,22 @@ final class ExportedMembers {
     }
     ExportedMembers members = new ExportedMembers(client, store, nowMillis);
     members.memberships.ifPresent(name -> members.readFormer(name, Set.copyOf(conversations)));
+    for (ConversationExpiry one :
+        client.history().conversations(store.info().name()).expiries(List.of())) {
+      members.erasedBans.put(
+          one.conversation().getString(0), BaseEncoding.base64().encode(one.erasedBans()));
+    }
     return Optional.of(members);
   }
 
   /** A roster lists only present members, and the records are sorted by user. */
   private void readFormer(String store, Set<String> conversations) {
     try {
+      if (client.stores().describe(store).store().identifierSchema().getFirst().type()
+          != IdentifierType.STRING) {
+        memberships = Optional.empty();
+        return;
+      }
       for (Meta record : client.meta().list(MetaListSpec.of(store))) {
         String conversation = record.timeline().identifier().getString(1);
         if (conversations.contains(conversation)
@@ -87,7 +101,8 @@ final class ExportedMembers {
         }
       }
     } catch (TidelineException refused) {
-      if (refused.code() != ErrorCode.PERMISSION_DENIED) {
+      if (refused.code() != ErrorCode.PERMISSION_DENIED
+          && refused.code() != ErrorCode.STORE_NOT_FOUND) {
         throw refused;
       }
       memberships = Optional.empty();
@@ -113,7 +128,8 @@ final class ExportedMembers {
                 .meta()
                 .get(chat.conversation(conversation))
                 .map(Meta::fields)
-                .orElse(Message.empty())));
+                .orElse(Message.empty())),
+        erasedBans.getOrDefault(conversation, ""));
   }
 
   /** Of each message that is written, by rising id. */

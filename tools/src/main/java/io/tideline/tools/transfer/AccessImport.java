@@ -1,10 +1,14 @@
 package io.tideline.tools.transfer;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Streams;
+import com.google.common.io.BaseEncoding;
 import com.google.common.primitives.ImmutableLongArray;
 import io.tideline.client.ConversationChange;
+import io.tideline.client.ConversationHistory;
 import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
+import io.tideline.client.Identifier;
 import io.tideline.client.MemberChange;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
@@ -21,6 +25,7 @@ import io.tideline.tools.chat.LogNote.Standing;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.data.ValueJson;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -51,6 +56,7 @@ final class AccessImport {
   private final AtomicLong banned = new AtomicLong();
   private final AtomicLong outside = new AtomicLong();
   private final AtomicLong withoutHistory = new AtomicLong();
+  private final AtomicLong withoutBans = new AtomicLong();
   private final AtomicLong withoutTtl = new AtomicLong();
 
   /** The messages of a conversation, oldest first, and which of them the log has. */
@@ -241,6 +247,7 @@ final class AccessImport {
               chat.conversation(head.name()),
               MetaUpdate.builder().createIfAbsent().setAll(missing.build()).build());
     }
+    loadErasedBans(head);
     if (!head.timer().isZero()) {
       chat.setTimer(head.name(), head.timer());
     }
@@ -256,6 +263,22 @@ final class AccessImport {
     }
     if (head.isClosed()) {
       var _ = tryChange(head.name(), step().close());
+    }
+  }
+
+  /** They replace the conversation's own, so they must not meet others that it has got here. */
+  private void loadErasedBans(LogNote.Conversation head) {
+    byte[] bans = BaseEncoding.base64().decode(head.erasedBans());
+    if (bans.length == 0) {
+      return;
+    }
+    Identifier conversation = Identifier.of(head.name());
+    ConversationHistory history = client.history().conversations(chat.store());
+    if (Streams.stream(history.expiries(conversation.values()))
+        .anyMatch(one -> one.erasedBans().length > 0 && !Arrays.equals(one.erasedBans(), bans))) {
+      withoutBans.incrementAndGet();
+    } else {
+      history.loadErasedBans(conversation, bans);
     }
   }
 
@@ -300,6 +323,11 @@ final class AccessImport {
       warnings.add(
           "warning: members who got no history, because more than 1,000 separate ranges of it would be hidden from them: %s. Import into a new messenger."
               .formatted(Humans.count(withoutHistory.get())));
+    }
+    if (withoutBans.get() > 0) {
+      warnings.add(
+          "warning: conversations that keep their own bans of erased users, and did not get the export's: %s. Import into a new messenger."
+              .formatted(Humans.count(withoutBans.get())));
     }
     if (withoutTtl.get() > 0) {
       warnings.add(

@@ -21,10 +21,12 @@ import io.tideline.tools.formats.ReadOptions;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PushbackInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Arrays;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -33,14 +35,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A file is read to its end before anything is written. A chat log that is in order is then read
  * a second time. Everything else goes through a {@link RecordSorter}. A chat log from a pipe is
- * written as it comes.
+ * written as it comes, unless it goes from one messenger to another.
  */
 final class ImportFile implements Closeable {
+  /** How the export of a messenger begins. */
+  private static final byte[] MESSENGER_EXPORT =
+      ("{\"" + LogNote.KIND + '"').getBytes(StandardCharsets.UTF_8);
+
   private final ToolContext context;
   private final ImportOptions options;
   private final ExportFormat format;
   private final ReadOptions reading;
   private final boolean isPipe;
+  private @Nullable InputStream pipe;
   private @Nullable Path scratch;
   private @Nullable InputConversations conversations;
   private Outline outline = new Outline(ExportFormat.TIDELINE);
@@ -146,12 +153,16 @@ final class ImportFile implements Closeable {
     }
     Survey survey = beginReading(entryTimes);
     if (isPipe) {
+      PushbackInputStream in = new PushbackInputStream(bytes(), MESSENGER_EXPORT.length);
+      byte[] start = in.readNBytes(MESSENGER_EXPORT.length);
+      in.unread(start);
+      pipe = in;
+      // Its members come last, and those who were removed must leave before the first write.
+      if (conversations != null && Arrays.equals(start, MESSENGER_EXPORT)) {
+        return spool(times, entryTimes, false);
+      }
       return new ImportInput.Log(
-          new LogReader(bytes(), survey.unread()::add),
-          times,
-          -1,
-          survey,
-          note -> keep(note, survey));
+          new LogReader(in, survey.unread()::add), times, -1, survey, note -> keep(note, survey));
     }
     Path path = options.file().orElseThrow();
     if (surveyWhileInOrder(path, times, survey, keepsOrder)) {
@@ -230,6 +241,9 @@ final class ImportFile implements Closeable {
   }
 
   private InputStream bytes() throws IOException {
+    if (pipe != null) {
+      return pipe;
+    }
     return options.file().isPresent() ? Files.newInputStream(options.file().get()) : context.in();
   }
 

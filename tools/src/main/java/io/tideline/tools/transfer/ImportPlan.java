@@ -105,7 +105,7 @@ final class ImportPlan {
       List<String> warnings = new ArrayList<>();
       if (outOfOrder.count() > 0) {
         warnings.add(
-            "warning: times fall. Messages stored after a newer one of their conversation: "
+            "warning: times fall. Messages stored after a newer message, edit or reaction of their conversation: "
                 + outOfOrder
                 + ". Their entries bear the newer time, and the field ts_ms their own. Import the oldest export first; a pipe is not sorted.");
       }
@@ -322,7 +322,10 @@ final class ImportPlan {
         (timeline, conversation) -> {
           StoredConversation stored = found.getOrDefault(timeline, absent);
           conversation.stored = Optional.of(stored);
-          conversation.newestMillis = stored.newestMillis();
+          // A message from the epoch is stored a millisecond later.
+          boolean raisesTimes = times.areOwn() && stored.lastAppendMillis() > 1;
+          conversation.newestMillis =
+              Math.max(stored.newestMillis(), raisesTimes ? stored.lastAppendMillis() : -1);
           pairPassedOver(conversation, stored);
         });
   }

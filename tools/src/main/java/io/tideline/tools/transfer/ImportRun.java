@@ -150,9 +150,13 @@ final class ImportRun {
           new ClientSource(
               client.withDeadline(options.retryFor()),
               store -> progress.interject(() -> relyOnKeys(store, start, hasChanged)));
+      GuardedSink guarded =
+          new GuardedSink(
+              sink, client.withDeadline(options.retryFor()), options.target().conversations());
       AppendSink fitted =
           removal.isPresent()
-              ? new MessengerSink(sink, options, file.outline(), messageBytesMax)
+              ? new MessengerSink(
+                  times.areOwn() ? sink : guarded, options, file.outline(), messageBytesMax)
               : sink;
       ImportJob.Destination destination =
           new ImportJob.Destination(
@@ -172,6 +176,7 @@ final class ImportRun {
               () -> {
                 job.badLines().forEach(bad -> context.err().println("skipped " + bad));
                 job.warnings().forEach(output::warn);
+                guarded.warning().ifPresent(output::warn);
               });
         }
       }

@@ -99,7 +99,10 @@ final class MemberRemoval {
         chat.leave(conversation, exits.stream().map(MemberEvent::user).toList()).changedCount());
   }
 
-  /** A log from a pipe tells of them only after its messages, so {@link MemberImport} asks too. */
+  /**
+   * A packed log from a pipe tells of them only after its messages, so {@link MemberImport} asks
+   * too.
+   */
   void remove(String conversation, LoggedConversation log, Set<String> present) {
     List<String> leaving = log.outsiders().stream().filter(present::contains).toList();
     if (!leaving.isEmpty()) {

@@ -4,6 +4,7 @@ import com.google.common.base.Splitter;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
+import com.google.common.collect.Sets;
 import com.google.common.collect.TreeRangeSet;
 import io.tideline.client.ConversationChange;
 import io.tideline.client.Entry;
@@ -11,15 +12,18 @@ import io.tideline.client.EntryUpdate;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MetaUpdate;
+import io.tideline.client.Reaction;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.Value;
+import io.tideline.tools.chat.ChatFormat;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
@@ -118,6 +122,7 @@ final class ReactionImport {
     if (entries.isEmpty()) {
       return;
     }
+    entries.removeAll(tryLoad(conversation, entries));
     entries.stream()
         .gather(Gatherers.mapConcurrent(MESSAGES_AT_ONCE, entry -> write(conversation, entry)))
         .forEach(written::addAndGet);
@@ -131,6 +136,59 @@ final class ReactionImport {
         .update(
             chat.conversation(conversation),
             MetaUpdate.builder().createIfAbsent().set(DONE, ranges).build());
+  }
+
+  /**
+   * A reaction that is added takes an entry of today, and no later import could then keep its own
+   * times. A loaded one takes none, but devices are not told of it. So it loads only while nothing
+   * has been written to the conversation since its last imported message.
+   *
+   * @return those that are done
+   */
+  private Set<Reactions> tryLoad(String conversation, List<Reactions> entries) {
+    Set<Reactions> loaded = Sets.newIdentityHashSet();
+    TimelineKey timeline = chat.conversation(conversation);
+    boolean hasOwnTimes =
+        client
+            .get(timeline, client.head(timeline).lastSequenceId())
+            .filter(
+                last ->
+                    Value.of(last.appendTime().toEpochMilli())
+                        .equals(last.message().get(ChatFormat.TIME_MILLIS)))
+            .isPresent();
+    if (!hasOwnTimes) {
+      return loaded;
+    }
+    List<Reaction> records = new ArrayList<>();
+    for (Reactions one : entries) {
+      if (MessengerFields.sets(one.entry.message()).isEmpty()) {
+        loaded.add(one);
+        one.usersByField.forEach(
+            (field, users) ->
+                users.forEach(
+                    user ->
+                        records.add(
+                            new Reaction(
+                                one.entry.sequenceId(),
+                                field.substring(Messenger.REACTION_PREFIX.length()),
+                                Value.of(user),
+                                one.entry.appendTime()))));
+      }
+    }
+    try {
+      client
+          .history()
+          .conversations(chat.store())
+          .loadReactions(Map.of(), Map.of(timeline.identifier(), records));
+      written.addAndGet(records.size());
+      return loaded;
+    } catch (TidelineException refused) {
+      // One by one, only those are refused that are at fault.
+      return switch (refused.code()) {
+        case PERMISSION_DENIED, TOO_MANY, TOO_LARGE, INVALID_NAME -> Set.of();
+        default -> throw refused;
+      };
+    }
   }
 
   /** In the export's order, because reads show the latest users. Returns how many it wrote. */

@@ -63,6 +63,7 @@ final class StoredConversation {
   private @Nullable Gap lastGap;
   private long beforeLastGap;
   private long newestMillis = -1;
+  private long lastAppendMillis;
   private long epoch;
   private long removedCount;
 
@@ -95,6 +96,7 @@ final class StoredConversation {
     String name = ChatMapping.name(head.timeline());
     long nextId = head.lastSequenceId();
     long laterMillis = head.lastAppendTime().toEpochMilli();
+    lastAppendMillis = laterMillis;
     long missing = 0;
     MissingMessages deleted = new MissingMessages(head);
     for (Entry entry : newestFirst) {
@@ -251,6 +253,11 @@ final class StoredConversation {
   /** The time of the last message; negative if there is none. */
   long newestMillis() {
     return newestMillis;
+  }
+
+  /** Below it no new entry keeps its time. An edit or a reaction raises it too. */
+  long lastAppendMillis() {
+    return lastAppendMillis;
   }
 
   /** Rises when the whole timeline is deleted or restored. */

@@ -223,8 +223,8 @@ final class Conversations {
   }
 
   /** Why an update must not give a message the sender that it then names; null if it may. */
-  FieldUpdateOutcome.@Nullable Refusal refusalOfSender(byte[] timeline, Message before, Message after)
-      throws IOException {
+  FieldUpdateOutcome.@Nullable Refusal refusalOfSender(
+      byte[] timeline, Message before, Message after) throws IOException {
     StepOutcome refused = rules.checkNewSender(timeline, before, after);
     return refused == null ? null : refused.getRefusal();
   }

@@ -196,7 +196,9 @@ public final class FieldUpdates {
   private FieldUpdateOutcome write(Entry present, Message fields) throws IOException {
     byte[] timeline = command.timeline();
     FieldUpdateOutcome.Refusal barred =
-        row == null ? null : context.conversations().refusalOfSender(timeline, present.getMessage(), fields);
+        row == null
+            ? null
+            : context.conversations().refusalOfSender(timeline, present.getMessage(), fields);
     if (barred != null) {
       return FieldUpdateOutcome.newBuilder().setRefusal(barred).build();
     }

@@ -216,8 +216,8 @@ public final class ErasedTraces {
             open = conversation;
           }
           MemberState member = MemberState.parseFrom(all.value());
-          if (member.getBanned() && PartitionOptions.isActiveIn(view, ClusterVersion.V0_8)) {
-            records.keepBan(ByteString.copyFrom(user), conversations.options().getDeliveryId());
+          if (PartitionOptions.isActiveIn(view, ClusterVersion.V0_8)) {
+            records.keepSanctions(ByteString.copyFrom(user), member, conversations.options());
           }
           int leaving = MemberIds.isPresent(member) ? 1 : 0;
           records.deleteMember(ByteString.copyFrom(user));

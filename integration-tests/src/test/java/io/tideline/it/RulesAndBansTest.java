@@ -216,6 +216,31 @@ final class RulesAndBansTest {
   }
 
   @Test
+  void aSilencingOutlastsAnErasureAndAJoinThatGivesOtherFields() {
+    create("hushed");
+    Message silenced = Message.of("silenced", "yes");
+    Message guest = Message.of("role", "guest");
+    chat.change(
+        "hushed", by("ana").join("oscar").share("oscar", silenced).share("cy", silenced).build());
+    chat.leave("hushed", "cy");
+    chat.eraseUser("oscar", true);
+    TimelineKey group = chat.conversation("hushed");
+    assertRefused("hushed", "rules.member_filter", () -> client.append(group, from("oscar")));
+
+    chat.change(
+        "hushed", by("ana").join("cy", "oscar").share("cy", guest).share("oscar", guest).build());
+
+    MetaUpdate lift = MetaUpdate.builder().remove("silenced").build();
+    for (String user : List.of("cy", "oscar")) {
+      assertRefused("hushed", "rules.member_filter", () -> chat.send("hushed", user, HELLO));
+      chat.change("hushed", by("ana").share(user, lift).build());
+      chat.leave("hushed", user);
+      chat.join("hushed", user);
+      assertThat(chat.send("hushed", user, HELLO).duplicate()).isFalse();
+    }
+  }
+
+  @Test
   void aBanInAdvanceLeavesAGroupNewAndShowsItsUserNoLaterMeta() {
     chat.change("early", ConversationChange.builder().ban("eve").build());
     create("early");

@@ -344,7 +344,7 @@ final class MovedMessengerTest {
   }
 
   @Test
-  void aLoadedTtlRemovesMessagesOnceTheStoreDelivers() {
+  void aLoadedTtlHidesMessagesAtOnceAndTheyStayGoneOnceTheStoreDelivers() {
     String store = "brief_conversations";
     client
         .stores()
@@ -359,13 +359,16 @@ final class MovedMessengerTest {
     client
         .history()
         .load(store, List.of(TimelinePiece.of(team.identifier()).withEntries(List.of(old))));
-    client.history().conversations(store).loadTtls(Map.of(team.identifier(), Duration.ofDays(1)));
     ScanSpec all = ScanSpec.builder(team).build();
     assertThat(client.scanPage(all).entries()).containsExactly(old);
 
-    client.messenger("brief").createStores(MessengerSettings.defaults().withoutIndex());
+    client.history().conversations(store).loadTtls(Map.of(team.identifier(), Duration.ofDays(1)));
+    assertThat(client.scanPage(all).entries()).as("before the store delivers").isEmpty();
 
-    await().atMost(Duration.ofMinutes(2)).until(() -> client.scanPage(all).entries().isEmpty());
+    Messenger chat =
+        client.messenger("brief").createStores(MessengerSettings.defaults().withoutIndex());
+    chat.setTtl("team", Duration.ZERO);
+    assertThat(client.scanPage(all).entries()).as("without the TTL that hid it").isEmpty();
   }
 
   @Test

@@ -146,6 +146,15 @@ final class MemberChanges {
     }
   }
 
+  /** The encoded shared fields that a user who is no member gets back by joining. */
+  ByteString sharedOnJoining(ByteString user) throws IOException {
+    if (!context.isActive(ClusterVersion.V0_8)) {
+      return ByteString.EMPTY;
+    }
+    ByteString kept = records.member(user).map(MemberState::getShared).orElse(ByteString.EMPTY);
+    return kept.isEmpty() ? records.erasedRestraints(user) : kept;
+  }
+
   /** Gives a present member these shared fields. */
   void share(ByteString user, ByteString fields) throws IOException {
     MemberState member = Objects.requireNonNull(current(user));
@@ -307,6 +316,10 @@ final class MemberChanges {
     MemberState.Builder member =
         MemberPeriods.joined(before.orElse(MemberState.getDefaultInstance()), last, delivered)
             .setJoinTimeMs(context.stamp);
+    if (context.isActive(ClusterVersion.V0_8) && !records.erasedRestraints(user).isEmpty()) {
+      member.setShared(sharedOnJoining(user));
+      records.putErasedBans(Bans.withRestraints(records.erasedBans(), user, ByteString.EMPTY));
+    }
     if (member.getForgottenVersion() != 0) {
       // Their devices may have stopped following a large group. The time tells the joins apart.
       member.setJoinTimeMs(Math.max(context.stamp, before.orElseThrow().getJoinTimeMs() + 1));
@@ -359,8 +372,8 @@ final class MemberChanges {
     for (NamedMember one : users.getMembersList()) {
       MemberState member = records.member(one.getUser()).orElse(null);
       if (member != null && member.getVersion() <= one.getState().getVersion()) {
-        if (member.getBanned() && context.isActive(ClusterVersion.V0_8)) {
-          records.keepBan(one.getUser(), context.state().options().store().getDeliveryId());
+        if (context.isActive(ClusterVersion.V0_8)) {
+          records.keepSanctions(one.getUser(), member, context.state().options().store());
         }
         records.deleteMember(one.getUser());
         memberCount -= MemberIds.isPresent(member) ? 1 : 0;

@@ -159,7 +159,7 @@ final class RuleChecks {
         || context.conversations().records(conversation).state().getHasBans();
   }
 
-  /** Of the first of these users who has one. An erased user's ban stands in for their record. */
+  /** Of the first of these users who has one. What is kept of an erased user stands in for it. */
   private Optional<MemberState> recordOf(byte[] conversation, List<ByteString> users)
       throws IOException {
     PendingRecords records = context.conversations().records(conversation);
@@ -168,10 +168,13 @@ final class RuleChecks {
       if (member.isPresent()) {
         return member;
       }
-      if (records.state().getHasBans()
-          && context.isActive(ClusterVersion.V0_8)
-          && Bans.has(records.erasedBans(), user)) {
-        return Optional.of(MemberPeriods.bannedStranger(0, 0).build());
+      if (records.state().getHasBans() && context.isActive(ClusterVersion.V0_8)) {
+        boolean isBanned = Bans.has(records.erasedBans(), user);
+        ByteString restraints = records.erasedRestraints(user);
+        if (isBanned || !restraints.isEmpty()) {
+          return Optional.of(
+              MemberPeriods.bannedStranger(0, 0).setBanned(isBanned).setShared(restraints).build());
+        }
       }
     }
     return Optional.empty();

@@ -141,7 +141,10 @@ final class Steps {
               .putAllOperations(change.getOperationsMap())
               .setBytesMax(SharedFields.BYTES_MAX)
               .build();
-      Message before = member.map(SharedFields::of).orElse(Message.getDefaultInstance());
+      Message before =
+          member.isPresent()
+              ? SharedFields.of(member.get())
+              : Message.parseFrom(members.sharedOnJoining(change.getUser()));
       try {
         shared.put(
             change.getUser(), SharedFields.encode(FieldOperations.applyToAny(before, update)));

@@ -8,6 +8,7 @@ import static io.tideline.server.command.ConversationFixture.options;
 import static io.tideline.server.command.ConversationFixture.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.testing.Golden;
@@ -60,6 +61,27 @@ final class BansTest {
               .toByteArray());
 
       team.apply(step(ConversationStep.newBuilder().addUnban(name("eve"))));
+      assertThat(erased(team)).isEqualTo(ErasedBans.getDefaultInstance());
+    }
+  }
+
+  @Test
+  void anErasedUsersSilencingKeepsItsBytesAndReturnsWithThem() throws IOException {
+    try (ConversationFixture team = new ConversationFixture(ClusterVersion.V0_8)) {
+      team.alter(options().setRules(rule("not { exists: 'silenced' }")));
+      ConversationStep.Builder silence = ConversationStep.newBuilder();
+      TextFormat.merge(
+          "operations { key: 'silenced' value { set { bool_value: true } } }",
+          silence.addMembersBuilder().setUser(name("eve")));
+      team.apply(join("eve"), step(silence));
+      ByteString silenced = team.member("eve").orElseThrow().getShared();
+
+      team.apply(erasure());
+      assertThat(Bans.areWellFormed(erased(team))).isTrue();
+      Golden.assertSame("erased-silencings-v1", erased(team).toByteArray());
+
+      team.apply(join("eve"));
+      assertThat(team.member("eve").orElseThrow().getShared()).isNotEmpty().isEqualTo(silenced);
       assertThat(erased(team)).isEqualTo(ErasedBans.getDefaultInstance());
     }
   }

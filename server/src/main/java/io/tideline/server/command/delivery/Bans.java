@@ -1,12 +1,15 @@
 package io.tideline.server.command.delivery;
 
 import com.google.common.collect.Comparators;
+import com.google.common.collect.Lists;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.lsm.ReadView;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.v1.ErasedBans;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.TaggedKeys;
@@ -23,8 +26,9 @@ import java.util.TreeSet;
 
 /**
  * Whom a conversation keeps out. A ban lies in its user's {@link MemberState}. An erasure deletes
- * that record, for it has the name, and moves the ban into the conversation's {@link ErasedBans}.
- * Those are read only for users without a record, so a member's send never pays for them.
+ * that record, for it has the name, and moves the ban into the conversation's {@link ErasedBans}. A
+ * silencing moves there too. They are read only for users who are no members, so a member's send
+ * never pays for them.
  *
  * <p>The key of the hashes lies beside them, so that a dump or a copy keeps the bans. It differs
  * between conversations, so one user's hashes cannot be linked without guessing the name.
@@ -55,16 +59,49 @@ public final class Bans {
         : ErasedBans.getDefaultInstance();
   }
 
-  /** The first ban takes its key from the store's random delivery id. */
-  static ErasedBans with(ErasedBans bans, ByteString user, long deliveryId, byte[] conversation) {
-    ByteString key =
-        bans.getHashesCount() > 0
-            ? bans.getKey()
-            : ByteString.copyFrom(
-                Hashing.hmacSha256(conversation).hashLong(deliveryId).asBytes(), 0, KEY_BYTES);
-    TreeSet<Long> hashes = new TreeSet<>(bans.getHashesList());
-    hashes.add(hash(key, user));
-    return ErasedBans.newBuilder().setKey(key).addAllHashes(hashes).build();
+  public static boolean isEmpty(ErasedBans bans) {
+    return bans.getHashesCount() + bans.getSilencingsCount() == 0;
+  }
+
+  /** The encoded shared fields that counted against an erased user; empty for none. */
+  public static ByteString restraints(ErasedBans bans, ByteString user) {
+    int index =
+        bans.getSilencingsCount() == 0
+            ? -1
+            : Collections.binarySearch(silenced(bans), hash(bans.getKey(), user));
+    return index < 0 ? ByteString.EMPTY : bans.getSilencings(index).getFields();
+  }
+
+  /** The same bans, with a key. The first is made of the store's random delivery id. */
+  static ErasedBans keyed(ErasedBans bans, long deliveryId, byte[] conversation) {
+    byte[] key = Hashing.hmacSha256(conversation).hashLong(deliveryId).asBytes();
+    return isEmpty(bans)
+        ? ErasedBans.newBuilder().setKey(ByteString.copyFrom(key, 0, KEY_BYTES)).build()
+        : bans;
+  }
+
+  static ErasedBans with(ErasedBans keyed, ByteString user) {
+    TreeSet<Long> hashes = new TreeSet<>(keyed.getHashesList());
+    hashes.add(hash(keyed.getKey(), user));
+    return keyed.toBuilder().clearHashes().addAllHashes(hashes).build();
+  }
+
+  /**
+   * @param fields encoded; empty removes the user's
+   */
+  public static ErasedBans withRestraints(ErasedBans keyed, ByteString user, ByteString fields) {
+    long hash = hash(keyed.getKey(), user);
+    int found = Collections.binarySearch(silenced(keyed), hash);
+    ErasedBans.Builder bans = keyed.toBuilder();
+    if (found >= 0) {
+      bans.removeSilencings(found);
+    }
+    if (!fields.isEmpty()) {
+      bans.addSilencings(
+          found >= 0 ? found : -found - 1,
+          ErasedBans.Silencing.newBuilder().setHash(hash).setFields(fields));
+    }
+    return bans.build();
   }
 
   public static ErasedBans without(ErasedBans bans, List<ByteString> users) {
@@ -77,9 +114,25 @@ public final class Bans {
   }
 
   public static boolean areWellFormed(ErasedBans bans) {
-    return bans.getHashesCount() == 0
+    return isEmpty(bans)
         || (bans.getKey().size() == KEY_BYTES
-            && Comparators.isInStrictOrder(bans.getHashesList(), Comparator.naturalOrder()));
+            && Comparators.isInStrictOrder(bans.getHashesList(), Comparator.naturalOrder())
+            && Comparators.isInStrictOrder(silenced(bans), Comparator.naturalOrder())
+            && bans.getSilencingsList().stream().allMatch(Bans::isWellFormed));
+  }
+
+  private static boolean isWellFormed(ErasedBans.Silencing silencing) {
+    try {
+      return silencing.getUnknownFields().asMap().isEmpty()
+          && silencing.getFields().size() <= SharedFields.BYTES_MAX
+          && Message.parseFrom(silencing.getFields()).getFieldsCount() > 0;
+    } catch (InvalidProtocolBufferException _) {
+      return false;
+    }
+  }
+
+  private static List<Long> silenced(ErasedBans bans) {
+    return Lists.transform(bans.getSilencingsList(), ErasedBans.Silencing::getHash);
   }
 
   /** The encoded users whom a field's value may name: "7" also names the user 7. */

@@ -13,7 +13,9 @@ import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.ReactionRange;
 import io.tideline.proto.v1.ErasedBans;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Reaction;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.TaggedKeys;
 import io.tideline.server.failpoint.SmallLimit;
@@ -225,9 +227,26 @@ public final class PendingRecords {
     return erasedBans;
   }
 
-  /** Keeps the ban of a user whose record is erased. */
-  public void keepBan(ByteString user, long deliveryId) throws IOException {
-    putErasedBans(Bans.with(erasedBans(), user, deliveryId, conversation));
+  /** Keeps the ban and the silencing of a user whose record is erased. */
+  public void keepSanctions(ByteString user, MemberState member, StoreOptions store)
+      throws IOException {
+    Message restraints = MemberRules.restraints(store.getRules(), SharedFields.of(member));
+    if (!member.getBanned() && restraints.getFieldsCount() == 0) {
+      return;
+    }
+    ErasedBans bans = Bans.keyed(erasedBans(), store.getDeliveryId(), conversation);
+    if (restraints.getFieldsCount() > 0) {
+      bans = Bans.withRestraints(bans, user, SharedFields.encode(restraints));
+    }
+    putErasedBans(member.getBanned() ? Bans.with(bans, user) : bans);
+    if (!state().getHasBans()) {
+      putState(state().toBuilder().setHasBans(true));
+    }
+  }
+
+  /** As {@link Bans#restraints}. */
+  public ByteString erasedRestraints(ByteString user) throws IOException {
+    return state().getHasBans() ? Bans.restraints(erasedBans(), user) : ByteString.EMPTY;
   }
 
   public void putErasedBans(ErasedBans bans) throws IOException {
@@ -235,7 +254,7 @@ public final class PendingRecords {
       return;
     }
     erasedBans = bans;
-    if (bans.getHashesCount() == 0) {
+    if (Bans.isEmpty(bans)) {
       out.deleteRecord(RecordTables.TAGGED, TaggedKeys.erasedBans(conversation));
     } else {
       put(RecordTables.TAGGED, TaggedKeys.erasedBans(conversation), bans);

@@ -119,7 +119,7 @@ public final class MemberValidator {
           path,
           "",
           "a key of " + Bans.KEY_BYTES + " bytes, and rising hashes",
-          "has a wrong key, or hashes out of order; give it as it was read");
+          "has a wrong key or wrong fields, or hashes out of order; give it as it was read");
     }
   }
 

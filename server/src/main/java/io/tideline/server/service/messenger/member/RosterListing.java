@@ -77,7 +77,7 @@ public final class RosterListing {
       long timerMillis = i < page.getTimersMsCount() ? page.getTimersMs(i) : 0;
       boolean isClosed = i < page.getEndedCount() && page.getEnded(i);
       boolean hasReactions = i < page.getHasReactionsCount() && page.getHasReactions(i);
-      boolean hasBans = i < page.getErasedBansCount() && page.getErasedBans(i).getHashesCount() > 0;
+      boolean hasBans = i < page.getErasedBansCount() && !Bans.isEmpty(page.getErasedBans(i));
       if (page.getTtlsMs(i) != 0
           || hasBans
           || (request.getWithTimers() && (timerMillis != 0 || isClosed || hasReactions))) {

@@ -179,6 +179,8 @@ final class GuardedStepsTest {
             tuple(Message.empty(), ADMIN),
             tuple(Message.empty(), ADMIN),
             tuple(ADMIN, Message.empty()));
+    assertThat(row("bob", "mixed").shared()).isEqualTo(ADMIN);
+    assertThat(row("cy", "mixed").shared()).isEqualTo(Message.empty());
     assertThat(chat.roster("mixed", RosterSpec.present().whereShared(IS_ADMIN)))
         .map(RosterMember::user)
         .containsExactly("ana", "bob");

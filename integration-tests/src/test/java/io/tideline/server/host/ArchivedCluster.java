@@ -280,7 +280,8 @@ final class ArchivedCluster implements AutoCloseable {
             host().clock(),
             Scheduler.REAL,
             () -> intervalMillis,
-            backupsWanted::incrementAndGet);
+            backupsWanted::incrementAndGet,
+            host().putBackMillis());
     archive.start();
   }
 

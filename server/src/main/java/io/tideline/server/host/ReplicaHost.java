@@ -145,6 +145,7 @@ public final class ReplicaHost implements AutoCloseable {
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("replica-answer").factory());
   private final Admission admission;
   private final GroupLog log;
+  private final long putBackMillis;
   private final JRaftGroups groups;
   private final Peers peers;
   private final ClusterClock clock;
@@ -220,7 +221,7 @@ public final class ReplicaHost implements AutoCloseable {
     this.transfers = openTransfers(fileSystem);
     opened.push("snapshot transfers", transfers::close);
     requireNewestData();
-    long putBackMillis = PutBack.timeMillis(settings.dataDirectory());
+    this.putBackMillis = PutBack.timeMillis(settings.dataDirectory());
     this.log = SharedLog.open(settings, fileSystem, new LogListener(), monotonic);
     opened.addToBottom("log", this::closeLog);
     this.groups =
@@ -640,6 +641,11 @@ public final class ReplicaHost implements AutoCloseable {
   /** What other nodes read snapshots of partitions from. */
   public BindableService snapshotService() {
     return transfers.service();
+  }
+
+  /** When the node's files were put in place as a copy; 0 if it has made them. */
+  public long putBackMillis() {
+    return putBackMillis;
   }
 
   /** Holds and reads the logs of all nodes, for backups. */

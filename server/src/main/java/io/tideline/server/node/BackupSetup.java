@@ -74,7 +74,8 @@ final class BackupSetup {
             host.clock(),
             monotonic,
             live.number(ConfigKey.BACKUP_ARCHIVE_INTERVAL),
-            schedule::backupWanted);
+            schedule::backupWanted,
+            host.putBackMillis());
     this.health = new BackupHealth(duty, schedule, archive::status, () -> settings);
     this.overview =
         new BackupOverview(

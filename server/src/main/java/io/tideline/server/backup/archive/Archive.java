@@ -58,6 +58,7 @@ public final class Archive implements AutoCloseable {
   private final Scheduler scheduler;
   private final LongSupplier intervalMillis;
   private final Runnable backupWanted;
+  private final long putBackMillis;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread thread = Thread.ofVirtual().name("log-archive").unstarted(this::run);
 
@@ -67,6 +68,7 @@ public final class Archive implements AutoCloseable {
   /**
    * @param duty the target while this node should archive, else empty; asked twice a second
    * @param backupWanted has a backup made soon, and returns at once
+   * @param putBackMillis when this node's files were put in place as a copy; 0 if they are none
    */
   public Archive(
       ClusterLogs logs,
@@ -75,7 +77,9 @@ public final class Archive implements AutoCloseable {
       InstantSource clock,
       Scheduler scheduler,
       LongSupplier intervalMillis,
-      Runnable backupWanted) {
+      Runnable backupWanted,
+      long putBackMillis) {
+    this.putBackMillis = putBackMillis;
     this.logs = logs;
     this.catalog = catalog;
     this.duty = duty;
@@ -229,7 +233,7 @@ public final class Archive implements AutoCloseable {
         record = open;
         stored = open.stored();
       }
-      Optional<String> problem = open.copy();
+      Optional<String> problem = open.copy(putBackMillis);
       stored = open.stored();
       if (open.waitsForBackup()) {
         // The hold stays, so that the log after that backup is still there.

@@ -115,10 +115,11 @@ final class ArchiveRecord {
   /**
    * Archives every write that was acknowledged before now.
    *
+   * @param putBackMillis no log from before this time is continued
    * @return why that was not possible for some partition
    * @throws IOException if the target fails
    */
-  Optional<String> copy() throws IOException, InterruptedException {
+  Optional<String> copy(long putBackMillis) throws IOException, InterruptedException {
     List<String> ids = repository.backupIds();
     hasBackup = !ids.isEmpty();
     if (hasBackup) {
@@ -128,6 +129,7 @@ final class ArchiveRecord {
       forgetBefore(ids.getFirst());
       giveUpFailedStores(newest(ids.getLast()));
     }
+    follower.endBefore(putBackMillis);
     List<LogCursor> before = frontier.all();
     Optional<String> problem =
         frontier.find(CATALOG).isEmpty()

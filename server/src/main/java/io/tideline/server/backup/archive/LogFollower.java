@@ -159,15 +159,26 @@ final class LogFollower {
     return pass(timeMillis, complete, false).isEmpty() && open(complete).isEmpty();
   }
 
+  /**
+   * Gives up all logs if it has last followed them before the node's files were put back. The
+   * cluster then uses indexes, terms and ids a second time, so no comparison can tell the histories
+   * apart for certain.
+   */
+  void endBefore(long putBackMillis) {
+    if (endsBefore(putBackMillis)) {
+      lose(CATALOG, "the node's files are a copy, so the cluster may have gone back");
+    }
+  }
+
   /** An unsafe recovery reuses log indexes, and changes partitions without their logs. */
   private boolean wasRecovered(CatalogImage image) {
-    long recoveryMillis = image.nodes().getRecovery().getGeneration();
+    return endsBefore(image.nodes().getRecovery().getGeneration());
+  }
+
+  private boolean endsBefore(long timeMillis) {
     // One that a wrong clock has dated ahead would end every new backup's log too.
-    return recoveryMillis <= clock.millis()
-        && frontier
-            .find(CATALOG)
-            .filter(c -> c.getCompleteThroughMs() < recoveryMillis)
-            .isPresent();
+    return timeMillis <= clock.millis()
+        && frontier.find(CATALOG).filter(c -> c.getCompleteThroughMs() < timeMillis).isPresent();
   }
 
   private void followNewStores(CatalogImage image, Set<Long> skipped) throws IOException {

@@ -10,7 +10,9 @@ import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.repository.TargetFailures;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TestNode;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Random;
@@ -18,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node with {@code backup.archive}. */
+/** A node with {@code backup.target} archives its log by default. */
 @Tag("slow")
 final class NodeArchiveTest {
 
@@ -32,7 +34,6 @@ final class NodeArchiveTest {
             .with(
                 "backup.target=" + target,
                 "backup.interval_ms=0",
-                "backup.archive=true",
                 "backup.archive_interval_ms=200");
     try (TestNode node = TestNode.start(config, InstantSource.system())) {
       awaitArchived(target);
@@ -45,6 +46,41 @@ final class NodeArchiveTest {
       Drill.Result newest = Drill.run(repository, new RealFileSystem(), directory.resolve("work"));
       assertThat(newest.stores()).containsExactly(new Drill.Store("im", 1, 1));
       assertThat(newest.timeMillis()).isGreaterThan(repository.backups().getLast().getTimeMs());
+    }
+  }
+
+  @Test
+  void filesThatArePutBackBeginANewSpanWithANewBackup() throws Exception {
+    Path target = directory.resolve("target");
+    Path identity = directory.resolve("data/IDENTITY");
+    NodeConfig config =
+        TestNode.config(directory.resolve("data"))
+            .with(
+                "backup.target=" + target,
+                "backup.interval_ms=0",
+                "backup.archive_interval_ms=200");
+    try (TestNode _ = TestNode.start(config, InstantSource.system())) {
+      awaitArchived(target);
+    }
+    // The logs agree with the archive, so only the file's birth can tell. Its clock is coarse.
+    long stopped = InstantSource.system().millis();
+    await().until(() -> InstantSource.system().millis() > stopped + 20);
+    Path original = Files.move(identity, directory.resolve("original"));
+    Files.copy(original, identity, StandardCopyOption.COPY_ATTRIBUTES);
+
+    try (TestNode _ = TestNode.start(config, InstantSource.system())) {
+      awaitArchived(target);
+    }
+
+    try (Repository repository = TestBackups.open(target)) {
+      assertThat(repository.log().progress().orElseThrow().getGapsList())
+          .singleElement()
+          .satisfies(
+              gap -> {
+                assertThat(gap.getReason()).contains("files are a copy");
+                assertThat(gap.getStoreIdsList()).isEmpty();
+                assertThat(gap.getToMs()).isGreaterThan(stopped);
+              });
     }
   }
 

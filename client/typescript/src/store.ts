@@ -161,7 +161,10 @@ export class Store<M extends object = Fields> {
     return scan<M>(this.#target, timeline, options);
   }
 
-  /** The entries after up to 1,000 positions, within one budget. Pass the result again while any `hasMore`. */
+  /**
+   * The entries after up to 1,000 positions, within one budget. Pass the result again while any coverage `hasMore` or is
+   * `rewound`.
+   */
   async sync(positions: readonly reads.Position[], options: reads.SyncOptions = {}): Promise<reads.Synced<M>[]> {
     checkOptions(options, names.SYNC);
     reads.checkPositions(positions);

@@ -1,7 +1,7 @@
 // The calls and options that the table of ClientBehavioursIT does not have.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BatchError, double, filter, type Gap, jsonReplacer, query } from "@tideline/client";
+import { BatchError, double, type Fields, filter, type Gap, jsonReplacer, query } from "@tideline/client";
 import { newStore, tideline } from "./real-node.js";
 
 const rooms = await newStore({ index: { text: "text", n: "long" }, metaIndex: { kind: "keyword" } });
@@ -313,51 +313,15 @@ test("appendAll takes more than one call holds, and the error's key completes it
   await assert.rejects(rooms.appendAll(large, { key: "k".repeat(119) }), { reason: "TOO_LARGE", field: "key" });
 });
 
-test("batches that share their options are all stored", async () => {
-  const rooms = await newStore<{ text: string }>();
-  const shared = { key: "k", timeoutMs: 120_000 };
-  const append = (...texts: string[]) =>
-    rooms.appendAll(
-      texts.map((text) => ({ timeline: "team", message: { text } })),
-      shared,
-    );
-
-  await Promise.all([append("hi", "a"), append("hi", "b", "c")]);
-  await append("hi", "a");
-
-  const texts = (await rooms.scan("team").toArray()).map(({ message }) => message.text);
-  assert.deepEqual(texts.sort(), ["a", "a", "b", "c", "hi", "hi", "hi"]);
-});
-
-test("a repeated batch is stored once, with a warning if its options have served before", async (t) => {
-  const warn = t.mock.method(console, "warn", () => undefined);
+test("a batch obeys its key, also if calls share their options", async () => {
   const rooms = await newStore();
   const shared = { key: "k" };
-  const append = async (n: number, expectedLastId: number, options: object) => {
-    const items = [
-      { timeline: "a", message: { n: 0 } },
-      { timeline: "b", message: { n }, expectedLastId },
-    ];
-    return (await rooms.appendAll(items, options)).map(({ duplicate }) => duplicate);
-  };
+  const append = (message: Fields) => rooms.appendAll([{ timeline: "team", message }], shared);
 
-  await assert.rejects(append(1, 9, shared), { reason: "CONDITION_FAILED" });
-  assert.deepEqual(await append(2, 0, shared), [true, false]);
-  assert.deepEqual(await append(2, 0, { key: "k" }), [true, true]);
-  await assert.rejects(append(3, 1, { key: "k" }), { reason: "MESSAGE_KEY_REUSED" });
-  assert.equal(warn.mock.callCount(), 0);
-  assert.deepEqual(await append(2, 1, shared), [true, true]);
-  assert.equal(warn.mock.callCount(), 1);
-});
+  await append({ a: 1, b: 2 });
 
-test("a repeated batch is stored once, whatever the order of its fields", async (t) => {
-  t.mock.method(console, "warn", () => undefined);
-  const rooms = await newStore();
-  const shared = { key: "k" };
-
-  await rooms.appendAll([{ timeline: "team", message: { a: 1, b: 2 } }], shared);
-  await rooms.appendAll([{ timeline: "team", message: { b: 2, a: 1 } }], shared);
-
+  assert.equal((await append({ b: 2, a: 1 }))[0]?.duplicate, true);
+  await assert.rejects(append({ a: 3 }), { reason: "MESSAGE_KEY_REUSED" });
   assert.equal((await rooms.scan("team").toArray()).length, 1);
 });
 

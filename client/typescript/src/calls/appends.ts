@@ -11,7 +11,6 @@ import { outcomeOf, sendBatch } from "../rpc/batch.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { attemptTimes, chooseKey, withKey } from "../rpc/keys.js";
 import { ofBytes } from "../rpc/replies.js";
-import { type Places, unlessShared } from "./shared-keys.js";
 import type { Target } from "./target.js";
 
 export interface AppendOptions {
@@ -77,28 +76,11 @@ export function append({ caller, store }: Target, item: AppendItem<object>, opti
 }
 
 export function appendAll(
-  target: Target,
+  { caller, store }: Target,
   given: readonly AppendItem<object>[],
   options: AppendAllOptions,
 ): Promise<Appended[]> {
-  const places = () =>
-    given.flatMap((item, index): Places => {
-      if (item.key !== undefined) return [];
-      const { timeline, message } = encodeItem(item, `items[${index}].`);
-      // To a node, the same fields in another order are the same message.
-      message.fields.sort((one, other) => (one.key < other.key ? -1 : 1));
-      return [[`${target.store}/${index}/${keyOf(timeline)}`, encode(MessageSchema, message)]];
-    });
-  return unlessShared(options, places, (key) => appendBatch(target, given, key, options));
-}
-
-function appendBatch(
-  { caller, store }: Target,
-  given: readonly AppendItem<object>[],
-  batchKey: string | undefined,
-  options: CallOptions,
-): Promise<Appended[]> {
-  return withKey(batchKey, "message_key", async (key) => {
+  return withKey(options.key, "message_key", async (key) => {
     const keyBytes = new TextEncoder().encode(key).length;
     if (keyBytes > BATCH_KEY_BYTES_MAX) {
       throw invalid("TOO_LARGE", "key", `${keyBytes} bytes`, `at most ${BATCH_KEY_BYTES_MAX} bytes`);

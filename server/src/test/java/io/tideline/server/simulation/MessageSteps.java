@@ -6,6 +6,7 @@ import static io.tideline.server.simulation.SimulatedNode.CONVERSATIONS;
 import static io.tideline.server.simulation.SimulatedNode.userId;
 
 import io.grpc.Channel;
+import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeleteTimelineRequest;
@@ -183,6 +184,22 @@ final class MessageSteps {
             .setThroughSequenceId(conversation.trimmedThrough)
             .build();
     var _ = run.application.timelines().trim(request);
+  }
+
+  /** Has the store keep one message of each conversation, and sends to most of them. */
+  static void cap(Simulation run) {
+    ClusterSteps.rest(run); // A cap spares what is not delivered.
+    run.transcript.add("cap the store");
+    AlterStoreRequest.Builder request =
+        AlterStoreRequest.newBuilder()
+            .setName(CONVERSATIONS)
+            .addUpdateFields("retention_max_entries");
+    request.getOptionsBuilder().setRetentionMaxEntries(1);
+    var _ = run.application.stores().alterStore(request.build());
+    for (ConversationModel conversation : run.mostConversations()) {
+      send(run, conversation).ifPresent(last -> conversation.trimmedThrough = last.id - 1);
+    }
+    run.checkDelivered(List.of(run.anyUser(), run.anyUser()));
   }
 
   static void deleteTimeline(Simulation run) {

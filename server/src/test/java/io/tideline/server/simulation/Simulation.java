@@ -167,7 +167,12 @@ final class Simulation {
     further.accept(this);
     play(
         List.of(
-            Step.CHECK_ALL, Step.RESTORE_IN_PLACE, Step.SEND, Step.CHECK_ALL, Step.CHECK_CHANGES));
+            Step.CHECK_ALL,
+            Step.RESTORE_IN_PLACE,
+            Step.SEND,
+            Step.CHECK_ALL,
+            Step.CHECK_CHANGES,
+            Step.CAP));
   }
 
   private void play(List<Step> deck) {

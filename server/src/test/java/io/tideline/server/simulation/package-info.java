@@ -15,8 +15,8 @@
  * about 400 steps:
  *
  * <ul>
- *   <li>messages, edits, cursors, hiding, TTLs, reactions, guarded steps, and changes of members
- *       and meta;
+ *   <li>messages, edits, cursors, hiding, TTLs, a cap, reactions, guarded steps, and changes of
+ *       members and meta;
  *   <li>direct writes to the inbox and membership stores;
  *   <li>lost, repeated and late writes of the courier, and new leaders;
  *   <li>splits, expired inboxes, erasures, a load and a restore.

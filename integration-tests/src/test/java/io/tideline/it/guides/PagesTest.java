@@ -50,6 +50,8 @@ class PagesTest {
   /** Of the launcher's script. */
   private static final Set<String> OPTIONS_OF_OTHERS = Set.of("--make-cache");
 
+  private static final List<String> REMOVED = List.of("tideline store alter --no-delivery");
+
   private static final Pattern GUIDE_MARK =
       Pattern.compile("|setup|serves|crashes|long|on=[\\d,]+");
 
@@ -204,6 +206,9 @@ class PagesTest {
 
   private void checkProse(Page page) {
     for (String code : page.inlineCode()) {
+      if (namesRemoval(page, code)) {
+        continue;
+      }
       if (code.matches("([A-Z_]+=\\S+ )*((\\S*/)?tideline|mvn) .*")) {
         mention(page, code);
       } else if (code.matches("(\\$|" + PROGRAMS + ") .*")) {
@@ -218,6 +223,12 @@ class PagesTest {
         }
       }
     }
+  }
+
+  /** The changelog and the upgrade steps name the commands and options that are gone. */
+  private static boolean namesRemoval(Page page, String code) {
+    return Set.of("CHANGELOG.md", "docs/operating/upgrades.md").contains(page.name())
+        && REMOVED.stream().anyMatch(removed -> removed.endsWith(" " + code));
   }
 
   /** Options without their command: some command has each. */

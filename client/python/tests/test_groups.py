@@ -83,6 +83,16 @@ def test_a_visitor_reads_an_authors_page_until_the_author_is_erased(client):
     assert list(feed.posts("kim", "ida")) == []
 
 
+def test_a_row_tells_a_shared_role_from_one_that_its_user_has_set(chat):
+    chat.change("roles", join=["uma", "vic"], share={"uma": IS_ADMIN}, message={"text": "hi"})
+    chat.update_member("roles", "vic", IS_ADMIN)
+    chat.await_delivery("roles")
+
+    rows = [row for user in ("uma", "vic") for row in chat.conversations(user)]
+    assert [row.membership["role"] for row in rows] == ["admin", "admin"]
+    assert [row.shared for row in rows] == [IS_ADMIN, {}]
+
+
 def test_a_chat_is_no_feed(client, chat):
     create(chat, "private", "bob")
     wrong = client.feed(chat.store.name.removesuffix("_conversations"))

@@ -99,6 +99,33 @@ test("a visitor reads an author's page, until the author is erased", async () =>
   assert.deepEqual(await feed.posts("kim", "ida").toArray(), []);
 });
 
+test("a row tells a shared role from one that its user has set", async () => {
+  await chat.change("roles", {
+    join: ["uma", "vic"],
+    share: { uma: { set: { role: "admin" } } },
+    message: { text: "hi" },
+  });
+  await chat.updateMember("roles", "vic", { set: { role: "admin" } });
+  await chat.awaitDelivery("roles");
+
+  for (const [user, shared] of [
+    ["uma", { role: "admin" }],
+    ["vic", undefined],
+  ] as const) {
+    const device = new DeviceState(user);
+    device.apply(await chat.sync(user, { state: true }));
+    const savedBy07 = JSON.stringify(JSON.parse(device.save()), (name, value: unknown) =>
+      name === "shared" ? undefined : value,
+    );
+    const lists = [
+      await chat.conversations(user).toArray(),
+      device.conversations(),
+      new DeviceState(user, savedBy07).conversations(),
+    ];
+    for (const [row] of lists) assert.deepEqual([row?.membership.role, row?.shared], ["admin", shared]);
+  }
+});
+
 test("a chat is no feed", async () => {
   await create("private", "bob");
   const wrong = tideline.feed(chat.store.name.replace(/_conversations$/, ""));

@@ -235,8 +235,7 @@ test("an older node gives whole positions, and cannot pretend state or a TTL", a
     });
   });
   const older = connect(t, node).messenger("m");
-  const shared = { position: "AQ", state: "of an inbox sync" };
-  assert.equal((await older.sync("ana", shared)).position, "Ag");
+  assert.equal((await older.sync("ana", { position: "AQ" })).position, "Ag");
   const inactive = { reason: "FEATURE_NOT_ACTIVE", limit: "0.6" };
   await assert.rejects(older.sync("ana", { state: true }), inactive);
   await assert.rejects(older.send("team", "ana", { text: "a" }, { ttlMs: HOUR_MS }), inactive);

@@ -186,6 +186,12 @@ class Conversation:
     counts: dict[str, int] = field(default_factory=dict, kw_only=True, repr=False)
     """As `counts` has asked for them."""
 
+    @property
+    def shared(self) -> dict[str, Any]:
+        """Those of `membership` that a step has shared, such as a role. The user sets the rest."""
+        names = self.membership.get("member_shared", ())  # Only the cluster can write this list.
+        return {name: value for name, value in self.membership.items() if name in names}
+
 
 @dataclass(frozen=True, slots=True)
 class Hit(Generic[T]):

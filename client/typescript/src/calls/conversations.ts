@@ -50,7 +50,10 @@ export interface Conversation<M = Fields> {
   counts?: Record<string, number>;
   cursor: bigint;
   meta: Fields;
+  /** The user's own and shared fields together, so read a role from `shared`. */
   membership: Fields;
+  /** Those of `membership` that a step has shared, such as a role. Set if there are any. */
+  shared?: Fields;
   /** Of a backward read. With `hasMore`, the node stopped before it reached the last message or the cursor. */
   coverage: Coverage;
   /** Set if this timeline could not be read. It then follows at the end of each page, and the rest means nothing. */
@@ -144,6 +147,7 @@ function encodeWanted(fields: true | readonly string[] | undefined) {
 
 export function decodeConversation<M>(conversation: wire.Conversation): Conversation<M> {
   const timeline = decodeTimeline(conversation.timeline);
+  const membership = decodeMessage(conversation.membership);
   return {
     timeline,
     lastMessage: conversation.lastMessage && decodeEntry<M>(timeline, conversation.lastMessage),
@@ -151,10 +155,22 @@ export function decodeConversation<M>(conversation: wire.Conversation): Conversa
     unreadCapped: conversation.unreadCapped,
     cursor: conversation.cursorSequenceId,
     meta: decodeMessage(conversation.meta),
-    membership: decodeMessage(conversation.membership),
+    membership,
+    ...sharedOf(membership),
     coverage: decodeCoverage(conversation.coverage),
     error: conversation.error && ofItem(conversation.error, "read"),
   };
+}
+
+/**
+ * Only the cluster can write the list of the shared names.
+ *
+ * @internal
+ */
+export function sharedOf(membership: Fields): Pick<Conversation, "shared"> {
+  const names = membership.member_shared;
+  const shared = Object.entries(membership).filter(([name]) => Array.isArray(names) && names.includes(name));
+  return shared.length > 0 ? { shared: Object.fromEntries(shared) } : {};
 }
 
 /**

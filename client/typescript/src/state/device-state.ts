@@ -1,3 +1,4 @@
+import { sharedOf } from "../calls/conversations.js";
 import type { Entry } from "../data/entries.js";
 import { checkOptions } from "../data/options.js";
 import type { Fields } from "../data/values.js";
@@ -131,6 +132,8 @@ function restore<M>(user: string, text: string): Saved<M> {
   if (saved?.version !== VERSION)
     throw invalid("INVALID_TOKEN", "saved.version", String(saved?.version), String(VERSION));
   if (saved.user !== user) throw invalid("INVALID_TOKEN", "saved.user", saved.user, user);
+  // Before 0.8, a saved row had its shared fields only in `membership`.
+  for (const [, { row }] of saved.held) if (row) Object.assign(row, sharedOf(row.membership));
   return saved;
 }
 

@@ -1,5 +1,5 @@
 // What a device holds of one conversation, and how events and time change it.
-import type { Conversation } from "../calls/conversations.js";
+import { type Conversation, sharedOf } from "../calls/conversations.js";
 import type { Entry } from "../data/entries.js";
 import type { Fields } from "../data/values.js";
 import { promised } from "../errors.js";
@@ -83,7 +83,17 @@ function remove<M>(held: Held<M>, isGone: (id: bigint) => boolean): void {
 function confirm<M>(held: Held<M>, timeline: string, { row, removed, ...settings }: ConversationView<M>): void {
   const { lastMessage, unread, unreadCapped, cursor, meta, membership } = row;
   held.messages = held.messages.filter(({ id }) => !removed.some(({ after, through }) => id > after && id <= through));
-  held.row = { timeline, lastMessage, unread, unreadCapped, cursor, meta, membership, ...settings };
+  held.row = {
+    timeline,
+    lastMessage,
+    unread,
+    unreadCapped,
+    cursor,
+    meta,
+    membership,
+    ...sharedOf(membership),
+    ...settings,
+  };
   held.unconfirmed = false;
 }
 

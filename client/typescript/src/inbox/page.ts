@@ -127,7 +127,9 @@ async function readGap(pull: Pull, conversation: Conversation, ranges: Ranges, a
   const range = { from: after + 1n, to: through + 1n, pageSize: pull.limit - pull.events.length };
   let page;
   try {
-    page = await scan<Fields>(pull.conversations, conversation.timeline, { ...pull.call, ...range }).page();
+    // The page's coverage tells what is gone.
+    const options = { ...pull.call, ...range, onGap: () => undefined };
+    page = await scan<Fields>(pull.conversations, conversation.timeline, options).page();
   } catch (error) {
     // A refusal alone may be a mistake in the policy, for which nothing must be given up.
     const isRefused = error instanceof TidelineError && error.reason === "PERMISSION_DENIED";

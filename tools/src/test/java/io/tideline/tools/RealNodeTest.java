@@ -508,9 +508,9 @@ class RealNodeTest {
     assertThat(run(ExitCode.OK, "timeline", "list", "edited")).doesNotContain("gone");
     run(ExitCode.USAGE, "timeline", "drop", "edited", "a");
     assertThat(run(ExitCode.OK, "timeline", "drop", "edited", "a", "--yes", "-o", "json"))
-        .contains("\"last_sequence_id\":5", "\"changed\":true");
+        .contains("\"last_sequence_id\":7", "\"changed\":true");
     assertThat(run(ExitCode.OK, "timeline", "heads", "edited", "a", "-o", "json"))
-        .contains("\"epoch\":1", "\"first_retained_sequence_id\":6");
+        .contains("\"epoch\":1", "\"first_retained_sequence_id\":8");
     assertThat(run(ExitCode.OK, "timeline", "drop", "edited", "a", "--yes"))
         .contains("Nothing was left");
   }

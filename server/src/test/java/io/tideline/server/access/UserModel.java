@@ -406,7 +406,9 @@ final class UserModel {
     long after = anyId() - 1;
     SyncPosition.Builder position =
         SyncPosition.newBuilder().setTimeline(talk.id()).setAfterSequenceId(after);
-    List<Entry> due = new ArrayList<>(talk.where(entry -> entry.getSequenceId() > after));
+    boolean isStale = !isManual && talk.bounds().getLast() == OPEN && after > talk.last();
+    List<Entry> due =
+        new ArrayList<>(talk.where(entry -> isStale || entry.getSequenceId() > after));
     try (Context.CancellableContext call = Context.current().withCancellation()) {
       call.run(
           () -> {
@@ -414,6 +416,7 @@ final class UserModel {
                 timelines(user)
                     .tail(TailRequest.newBuilder().setStore(store).addPositions(position).build());
             TailResponse event = tail.next();
+            assertThat(event.getEntries().getCoverage().getRewound()).isEqualTo(isStale);
             for (; event.hasEntries(); event = tail.next()) {
               follow(talk, position, event.getEntries(), due);
             }

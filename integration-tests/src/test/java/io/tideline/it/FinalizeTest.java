@@ -236,7 +236,7 @@ class FinalizeTest {
             () -> client.messengerOn("chat").setRules(rules),
             () -> client.history().conversations("chat").requireMemberExtras())) {
       assertThatThrownBy(newer)
-          .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "cluster version 0.8");
+          .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "cluster version 0.7");
     }
 
     TimelineKey chat = TimelineKey.of("chat", "a");

@@ -145,7 +145,7 @@ final class LaggingReplicaTest {
     all.put("hits", s -> s.search().messages(SearchSpec.of(STORE, Query.all())));
     all.put("groups", s -> s.search().aggregate(AggregateSpec.builder(STORE, Query.all()).build()));
     all.put("tailed entries", s -> tail(s, 1, TailEvent.Entries.class));
-    all.put("heartbeat", s -> tail(s, 3, TailEvent.Heartbeat.class));
+    all.put("heartbeat", s -> tail(s, 4, TailEvent.Heartbeat.class));
     all.put("duplicate", s -> s.append(AppendItem.of(ROOM, HELLO).withMessageKey("key")));
     all.put("refused item", s -> s.appendAll(List.of(early, reused)));
     all.put(

@@ -302,8 +302,9 @@ final class ReadRowsTest {
     create("units");
     int fitting =
         4_096 - "timeline".length() - "t".length() - "id".length() - Long.BYTES - "v".length();
+    put("units", "t", Map.of());
+    put("units", "t", Map.of());
     for (int id = 1; id <= 2; id++) {
-      put("units", "t", Map.of());
       RowPutChange row =
           new RowPutChange("units", key("t", id))
               .addColumn("v", ColumnValue.fromString("x".repeat(fitting + id - 1)));

@@ -89,7 +89,8 @@ final class RestorePointTest {
   @Test
   void theEmptyBackupOfAClusterThat04RebuiltIsPassedOver() throws Exception {
     Instant time;
-    try (TestNode node = start("old");
+    // As with the defaults of 0.4, the backup is the newest time of the old cluster.
+    try (TestNode node = start("old", "backup.archive=false");
         TidelineClient client = connect(node)) {
       createChat(client);
       createAccount(client);

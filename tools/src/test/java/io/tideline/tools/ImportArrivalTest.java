@@ -731,6 +731,7 @@ class ImportArrivalTest {
       say(chat, name, "ana", 2, "foreign");
     }
     long edited = say(chat, "cleared", "uma", 3, "typo");
+    chat.addReaction("hid", 1, "uma", "like");
     chat.hide("hid", "uma", 1);
     chat.clear("cleared", "uma", edited);
     chat.leave("cleared", "uma");
@@ -744,7 +745,7 @@ class ImportArrivalTest {
                 ExitCode.OK,
                 "",
                 List.of("messenger", "export-user", "source", "uma", "-o", "json")))
-        .contains("own-hid", "own-cleared", "own-forgot", "\"withheld\":true")
+        .contains("own-hid", "own-cleared", "own-forgot", "\"mine\":true", "\"withheld\":true")
         .doesNotContain("foreign");
   }
 

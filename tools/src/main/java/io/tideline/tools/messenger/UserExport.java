@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -136,7 +137,26 @@ final class UserExport {
       messages.addAll(messages(conversation, own));
       scan.from(page.coverage().nextSequenceId());
     } while (page.coverage().hasMore());
+    markOwnReactions(conversation.identifier(), messages);
     return Stream.concat(messages.stream(), lines.stream());
+  }
+
+  /** Only a read in the user's name would tell which kinds are theirs. */
+  private void markOwnReactions(Identifier conversation, List<ObjectNode> messages) {
+    if (messages.stream().noneMatch(message -> message.has("reactions"))) {
+      return;
+    }
+    Set<Map.Entry<Long, String>> own =
+        Streams.stream(client.history().conversations(chat.store()).reactions(conversation))
+            .filter(one -> one.userValue().equals(Value.of(user)))
+            .map(one -> Map.entry(one.sequenceId(), one.kind()))
+            .collect(Collectors.toSet());
+    for (ObjectNode message : messages) {
+      long id = message.path("sequence_id").asLong();
+      Json.objects(message, "reactions")
+          .filter(count -> own.contains(Map.entry(id, count.path("kind").asText())))
+          .forEach(count -> count.put("mine", true));
+    }
   }
 
   private List<ObjectNode> messages(TimelineKey conversation, List<FullEntry> own) {

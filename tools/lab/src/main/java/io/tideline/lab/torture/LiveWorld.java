@@ -75,6 +75,10 @@ final class LiveWorld implements AutoCloseable {
   private final Queue<String> answers = new ConcurrentLinkedQueue<>();
   private volatile @Nullable UserTokenSigner signer;
   private volatile @Nullable SignalTail tail;
+
+  /** From cluster version 0.8, a step changes only its user's messages without asking for that. */
+  private volatile boolean isOwnByDefault;
+
   private int answerCount;
   private int guestCount;
 
@@ -88,7 +92,12 @@ final class LiveWorld implements AutoCloseable {
 
   /** Begins once an upgrade has been finalized. Between faults. */
   void checkVersion() {
-    if (tail != null || Set.of("0.5", "0.6").contains(client.admin().versions().active())) {
+    if (isOwnByDefault) {
+      return;
+    }
+    String active = client.admin().versions().active();
+    isOwnByDefault = !Set.of("0.5", "0.6", "0.7").contains(active);
+    if (tail != null || Set.of("0.5", "0.6").contains(active)) {
       return;
     }
     if (isSecured) {
@@ -193,7 +202,8 @@ final class LiveWorld implements AutoCloseable {
     long id = ana.send(ACTIONS, ANA, Message.of(Talk.TEXT, "first")).sequenceId();
     as(BOB).addReaction(ACTIONS, id, BOB, "like");
     try {
-      as(BOB).change(ACTIONS, ConversationChange.by(BOB).recall(id).onlyOwn().build());
+      ConversationChange.Builder recall = ConversationChange.by(BOB).recall(id);
+      as(BOB).change(ACTIONS, (isOwnByDefault ? recall : recall.onlyOwn()).build());
       tally.find(BOB + " has recalled message " + id + " of " + ANA);
     } catch (TidelineException refused) {
       if (refused.code() != ErrorCode.CONDITION_FAILED) {
@@ -203,7 +213,7 @@ final class LiveWorld implements AutoCloseable {
     String text = random.nextBoolean() ? "" : "second " + random.nextInt();
     ConversationChange.Builder step = ConversationChange.by(ANA);
     step = text.isEmpty() ? step.recall(id) : step.edit(id, Message.of(Talk.TEXT, text));
-    ana.change(ACTIONS, step.onlyOwn().build());
+    ana.change(ACTIONS, step.build());
     written.put(id, text);
     ana.updateMember(ACTIONS, ANA, Message.builder().put("muted", random.nextBoolean()).build());
     tally.add("own_actions", 1);

@@ -57,7 +57,7 @@ export default function (test, cluster) {
     await until(() => Date.now() > second);
     await fill("a", 50);
     await call("TimelineService/Trim", "a", { throughSequenceId: 10 });
-    await call("TimelineService/Update", "a", { sequenceId: 120, setFields: { text: text("new") }, announce: true });
+    await call("TimelineService/Update", "a", { sequenceId: 120, setFields: { text: text("new") } });
     await call("TimelineService/Recall", "a", { sequenceId: 119 });
     await call("TimelineService/Delete", "a", { sequenceId: 118 });
     const cursors = [{ timeline: named("a"), reader: MARKUP, sequenceId: 30 }];
@@ -65,17 +65,18 @@ export default function (test, cluster) {
     const page = await open(address({ store, id: "a" }));
     const marked = (id) => page.locator("tr[aria-current=true]").getByText(String(id), { exact: true }).waitFor();
 
-    await shows(page, [121, 120, 119, ...falling(117, 71)]);
-    for (const words of ["Entry 120 was updated", "Revision 1", "Recalled", "1 id has no entry"])
+    await shows(page, [...falling(123, 119), ...falling(117, 73)]);
+    for (const words of ["Entry 120 was updated", "Entry 118 was deleted", "Revision 1", "Recalled"])
       await sees(page, words);
+    await sees(page, "1 id has no entry");
     await byKeyboard(button(page, "Show older entries"));
-    await shows(page, falling(70, 21));
+    await shows(page, falling(72, 23));
     await page.keyboard.press("Enter");
-    await shows(page, falling(20, 11));
+    await shows(page, falling(22, 11));
     await sees(page, "Ids up to 10 were trimmed.");
     await inspect(page, "timelines-trimmed");
     await byKeyboard(button(page, "Newer"));
-    await shows(page, falling(70, 21));
+    await shows(page, falling(72, 23));
     await byKeyboard(button(page, "Oldest"));
     await sees(page, "Looked at ids 11 to 60");
     await submit(page, "Time (local)", new Date(second).toISOString().slice(0, 19).replace(/:00$/, ""));
@@ -83,7 +84,7 @@ export default function (test, cluster) {
     await submit(page, "Time (local)", "2999-01-01T00:00");
     await sees(page, "No entry is as new as 2999-01-01");
     await submit(page, "Id", "1,000");
-    await sees(page, "There is no entry 1,000: the last id is 121.");
+    await sees(page, "There is no entry 1,000: the last id is 123.");
     await submit(page, "Id", "-3");
     await sees(page, "but '-3' is not");
     await byKeyboard(page.getByRole("link", { name: "Cursors" }));

@@ -57,7 +57,7 @@ final class ReleasedNamesTest {
   }
 
   @Test
-  void metricsAndLabelsOnlyGrow(@TempDir Path directory) throws Exception {
+  void metricsAndLabelsAreKept(@TempDir Path directory) throws Exception {
     try (TestNode node = TestNode.start(directory.resolve("data"));
         NodeMetrics ofTls = new NodeMetrics()) {
       node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);

@@ -217,7 +217,11 @@ final class Scenes {
   /** The page's time is that of a backup, and its lost cluster gives way to an empty node. */
   private void restores() throws Exception {
     String target = terminal.file("backups").toString();
-    TestCluster lost = terminal.startNodes(1, "backup.target=" + target, "backup.interval_ms=0");
+    // With the archive, the page's restores start backups, and chance decides which stores they
+    // have.
+    TestCluster lost =
+        terminal.startNodes(
+            1, "backup.target=" + target, "backup.interval_ms=0", "backup.archive=false");
     terminal.given(
         "store create notes --id user:string", "timeline append notes ana --field text=hello");
     String time;

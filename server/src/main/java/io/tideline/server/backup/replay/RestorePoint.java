@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * The time that a restore goes back to, and the stores that it takes. Without a given time, that is
@@ -92,9 +94,19 @@ public record RestorePoint(Replay replay, List<StoreDescriptor> stores) implemen
         return at(lastMillis, wanted, replays, warnings);
       }
     }
-    RestorePoint covered = newest.covered(history, wanted, replays, warnings);
+    RestorePoint covered =
+        newest.beforeRestores(history, wanted, replays).covered(history, wanted, replays, warnings);
     for (StoreDescriptor store : newest.stores) {
-      if (covered.stores.stream().noneMatch(kept -> kept.storeId() == store.storeId())) {
+      if (covered.stores.stream().anyMatch(kept -> kept.storeId() == store.storeId())) {
+        continue;
+      }
+      if (history.hasNothingOf(store.storeId())
+          && covered.stores.stream().anyMatch(kept -> kept.name().equals(store.name()))) {
+        warnings.accept(
+            ("later writes are missing, because no backup has followed the restore of store %s."
+                    + " It returns as it was before that restore, at %s")
+                .formatted(store.name(), Instant.ofEpochMilli(covered.replay.timeMillis())));
+      } else {
         warnings.accept(
             "store %s is LEFT OUT, because %s"
                 .formatted(
@@ -133,6 +145,47 @@ public record RestorePoint(Replay replay, List<StoreDescriptor> stores) implemen
   private static String describeOther(History other) {
     return "the target also has backups of another cluster with the same id; `--time %s` restores their newest state"
         .formatted(Instant.ofEpochMilli(other.newestMillis()));
+  }
+
+  /**
+   * The target has nothing of a restored store until the next backup. If that store has taken
+   * another's name, this goes back to when the other had it. The result takes this one's place.
+   */
+  private RestorePoint beforeRestores(History history, Wanted wanted, Replays replays)
+      throws IOException {
+    long timeMillis = replay.timeMillis();
+    long backupMillis = history.last().getTimeMs();
+    // Only those that were restored under their own names can have had a predecessor.
+    List<StoreDescriptor> heirs =
+        stores.stream()
+            .filter(store -> history.hasNothingOf(store.storeId()))
+            .filter(
+                store -> store.facts().getRestore().getRestoredFromList().contains(store.name()))
+            .toList();
+    if (heirs.isEmpty() || timeMillis <= backupMillis) {
+      return this;
+    }
+    long swapMillis =
+        heirs.stream()
+            .mapToLong(store -> store.facts().getRestore().getEndTimeMs())
+            .min()
+            .orElseThrow();
+    close();
+    // A predecessor that was purged by hand is gone before the swap, but the backup may have it.
+    for (long earlier :
+        List.of(Math.clamp(swapMillis - 1, backupMillis, timeMillis), backupMillis)) {
+      RestorePoint point = at(earlier, wanted, replays, _ -> {});
+      Set<String> names =
+          point.stores.stream()
+              .filter(store -> !history.hasNothingOf(store.storeId()))
+              .map(StoreDescriptor::name)
+              .collect(Collectors.toSet());
+      if (heirs.stream().anyMatch(store -> names.contains(store.name()))) {
+        return point;
+      }
+      point.close();
+    }
+    return at(timeMillis, wanted, replays, _ -> {});
   }
 
   /** Goes back until the log of every store reaches the time. The result takes this one's place. */

@@ -35,6 +35,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a restore without a time chooses, and what {@code backup verify} says of listed times. */
 @Tag("slow")
@@ -83,6 +85,46 @@ final class RestorePointTest {
       for (String store : List.of("chat", "chat_restored")) {
         assertThat(run(node, OK, "timeline scan " + store + " family")).contains("after the copy");
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aStoreThatNoBackupHasSinceItsRestoreReturnsAsItWasBefore(boolean isReplaced)
+      throws Exception {
+    try (TestNode node = startArchiving();
+        TidelineClient client = connect(node);
+        Repository repository = open(target())) {
+      createChat(client);
+      var _ = client.append(FAMILY, Message.of("text", "in the backup"));
+      String other = directory.resolve("other").toString();
+      var _ = client.backups().create(other);
+      var _ = client.backups().create();
+      var _ = client.append(FAMILY, Message.of("text", "in the log"));
+      awaitArchived();
+      // Holds up the backup that would close the gap.
+      try (Lease _ = repository.lease(Lease.Purpose.PRUNE, MonotonicClock.SYSTEM)) {
+        if (!isReplaced) {
+          new ChatStores(client).purgeAll();
+        }
+        run(node, OK, "restore --store chat --replace --yes --from " + other);
+        long restored = Places.mark().toEpochMilli();
+        await()
+            .atMost(PATIENCE)
+            .until(
+                () ->
+                    repository.log().progress().orElseThrow().getCursorsList().stream()
+                        .anyMatch(cursor -> cursor.getCompleteThroughMs() > restored));
+        node.server().stop();
+      }
+    }
+
+    try (TestNode node = start("new")) {
+      assertThat(run(node, OK, "restore"))
+          .contains("Restored 1 store", "no backup has followed the restore of store chat");
+      String scan = run(node, OK, "timeline scan chat family");
+      assertThat(scan).contains("in the backup");
+      assertThat(scan.contains("in the log")).isEqualTo(isReplaced);
     }
   }
 

@@ -120,7 +120,7 @@ public final class TidelineChatMemory implements ChatMemory {
       if (messages.size() >= room && inWholeTurns > 0) {
         return messages.stream().skip(messages.size() - inWholeTurns).toList();
       }
-      for (Message message : read(id, entry)) {
+      for (Message message : read(id, entry).reversed()) {
         messages.addFirst(message);
         if (message.getMessageType() == MessageType.USER) {
           inWholeTurns = messages.size();

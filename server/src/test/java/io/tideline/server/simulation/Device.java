@@ -10,6 +10,8 @@ import io.tideline.proto.internal.v1.DevicePosition;
 import io.tideline.proto.v1.ConversationView;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.DeviceEventKind;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
@@ -48,7 +50,7 @@ final class Device {
   private final Map<String, DeviceChat> chats = new TreeMap<>();
 
   private final Map<String, Long> doubtedThrough = new TreeMap<>();
-  private final Set<String> directTexts = new HashSet<>();
+  private final Set<String> directEntries = new HashSet<>();
   private ByteString position = ByteString.EMPTY;
 
   Device(String user, String age, Kind kind) {
@@ -146,7 +148,7 @@ final class Device {
     switch (event.getKind()) {
       case DEVICE_EVENT_KIND_DIRECT ->
           // With state, one may come again if the inbox is cut while the device catches up.
-          assertThat(directTexts.add(Content.of(event.getEntry()).text()) || kind != Kind.PLAIN)
+          assertThat(directEntries.add(nameOf(event.getEntry())) || kind != Kind.PLAIN)
               .as("%s once", what)
               .isTrue();
       case DEVICE_EVENT_KIND_LIST_STARTED ->
@@ -169,6 +171,13 @@ final class Device {
         }
       }
     }
+  }
+
+  /** Deleting a row of an inbox appends a CHANGE entry there, which has no text. */
+  private static String nameOf(Entry direct) {
+    return direct.getKind() == EntryKind.ENTRY_KIND_CHANGE
+        ? "a change of " + direct.getTargetSequenceId()
+        : Content.of(direct).text();
   }
 
   /** Pulls the rest, and compares all that it has. Delivery must be complete. */
@@ -237,7 +246,7 @@ final class Device {
 
   /** A restored inbox sends them again. */
   void forgetDirectEntries() {
-    directTexts.clear();
+    directEntries.clear();
   }
 
   @Override

@@ -111,6 +111,12 @@ final class SourceTaskIT {
           "tideline.token", admin.access().createToken("kafka", "", Duration.ofHours(1)).token());
       settings.put("tideline.certs", node.caAlone().toString());
       restart();
+      assertThatThrownBy(this::poll)
+          .hasMessageContaining("consumer own secured kafka kafka --snapshot");
+
+      admin.changes("secured").consumer("kafka").createWithSnapshot();
+      admin.changes("secured").consumer("kafka").setOwner("kafka");
+      restart();
       assertThat(poll()).hasSize(1);
 
       settings.put(
@@ -120,6 +126,20 @@ final class SourceTaskIT {
           .isExactlyInstanceOf(ConnectException.class)
           .hasMessageContaining("not signed by a CA that is trusted");
     }
+  }
+
+  @Test
+  void expiryGoesToTheTopicOfErasures() {
+    client.append(timeline("brief"), Message.of("text", "one"));
+    restart();
+    poll().forEach(record -> task.commitRecord(record, null));
+    client.stores().alter("brief", StoreAlteration.builder().ttl(Duration.ofSeconds(1)).build());
+
+    SourceRecord expiry = poll().getFirst();
+
+    assertThat(expiry.topic()).isEqualTo("changes.erasures");
+    assertThat(expiry.key()).isNull();
+    assertThat(expiry.value()).asString().contains("\"kind\":\"expired\"", "before_time_ms");
   }
 
   @Test

@@ -17,6 +17,8 @@ import io.tideline.lsm.testing.FaultRule.Operation;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.GetHealthRequest;
 import io.tideline.proto.v1.GetHealthResponse;
+import io.tideline.proto.v1.ListNodesRequest;
+import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
@@ -67,9 +69,19 @@ class ClusterHealthTest {
                     InstantSource.system(), MonotonicClock.SYSTEM, new RealFileSystem()),
             i -> List.of("node.zone=z" + (i % 3 + 1)))) {
       cluster.awaitNewestVersion();
+      // The store is spread over the zones that the catalog knows at its creation.
       await()
           .atMost(PATIENCE)
-          .untilAsserted(() -> assertThat(health(cluster, ExitCode.OK)).contains("of z3 would"));
+          .untilAsserted(
+              () ->
+                  assertThat(
+                          cluster
+                              .node(0)
+                              .admin()
+                              .listNodes(ListNodesRequest.getDefaultInstance())
+                              .getNodesList())
+                      .extracting(NodeDescriptor::getZone)
+                      .containsExactly("z1", "z2", "z3", "z1", "z2"));
       cluster.node(0).createStore(STORE, THREE_COPIES, "m");
       awaitHealthy(cluster);
       assertThat(health(cluster, ExitCode.OK)).contains("The loss of z1 would cost nothing.");

@@ -46,6 +46,11 @@ public final class CatalogVoters {
     List<String> fit = order.stream().filter(node -> !lost.contains(node)).toList();
     List<String> candidates = fit.size() < NODES_MIN ? order : fit;
     int most = Math.min(MAX, candidates.size() - (candidates.size() + 1) % 2);
+    if (present.size() == most
+        && candidates.containsAll(present)
+        && !places.keySet().containsAll(candidates)) {
+      return present; // Those that have not said where they are would pass for a zone of their own.
+    }
     List<String> chosen = bearing(candidates, most, places);
     boolean isAsGood =
         present.size() == chosen.size()

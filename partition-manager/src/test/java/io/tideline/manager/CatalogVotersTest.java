@@ -53,6 +53,16 @@ final class CatalogVotersTest {
     assertThat(choose(nodes, voting.reversed())).isEqualTo(voting.reversed());
   }
 
+  /** The founders tell one by one. Here b2 would pass for a third zone, and b get a majority. */
+  @Test
+  void nobodyLosesAVoteWhileSomeHaveNotSaidWhereTheyAre() {
+    List<String> five = List.of("b2", "a1", "b1", "c1", "a2");
+    Map<String, NodePlace> told =
+        Map.of("a1", new NodePlace("a", ""), "b1", new NodePlace("b", ""));
+
+    assertThat(CatalogVoters.choose(five, five, Set.of(), told)).isEqualTo(five);
+  }
+
   /** A second vote would only be one more that must not fail; one less could lose the catalog. */
   @Test
   void ofTwoNodesThoseVoteThatDo() {

@@ -11,11 +11,13 @@ import io.tideline.client.Entry;
 import io.tideline.client.ErasureSpec;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
+import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.PartitionBacklog;
 import io.tideline.client.RetryPolicy;
 import io.tideline.client.StoreAlteration;
+import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
@@ -31,6 +33,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.NullMarked;
@@ -72,6 +75,49 @@ final class DiskReserveTest {
   @Tag("long")
   void removalsCompleteOnFiveNodes(@TempDir Path directory) throws Exception {
     removeAtTheReserve(directory, 5);
+  }
+
+  @Test
+  @Tag("long")
+  void aFollowerThatNeedsASnapshotCatchesUpAtTheReserve(@TempDir Path directory) throws Exception {
+    Disk disk = new Disk();
+    TimelineKey ana = TimelineKey.of("notes", "ana");
+    try (TestCluster cluster =
+            TestCluster.start(
+                    directory,
+                    3,
+                    _ -> new Machine(InstantSource.system(), MonotonicClock.SYSTEM, disk),
+                    "disk.reserve_bytes=256MiB")
+                .manual();
+        TidelineClient client =
+            TidelineClient.builder().addresses(cluster.grpcAddress(0)).deadline(PATIENCE).build();
+        TidelineClient ofFollower =
+            TidelineClient.builder().addresses(cluster.grpcAddress(2)).deadline(PATIENCE).build()) {
+      var _ =
+          client
+              .stores()
+              .create(
+                  StoreSpec.builder("notes")
+                      .identifierField("user", IdentifierType.STRING)
+                      .build());
+      var _ = client.append(ana, Message.of("text", "one"));
+      assertThat(ofFollower.head(ana).lastSequenceId()).isEqualTo(1);
+      cluster.stop(2);
+      var _ = client.append(ana, Message.of("text", "two"));
+      var _ = client.admin().compact("notes"); // Cuts the log that the follower lacks.
+      disk.isFull = true;
+
+      cluster.start(2);
+
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(client.admin().replicas("notes").replicas())
+                      .hasSize(3)
+                      .map(replica -> replica.appliedIndex())
+                      .satisfies(applied -> assertThat(Set.copyOf(applied)).hasSize(1)));
+    }
   }
 
   private static void removeAtTheReserve(Path directory, int nodes) throws Exception {

@@ -356,7 +356,9 @@ final class ReplicaStateMachine implements ReplicatedState {
 
   @Override
   public SnapshotFetch fetchSnapshot(String uri) {
-    return context.transfers().fetch(partitionId, uri, home.directory());
+    return engine.get().appliedState().position().index() > 0
+        ? context.transfers().fetchToRejoin(partitionId, uri, home.directory())
+        : context.transfers().fetch(partitionId, uri, home.directory());
   }
 
   @Override

@@ -79,6 +79,7 @@ public final class SnapshotFetch {
   private final SnapshotUri uri;
   private final Path staging;
   private final Path engine;
+  private final long keptFreeBytes;
 
   private final Set<FileInfo> verifiedBefore;
   private volatile Set<FileInfo> verified = Set.of();
@@ -95,9 +96,16 @@ public final class SnapshotFetch {
 
   /**
    * @param verifiedBefore files of an earlier snapshot that the engine got a moment ago
+   * @param keptFreeBytes what it must leave free on the disk
    */
   SnapshotFetch(
-      Shared shared, SnapshotUri uri, Path staging, Path engine, Set<FileInfo> verifiedBefore) {
+      Shared shared,
+      SnapshotUri uri,
+      Path staging,
+      Path engine,
+      Set<FileInfo> verifiedBefore,
+      long keptFreeBytes) {
+    this.keptFreeBytes = keptFreeBytes;
     this.verifiedBefore = verifiedBefore;
     this.shared = shared;
     this.uri = uri;
@@ -111,6 +119,7 @@ public final class SnapshotFetch {
     this.uri = new SnapshotUri("localhost:0", 0, "0");
     this.staging = Path.of("");
     this.engine = Path.of("");
+    this.keptFreeBytes = 0;
     this.verifiedBefore = Set.of();
     this.source = null;
     result.complete(refused);
@@ -241,14 +250,13 @@ public final class SnapshotFetch {
         offered.size(),
         missing.stream().mapToLong(FileInfo::size).sum(),
         uri);
-    long reserve = shared.limits().reserveBytes();
     long awaited = shared.awaitedBytes().addAndGet(bytes);
     try {
-      if (bytes > 0 && awaited > usable - reserve) {
+      if (bytes > 0 && awaited > usable - keptFreeBytes) {
         throw new DiskFullException(
             staging,
             usable,
-            "receiving " + awaited + " bytes and leaving " + reserve + " free",
+            "receiving " + awaited + " bytes and leaving " + keptFreeBytes + " free",
             null);
       }
       copy(from, receiver, missing);

@@ -53,6 +53,9 @@ public final class SnapshotTransfers implements AutoCloseable {
     /** The log does not reach back to where the member is. */
     CATCH_UP(""),
 
+    /** The same, for a member that has had the partition's data before. */
+    REJOIN(""),
+
     /** Files of the member are damaged. */
     REPAIR("-repair");
 
@@ -265,6 +268,15 @@ public final class SnapshotTransfers implements AutoCloseable {
   }
 
   /**
+   * As {@link #fetch}, for a member that has applied entries. Like the entries that it stands for,
+   * the snapshot may take half of the disk's reserve. Else a member that is one entry behind would
+   * never apply the removals that make room, and erasures would wait for it for good.
+   */
+  public SnapshotFetch fetchToRejoin(long partitionId, String uri, Path engine) {
+    return fetch(partitionId, uri, engine, Purpose.REJOIN);
+  }
+
+  /**
    * As {@link #fetch}, to replace damaged files: does not touch what arrives otherwise. At its end
    * the offer is withdrawn, for it was made for this fetch and nobody closes it.
    */
@@ -351,7 +363,12 @@ public final class SnapshotTransfers implements AutoCloseable {
     try {
       fetch =
           new SnapshotFetch(
-              shared, parsed.get(), staging, engine, before == null ? Set.of() : before.files());
+              shared,
+              parsed.get(),
+              staging,
+              engine,
+              before == null ? Set.of() : before.files(),
+              purpose == Purpose.REJOIN ? reserveBytes() / 2 : reserveBytes());
     } catch (RuntimeException e) {
       // A Raft group whose copy throws at its start takes no entry again.
       fetching.remove(staging);

@@ -25,7 +25,11 @@ enum StateChange {
   EXPIRING_SEND(8),
   TTL(1),
   DELETE_TIMELINE(1),
-  FORGET(3);
+  FORGET(3),
+  CAP(0),
+  /** Erases {@link StateWriter#AUTHOR} with all their messages. */
+  ERASE_USER(0),
+  DISSOLVE(0);
 
   private final int weight;
 
@@ -44,6 +48,11 @@ enum StateChange {
 
   private boolean isInRelease05() {
     return !EnumSet.of(MUTE, HIDE, CLEAR, TIMER, EXPIRING_SEND, FORGET).contains(this);
+  }
+
+  /** Whether it is never drawn, since it reaches other conversations or ends its own. */
+  boolean isOnlyAtTheEnd() {
+    return weight == 0;
   }
 
   boolean keepsMessages() {

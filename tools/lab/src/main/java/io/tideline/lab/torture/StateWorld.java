@@ -162,11 +162,18 @@ final class StateWorld implements AutoCloseable {
    * large group, and compared before the next.
    */
   private List<String> judgeEachChange(Random random) throws InterruptedException {
-    String user = fading.getFirst().anyUser(random);
+    // A guest would have no old device without state.
+    List<String> users =
+        fading.getFirst().users().stream().filter(MessengerWorld.USERS::contains).toList();
+    String user = users.get(random.nextInt(users.size()));
     List<Talk> talks = List.of(fading.getFirst(), fading.getLast());
     talks.forEach(talk -> refill(talk.name(), user));
     List<String> findings = awaitEqual(user);
     for (StateChange change : StateChange.values()) {
+      if (findings.isEmpty() && change.isOnlyAtTheEnd()) {
+        talks.forEach(talk -> refill(talk.name(), user));
+        findings = awaitEqual(user);
+      }
       if (!findings.isEmpty()) {
         break;
       }
@@ -178,8 +185,9 @@ final class StateWorld implements AutoCloseable {
   }
 
   private void refill(String talk, String user) {
-    messenger.join(talk, user);
+    messenger.join(talk, user, StateWriter.AUTHOR);
     messenger.setTimer(talk, Duration.ZERO);
+    messenger.send(talk, StateWriter.AUTHOR, Message.of(Talk.TEXT, "by the author"));
     AppendItem item = AppendItem.of(messenger.conversation(talk), Message.of(Talk.TEXT, "last"));
     client
         .appendAll(Collections.nCopies(3 * StateWriter.REACH, item))

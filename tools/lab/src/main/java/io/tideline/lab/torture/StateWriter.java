@@ -1,10 +1,12 @@
 package io.tideline.lab.torture;
 
+import io.tideline.client.ConversationChange;
 import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.SendOptions;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,12 @@ final class StateWriter {
 
   /** The users whose inboxes are trimmed. The others' are checked row by row. */
   static final List<String> GUESTS = List.of("user-2-guest", "user-5-guest");
+
+  /** Sends what an erasure removes. No conversation of the model has this user. */
+  static final String AUTHOR = GUESTS.getFirst();
+
+  private static final int CAP_SENDS_MAX = 200;
+  private static final Duration CAP_PAUSE = Duration.ofMillis(200);
 
   /** A read and a hidden id lie among so many last ids, and the other targets further back. */
   static final int REACH = 3;
@@ -129,7 +138,35 @@ final class StateWriter {
         messenger.forget(talk, user);
         removed.add(new Removed(talk, user, 0, last));
       }
+      case CAP -> {
+        cap(talk, user, last);
+        removed.add(new Removed(talk, null, 0, last));
+      }
+      case ERASE_USER -> messenger.eraseUser(AUTHOR, /* withMessages= */ true);
+      case DISSOLVE -> {
+        messenger.change(talk, ConversationChange.builder().dissolve().build());
+        removed.add(new Removed(talk, null, 0, last));
+      }
     }
+  }
+
+  /** A cap cuts only with a write, and spares what the log does not yet record as delivered. */
+  private void cap(String talk, String sender, long through) {
+    setCap(1);
+    for (int sends = 0;
+        sends < CAP_SENDS_MAX
+            && client.head(messenger.conversation(talk)).firstRetainedSequenceId() <= through;
+        sends++) {
+      LockSupport.parkNanos(CAP_PAUSE.toNanos());
+      messenger.send(talk, sender, Message.of(Talk.TEXT, "beyond the cap"));
+    }
+    setCap(0);
+  }
+
+  private void setCap(long entries) {
+    client
+        .stores()
+        .alter(messenger.store(), StoreAlteration.builder().retentionMaxEntries(entries).build());
   }
 
   private static Duration life(Random random) {

@@ -2,6 +2,7 @@ package io.tideline.lab.torture;
 
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
+import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.MemberChange;
 import io.tideline.client.Message;
@@ -33,6 +34,8 @@ final class Talk {
   static final String TEXT = "text";
   static final String JOINED = "joined";
   static final String LEFT = "left";
+
+  private static final String LIKE = "like";
 
   /** Changes go to the newest messages, whose delivery they may overtake. */
   private static final int TARGETS = 20;
@@ -69,6 +72,10 @@ final class Talk {
 
   String name() {
     return name;
+  }
+
+  List<String> users() {
+    return users;
   }
 
   /** Makes one write, and says of which kind. */
@@ -142,9 +149,15 @@ final class Talk {
               .orElseThrow());
       return "edited";
     }
-    if (dice < 7) {
-      var _ = messenger.react(name, id, user, "like");
+    if (dice < 6) {
+      var _ = messenger.react(name, id, user, LIKE);
       return "reacted";
+    }
+    if (dice < 7) {
+      EntryUpdate.Builder update =
+          EntryUpdate.builder().removeFromSet(Messenger.REACTION_PREFIX + LIKE, users);
+      var _ = client.update(messenger.conversation(name), id, update.announced().build());
+      return "removed_from_set";
     }
     if (dice < 9) {
       var _ = messenger.recall(name, id);

@@ -43,7 +43,8 @@ final class MessengerWorldTest {
         }
         assertThat(world.judge()).isEmpty();
         assertThat(tally.examples()).isEmpty();
-        assertThat(tally.counts()).containsKeys("sent", "left", "edited", "recalled", "deleted");
+        assertThat(tally.counts())
+            .containsKeys("sent", "left", "edited", "recalled", "deleted", "removed_from_set");
 
         long lost = loseADelivery(client, "talk-3", "user-0");
 

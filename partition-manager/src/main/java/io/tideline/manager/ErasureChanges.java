@@ -106,16 +106,21 @@ final class ErasureChanges {
     if (erasures.open().size() >= ErasureImage.OPEN_MAX) {
       return Outcomes.invalid("erasures", ErasureImage.OPEN_MAX + " are not complete");
     }
+    Optional<OpenCleanup> cleanup = erasures.findCleanup(begin.getStoreId(), begin.getRequestId());
+    // A restore either ends before this and is noticed here, or after it and obeys the erasure.
+    if (cleanup
+        .map(open -> RestoredCopies.idsOfMessenger(edit.image(), open.getConversationStoreId()))
+        .filter(present -> !present.equals(begin.getCleanedStoreIdsList()))
+        .isPresent()) {
+      return Outcomes.invalid("cleaned_store_ids", "are not the messenger's stores and copies");
+    }
     ErasureSettings before = erasures.settings();
     ByteString salt = before.getSalt().isEmpty() ? begin.getSalt() : before.getSalt();
     // Restores take an erasure from before a store's creation for one of a namesake.
     long notBefore = Math.max(before.getLastTimeMs() + 1, store.get().createTimeMillis());
     long id = Math.max(timeMillis, notBefore);
     Erasure.Builder facts = Erasure.newBuilder();
-    erasures
-        .findCleanup(begin.getStoreId(), begin.getRequestId())
-        .filter(OpenCleanup::hasUserFacts)
-        .ifPresent(cleanup -> facts.setUser(cleanup.getUserFacts()));
+    cleanup.filter(OpenCleanup::hasUserFacts).ifPresent(open -> facts.setUser(open.getUserFacts()));
     Erasure erasure =
         facts
             .setTimeMs(id)

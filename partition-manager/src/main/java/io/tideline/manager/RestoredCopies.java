@@ -1,6 +1,7 @@
 package io.tideline.manager;
 
 import io.tideline.proto.internal.v1.StoreState;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -45,6 +46,28 @@ public final class RestoredCopies {
                 isCopy(other, store)
                     || (names.contains(other.name()) && haveOneOrigin(other, store)))
         .toList();
+  }
+
+  /**
+   * The ids of a messenger's stores, each followed by those of its copies. A store that delivers is
+   * listed twice, so that the list changes when a copy is given delivery. Empty unless the
+   * conversation store is live, and before cluster version 0.8.
+   */
+  public static List<Long> idsOfMessenger(CatalogImage image, long conversationStoreId) {
+    if (!image.activeVersion().isAtLeast(ClusterVersion.V0_8)) {
+      return List.of();
+    }
+    return image.find(conversationStoreId).stream()
+        .filter(store -> store.state() == StoreState.LIVE)
+        .flatMap(store -> Stream.concat(Stream.of(store.name()), store.deliveryTargets().stream()))
+        .flatMap(name -> image.find(name).stream())
+        .flatMap(store -> Stream.concat(Stream.of(store), of(image, store).stream()))
+        .flatMap(store -> Collections.nCopies(delivers(store) ? 2 : 1, store.storeId()).stream())
+        .toList();
+  }
+
+  public static boolean delivers(StoreDescriptor store) {
+    return store.state() == StoreState.LIVE && store.options().hasDelivery();
   }
 
   private static boolean isCopy(StoreDescriptor other, StoreDescriptor store) {

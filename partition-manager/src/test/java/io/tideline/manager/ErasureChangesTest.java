@@ -9,6 +9,7 @@ import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.EndErasures;
 import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.proto.internal.v1.ErasureChange;
+import io.tideline.proto.internal.v1.OpenCleanup;
 import io.tideline.proto.internal.v1.OpenErasure;
 import io.tideline.proto.internal.v1.RestoreRecord;
 import io.tideline.proto.internal.v1.StoreRecord;
@@ -192,6 +193,36 @@ class ErasureChangesTest {
     assertThat(copiesOf("scratch")).isEmpty();
     assertThat(copiesOf("old")).containsExactly("old_restored");
     assertThat(listed(begin(2, "", "salt")).getStoresList()).containsExactly("staging");
+  }
+
+  @Test
+  void theErasureThatEndsACleanupBeginsOnlyIfThatHasSeenAllCopies() {
+    ClusterNodes nodes =
+        ClusterNodes.newBuilder().setActiveVersion(ClusterVersion.V0_8.number()).build();
+    image = CatalogImage.of(image.stores(), 5, 1, Set.of(), nodes);
+    apply(
+        ErasureChange.newBuilder()
+            .setOpenCleanup(
+                OpenCleanup.newBuilder()
+                    .setConversationStoreId(1)
+                    .setStoreId(1)
+                    .setRequestId("a")));
+    BeginErasure.Builder last =
+        BeginErasure.newBuilder().setStoreId(1).addKeys(KEY).setRequestId("a");
+
+    CatalogTransition early =
+        apply(ErasureChange.newBuilder().setBegin(last.addCleanedStoreIds(1)));
+
+    assertThat(early.outcome().getInvalid().getField()).isEqualTo("cleaned_store_ids");
+    assertThat(early.delta().isEmpty()).isTrue();
+
+    apply(ErasureChange.newBuilder().setBegin(last.addCleanedStoreIds(3)));
+
+    assertThat(image.erasures().open()).map(OpenErasure::getStoreId).containsExactly(1L, 3L);
+    assertThat(image.erasures().settings().getCleanupsList()).isEmpty();
+    // The catalog's log has these bytes.
+    assertThat(HexFormat.of().formatHex(last.build().toByteArray()))
+        .isEqualTo("0801" + "1203026100" + "1a0161" + "32020103");
   }
 
   private List<String> copiesOf(String name) {

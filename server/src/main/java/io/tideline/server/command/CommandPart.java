@@ -115,7 +115,7 @@ public record CommandPart(byte[] timeline, Command command) {
           parts.accept(
               MembershipRecords.key(write.getRepairMembership().getUser(), write.getConversation()),
               write.toBuilder());
-      case REPAIRED_STAMP, KIND_NOT_SET -> {}
+      case ERASE_FROM_INDEXES, REPAIRED_STAMP, KIND_NOT_SET -> {}
     }
   }
 }

@@ -171,6 +171,7 @@ public final class CommandTraits {
     return switch (write.getKindCase()) {
       case WITHDRAW -> EnumSet.of(REMOVES, READS_ROWS);
       case NOTIFY -> EnumSet.of(REMOVES, BOOKKEEPING);
+      case ERASE_FROM_INDEXES -> EnumSet.of(REMOVES, ALONE);
       case PUBLISH ->
           write.getPublish().getMembersList().stream()
                   .anyMatch(member -> MemberIds.isPresent(member.getState()))

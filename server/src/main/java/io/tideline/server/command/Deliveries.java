@@ -14,6 +14,7 @@ import io.tideline.proto.internal.v1.InboxMark;
 import io.tideline.proto.internal.v1.InboxMarkOrBuilder;
 import io.tideline.proto.internal.v1.InboxSearch;
 import io.tideline.proto.internal.v1.IndexEntry;
+import io.tideline.proto.internal.v1.IndexErasurePage;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.MembershipRepair;
 import io.tideline.proto.internal.v1.NamedMember;
@@ -23,6 +24,7 @@ import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.command.delivery.IndexEntries;
+import io.tideline.server.command.delivery.IndexErasure;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.delivery.PendingMarks;
 import io.tideline.server.command.delivery.RepairStamp;
@@ -34,6 +36,7 @@ import io.tideline.server.command.result.CommandResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +86,7 @@ final class Deliveries {
             withdrawals.search(write.getConversation(), hash(write), write.getWithdraw()));
       }
       case NOTIFY -> takeNotices(write);
+      case ERASE_FROM_INDEXES -> outcome.setNextFrom(eraseFromIndexes(write.getEraseFromIndexes()));
       case FIELDS_CHANGED -> noteFields(write);
       case FIELDS_SETTLED -> settleFields(write);
       case PUBLISH -> publish(write, outcome);
@@ -266,6 +270,16 @@ final class Deliveries {
                 .build());
       }
     }
+  }
+
+  private ByteString eraseFromIndexes(IndexErasurePage page) throws IOException {
+    Set<ByteString> erased = Set.copyOf(page.getConversationsList());
+    return new IndexErasure(
+            context.view,
+            marks,
+            prefix -> erased.contains(UnsafeByteOperations.unsafeWrap(prefix)),
+            context.commandNumber())
+        .erasePage(page.getFrom());
   }
 
   /** A stranger has no entry, and a new member's first notice is still to come. */

@@ -23,7 +23,9 @@ import io.tideline.proto.v1.Reaction;
 import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.PartitionOptions;
 import io.tideline.server.command.delivery.InboxRows;
+import io.tideline.server.command.delivery.IndexErasure;
 import io.tideline.server.command.delivery.MemberIds;
+import io.tideline.server.command.delivery.PendingMarks;
 import io.tideline.server.command.delivery.PendingRecords;
 import io.tideline.server.command.delivery.ReactionRecords;
 import io.tideline.server.command.format.ProtoFormat;
@@ -38,6 +40,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Does to the files of a restored messenger what later erasures did to the live one, before anybody
@@ -101,12 +104,13 @@ public final class ErasedTraces {
   /**
    * Turns copies that name the users into references.
    *
-   * @param ofConversations the erasures whose copies are deleted
+   * @param ofConversations the erasures whose copies and entries in indexes are deleted
    */
   public void removeFromInboxes(Erasures ofConversations) throws IOException, InterruptedException {
     if (!users.anyAfter(timeMillis) && ofConversations.newestMillis() <= timeMillis) {
       return;
     }
+    Predicate<byte[]> isErased = prefix -> ofConversations.millisOf(prefix) > timeMillis;
     InboxRows format =
         new InboxRows(conversations.schema().stream().map(IdentifierField::getName).toList());
     try (ReadView view = engine.view();
@@ -115,16 +119,29 @@ public final class ErasedTraces {
         byte[] inbox = inboxes.key();
         try (RowCursor rows = view.scan(inbox, 1, Long.MAX_VALUE, Direction.FORWARD)) {
           while (rows.next()) {
-            cleanCopy(inbox, rows, format, ofConversations);
+            cleanCopy(inbox, rows, format, isErased);
             applyIfFull();
           }
         }
       }
     }
+    removeFromIndexes(isErased);
     finish();
   }
 
-  private void cleanCopy(byte[] inbox, RowCursor row, InboxRows format, Erasures ofConversations)
+  private void removeFromIndexes(Predicate<byte[]> isErased) throws IOException {
+    ByteString from = ByteString.EMPTY;
+    do {
+      apply();
+      try (ReadView view = engine.view()) {
+        long number = IdFloor.versionOf(view);
+        from =
+            new IndexErasure(view, new PendingMarks(view, out), isErased, number).erasePage(from);
+      }
+    } while (!from.isEmpty());
+  }
+
+  private void cleanCopy(byte[] inbox, RowCursor row, InboxRows format, Predicate<byte[]> isErased)
       throws IOException {
     Entry copy = Entry.parseFrom(row.value());
     Origin origin = format.originOf(copy).orElse(null);
@@ -133,7 +150,7 @@ public final class ErasedTraces {
       return;
     }
     if (IdentifierCodec.prefixes(origin.getConversation().toByteArray()).stream()
-        .anyMatch(prefix -> ofConversations.millisOf(prefix) > timeMillis)) {
+        .anyMatch(isErased)) {
       out.delete(inbox, row.sequenceId());
     } else if (InboxRows.mayHaveContent(origin) && !traces.cleaned(copy).equals(copy)) {
       out.put(inbox, row.sequenceId(), row.timestampMillis(), row.kind(), format.reference(origin));

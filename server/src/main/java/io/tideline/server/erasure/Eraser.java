@@ -171,9 +171,10 @@ public final class Eraser implements AutoCloseable {
    *
    * @param keys encoded identifiers and prefixes
    * @param requestId makes it repeatable; empty for none
+   * @param cleanedStoreIds of the cleanup that it ends; else empty
    */
   public CompletableFuture<WriteOutcome<Changed>> begin(
-      long storeId, List<byte[]> keys, String requestId) {
+      long storeId, List<byte[]> keys, String requestId, List<Long> cleanedStoreIds) {
     byte[] salt = new byte[ErasureHash.BYTES];
     random.nextBytes(salt);
     return controller.changeErasures(
@@ -183,6 +184,7 @@ public final class Eraser implements AutoCloseable {
                     .setStoreId(storeId)
                     .addAllKeys(keys.stream().map(ByteString::copyFrom).toList())
                     .setRequestId(requestId)
+                    .addAllCleanedStoreIds(cleanedStoreIds)
                     .setSalt(ByteString.copyFrom(salt))));
   }
 

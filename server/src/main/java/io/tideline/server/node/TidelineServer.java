@@ -85,7 +85,9 @@ public final class TidelineServer implements AutoCloseable {
 
   private final LiveConfig live;
   private final InstantSource clock;
-  private final Scheduler monotonic = Scheduler.REAL;
+
+  /** The real one, unless a test's {@link #expiryTimer} is a scheduler itself. */
+  private final Scheduler monotonic;
 
   /** What {@link ClusterClock} measures with. A test may advance it without firing any timeout. */
   private final MonotonicClock expiryTimer;
@@ -126,6 +128,7 @@ public final class TidelineServer implements AutoCloseable {
     this.config = config;
     this.live = new LiveConfig(config);
     this.clock = clock;
+    this.monotonic = expiryTimer instanceof Scheduler its ? its : Scheduler.REAL;
     this.expiryTimer = expiryTimer;
     this.files = files;
     this.recovery = recovery;

@@ -118,6 +118,24 @@ final class DeliveriesTest {
   }
 
   @Test
+  void aPageOfAnIndexErasureAndItsOutcomeKeepTheirBytes() throws IOException {
+    HexFormat hex = HexFormat.of();
+    DeliveryWrite.Builder page = DeliveryWrite.newBuilder();
+    page.getEraseFromIndexesBuilder().addConversations(TEAM).setFrom(ANA);
+    CommandBatch batch = new CommandBatch(1, List.of(new Command.Deliver(page.build())));
+    byte[] bytes = CommandFormat.encode(batch);
+    assertThat(hex.formatHex(bytes, 10, bytes.length - Integer.BYTES))
+        .isEqualTo("290c" + "6a0a" + "0a03027400" + "1203026100");
+    assertThat(CommandFormat.decode(bytes)).isEqualTo(batch);
+
+    List<CommandResult> results =
+        List.of(new CommandResult.Delivered(DONE.toBuilder().setNextFrom(OTHER).build()));
+    assertThat(hex.formatHex(ResultFormat.encode(results)))
+        .isEqualTo("0101" + "3305" + "3203026f00");
+    assertThat(ResultFormat.decode(ResultFormat.encode(results))).isEqualTo(results);
+  }
+
+  @Test
   void aGroupIsFollowedOnceInEachEpoch() throws IOException {
     apply(follow(0), follow(0));
     assertThat(inbox()).containsExactly("FOLLOW t0");

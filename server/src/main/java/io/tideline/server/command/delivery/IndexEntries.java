@@ -15,12 +15,6 @@ import io.tideline.proto.internal.v1.Preview;
  */
 public final class IndexEntries {
 
-  /**
-   * Of a notice that erases a name from a restored copy, where no other notice can be under way. It
-   * leaves the entry's version as it is. From cluster version 0.8.
-   */
-  public static final long ANY_VERSION = Long.MAX_VALUE;
-
   private IndexEntries() {}
 
   /**
@@ -83,6 +77,15 @@ public final class IndexEntries {
     return Hashing.murmur3_128().hashBytes(meta.asReadOnlyByteBuffer()).asLong() | 1;
   }
 
+  /** What stays of the entry of an erased conversation. */
+  static IndexEntry erased(IndexEntry before, long version, long number) {
+    return IndexEntry.newBuilder()
+        .setHot(before.getHot())
+        .setVersion(version)
+        .setChangeNumber(number)
+        .build();
+  }
+
   /**
    * The entry after a notice that is not outdated.
    *
@@ -92,15 +95,12 @@ public final class IndexEntries {
   public static IndexEntry noticed(
       InboxMark mark, DeliveryWrite write, Notice notice, long inboxMillis, long number) {
     IndexEntry before = mark.getIndex();
+    if (notice.getErased()) {
+      return erased(before, write.getNotify().getVersion(), number);
+    }
     boolean isNew = before.getConversation().isEmpty();
     IndexEntry.Builder entry =
         IndexEntry.newBuilder().setHot(before.getHot()).setVersion(write.getNotify().getVersion());
-    if (notice.getErased()) {
-      if (write.getNotify().getVersion() == ANY_VERSION) {
-        entry.setVersion(before.getVersion());
-      }
-      return entry.setChangeNumber(number).build();
-    }
     long last = write.getNotify().getLastSequenceId();
     long laterMillis = isNew ? inboxMillis : before.getTimeMs();
     // A notice that comes after later messages has not counted them.

@@ -112,12 +112,34 @@ public final class ErasureCalls {
   /** Has the catalog record an erasure, which the cluster then completes. Returns its id. */
   public long record(StoreDescriptor store, EraseRequest request, CallContext context)
       throws Exception {
+    return recordAfter(List.of(), store, request, context)
+        .orElseThrow(
+            () -> RequestIds.reused(request.getRequestId(), "another erasure").toException());
+  }
+
+  /** The stores that a cleanup in this messenger must have seen, for {@link #recordAfter}. */
+  public List<Long> storesToClean(StoreDescriptor conversations) {
+    return RestoredCopies.idsOfMessenger(catalog.image(), conversations.storeId());
+  }
+
+  /**
+   * As {@link #record}, for the erasure that ends a cleanup. Empty if it was not recorded, because
+   * the {@link #storesToClean} have changed.
+   */
+  public Optional<Long> recordAfter(
+      List<Long> cleanedStoreIds, StoreDescriptor store, EraseRequest request, CallContext context)
+      throws Exception {
     List<byte[]> keys = keys(request, store);
     gate.require(ClusterVersion.V0_3, "erase");
     // A repetition must not write the keys into the catalog's log, which may be clean by now.
     Optional<Long> known =
         catalog.image().erasures().findRequest(store.storeId(), request.getRequestId());
-    long erasureId = known.isPresent() ? known.get() : begin(store, keys, request, context);
+    Optional<Long> recorded =
+        known.isPresent() ? known : begin(store, keys, request, cleanedStoreIds, context);
+    if (recorded.isEmpty()) {
+      return recorded;
+    }
+    long erasureId = recorded.get();
     if (!request.getRequestId().isEmpty() && !covers(erasureId, keys)) {
       throw RequestIds.reused(request.getRequestId(), "an erasure of other timelines")
           .withStore(store.name())
@@ -125,7 +147,7 @@ public final class ErasureCalls {
     }
     context.permit().note("job_id", ErasureJobs.jobId(erasureId));
     Failpoint.ERASURE_BEGUN.pass();
-    return erasureId;
+    return recorded;
   }
 
   /**
@@ -146,6 +168,11 @@ public final class ErasureCalls {
     return image.activeVersion().isAtLeast(ClusterVersion.V0_8)
         ? RestoredCopies.of(image, store)
         : List.of();
+  }
+
+  /** The {@link #copies} that are messengers of their own. */
+  public List<StoreDescriptor> deliveringCopies(StoreDescriptor store) {
+    return copies(store).stream().filter(RestoredCopies::delivers).toList();
   }
 
   /** Whether a live or dropped store has its inboxes or memberships in this one. */
@@ -232,16 +259,24 @@ public final class ErasureCalls {
                     .allMatch(Set.copyOf(erasure.getHashesList())::contains));
   }
 
-  private long begin(
-      StoreDescriptor store, List<byte[]> keys, EraseRequest request, CallContext context)
+  private Optional<Long> begin(
+      StoreDescriptor store,
+      List<byte[]> keys,
+      EraseRequest request,
+      List<Long> cleanedStoreIds,
+      CallContext context)
       throws Exception {
     CatalogOutcome begun =
         context
-            .awaitApplied(eraser.begin(store.storeId(), keys, request.getRequestId()))
+            .awaitApplied(
+                eraser.begin(store.storeId(), keys, request.getRequestId(), cleanedStoreIds))
             .result()
             .outcome();
     if (begun.hasStoreNotFound()) {
       throw Stores.notFound(store.name()).toException();
+    }
+    if (begun.getInvalid().getField().equals("cleaned_store_ids")) {
+      return Optional.empty();
     }
     if (begun.hasInvalid()) {
       throw Failure.of(
@@ -251,7 +286,7 @@ public final class ErasureCalls {
           .withLimit(Integer.toString(ErasureImage.OPEN_MAX))
           .toException();
     }
-    return begun.getErasureId();
+    return Optional.of(begun.getErasureId());
   }
 
   /** That there is no such store would suggest that nothing is left to erase. */

@@ -28,8 +28,11 @@ record Cleanup(
     return user == null ? stores.conversations() : stores.memberships();
   }
 
-  /** Removes all that the last erasure would not reach. */
+  /** Removes all that the last erasure would not reach, and then records that. */
   void run(Steps steps) throws Exception {
+    CopyErasure copies = new CopyErasure(steps);
+    // Now, for the catalog remembers few requests, and this job makes many.
+    steps.run(copies::requireOwnCleanups);
     if (user == null) {
       new ConversationErasure(steps, ErasureCalls.keys(last, lastStore())).run();
     } else {
@@ -37,7 +40,19 @@ record Cleanup(
               steps, user, ByteString.copyFrom(stores.user(FieldPath.of("user"), user.getUser())))
           .run();
     }
-    new CopyErasure(steps).run();
+    List<Long> storeIds;
+    do {
+      storeIds = steps.ask(_ -> handlers.erasures().storesToClean(stores.conversations()));
+      copies.run();
+    } while (!end(steps, storeIds));
+  }
+
+  /** False if the stores, their copies or the delivery of those have changed since the listing. */
+  private boolean end(Steps steps, List<Long> cleanedStoreIds) throws Exception {
+    return steps
+        .ask(
+            context -> handlers.erasures().recordAfter(cleanedStoreIds, lastStore(), last, context))
+        .isPresent();
   }
 
   OpenCleanup toRecord(String nodeId) {

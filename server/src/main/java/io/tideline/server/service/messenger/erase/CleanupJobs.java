@@ -156,11 +156,7 @@ public final class CleanupJobs implements AutoCloseable {
     // A failure's own text may name what is erased.
     job.explainFailure("the erasure is not complete; repeat the call, which tells the cause");
     try {
-      Cleanup cleanup = steps.cleanup();
-      cleanup.run(steps);
-      steps.run(
-          context ->
-              cleanup.handlers().erasures().record(cleanup.lastStore(), cleanup.last(), context));
+      steps.cleanup().run(steps);
       steps.report("the copies are removed");
       return true;
     } catch (Steps.DoneElsewhereException _) {

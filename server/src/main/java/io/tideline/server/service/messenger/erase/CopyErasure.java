@@ -3,22 +3,18 @@ package io.tideline.server.service.messenger.erase;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_BLOCKED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 
-import com.google.common.collect.ArrayListMultimap;
-import com.google.common.collect.ListMultimap;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.proto.internal.v1.ListRostersRequest;
-import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EraseUserRequest;
 import io.tideline.proto.v1.IdentifierValue;
-import io.tideline.proto.v1.Origin;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.erasure.EntryTraces;
 import io.tideline.server.erasure.ErasedUsers;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.admin.ErasureCalls;
+import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.routing.DeliveryStores;
@@ -45,6 +41,9 @@ final class CopyErasure {
   /** Ids of the copies that are clean. */
   private final Set<Long> done = new HashSet<>();
 
+  /** Ids of the copies that deliver, and whose own cleanups are done. */
+  private final Set<Long> hadOwnCleanup = new HashSet<>();
+
   private interface Cleaning {
     void clean(CopySteps copy) throws Exception;
   }
@@ -58,11 +57,9 @@ final class CopyErasure {
     this.erasures = cleanup.handlers().erasures();
   }
 
-  /** Ends only when no copy is left, for a restore may make another meanwhile. */
+  /** Cleans the copies that earlier calls have not. */
   void run() throws Exception {
-    for (Optional<Due> due = steps.ask(_ -> next());
-        due.isPresent();
-        due = steps.ask(_ -> next())) {
+    for (Optional<Due> due = steps.ask(this::next); due.isPresent(); due = steps.ask(this::next)) {
       StoreDescriptor copy = due.get().copy();
       steps.report("cleaning the restored copy " + copy.name());
       try {
@@ -77,8 +74,28 @@ final class CopyErasure {
     }
   }
 
+  /**
+   * Blocks the job while a copy that delivers has not had its own cleanup. Only a call can begin
+   * that, because it takes the caller's rights on the copy.
+   */
+  void requireOwnCleanups(CallContext context) {
+    for (StoreDescriptor copy : erasures.deliveringCopies(originals.conversations())) {
+      if (!hadOwnCleanup.contains(copy.storeId())) {
+        DeliveryStores its = steps.handlers().stores().requireDelivery(copy.name(), context);
+        if (!new Cleanup(cleanup.handlers(), its, cleanup.last(), cleanup.user()).isDone()) {
+          throw Failure.of(
+                  ERROR_REASON_ERASURE_BLOCKED,
+                  "the erasure is not complete in the copy %s: the store was given delivery meanwhile"
+                      .formatted(copy.name()))
+              .toException();
+        }
+        hadOwnCleanup.add(copy.storeId());
+      }
+    }
+  }
+
   /** Blocks the job if only dropped copies are left. */
-  private Optional<Due> next() {
+  private Optional<Due> next(CallContext context) {
     EraseUserRequest user = cleanup.user();
     List<Due> all =
         (user == null
@@ -89,6 +106,7 @@ final class CopyErasure {
                     due(originals.conversations(), copy -> removeFromConversations(copy, user)),
                     due(originals.inboxes(), copy -> removeCopiesOfUser(copy, user))))
             .toList();
+    requireOwnCleanups(context);
     Optional<Due> live =
         all.stream().filter(due -> due.copy().state() == StoreState.LIVE).findFirst();
     if (live.isEmpty() && !all.isEmpty()) {
@@ -114,36 +132,19 @@ final class CopyErasure {
 
   private void removeCopiesOfConversations(CopySteps inboxes) throws Exception {
     List<byte[]> erased = ErasureCalls.keys(cleanup.last(), originals.conversations());
-    // A member may have the conversation in their index, and no entry of it.
-    for (byte[] key : erased) {
-      ConversationSteps.forEach(
-          steps,
-          ListRostersRequest.newBuilder().setPrefix(ByteString.copyFrom(key)),
-          conversation ->
-              conversation.forMembers(
-                  members -> {
-                    for (NamedMember member : members) {
-                      inboxes.removeFromIndex(member.getUser(), conversation.key());
-                    }
-                  }));
-    }
-
+    inboxes.removeFromIndexes(erased);
     InboxRows rows = originals.rows();
     inboxes.forPages(
-        (inbox, entries) -> {
-          ListMultimap<ByteString, Entry> found = ArrayListMultimap.create();
-          for (Entry entry : entries) {
-            rows.originOf(entry)
-                .map(Origin::getConversation)
-                .filter(conversation -> isUnder(erased, conversation))
-                .ifPresent(conversation -> found.put(conversation, entry));
-          }
-          ByteString user = ByteString.copyFrom(IdentifierCodec.encode(inbox.getFieldsList()));
-          for (ByteString conversation : found.keySet()) {
-            inboxes.removeFromIndex(user, conversation);
-            inboxes.delete(inbox, found.get(conversation));
-          }
-        });
+        (inbox, entries) ->
+            inboxes.delete(
+                inbox,
+                entries.stream()
+                    .filter(
+                        row ->
+                            rows.originOf(row)
+                                .filter(origin -> isUnder(erased, origin.getConversation()))
+                                .isPresent())
+                    .toList()));
     inboxes.files().compact();
   }
 

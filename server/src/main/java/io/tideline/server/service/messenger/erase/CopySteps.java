@@ -8,15 +8,15 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.SetMultimap;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.DeliveryWrite;
+import io.tideline.proto.internal.v1.IndexErasurePage;
 import io.tideline.proto.internal.v1.ListRostersRequest;
 import io.tideline.proto.internal.v1.ListRostersResponse;
 import io.tideline.proto.internal.v1.LoadedReactions;
-import io.tideline.proto.internal.v1.Notice;
-import io.tideline.proto.internal.v1.Notices;
 import io.tideline.proto.internal.v1.ReadRosterRequest;
 import io.tideline.proto.internal.v1.ReadRosterResponse;
 import io.tideline.proto.v1.DeleteRequest;
@@ -34,7 +34,6 @@ import io.tideline.proto.v1.TimelineHead;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.server.command.Command;
-import io.tideline.server.command.delivery.IndexEntries;
 import io.tideline.server.command.delivery.ReactionSweep;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.Partition;
@@ -114,22 +113,26 @@ record CopySteps(Steps steps, StoreDescriptor copy) {
     }
   }
 
-  /** Takes a conversation's name, and the copy of its meta, out of an inbox's index. */
-  void removeFromIndex(ByteString user, ByteString conversation) throws Exception {
-    DeliveryWrite write =
-        DeliveryWrite.newBuilder()
-            .setDeliveryId(steps.cleanup().stores().conversations().options().getDeliveryId())
-            .setConversation(conversation)
-            .setNotify(
-                Notices.newBuilder()
-                    .setVersion(IndexEntries.ANY_VERSION)
-                    .addNotices(Notice.newBuilder().setUser(user).setErased(true)))
-            .build();
-    steps.run(
-        context -> {
-          Partition partition = handlers().stores().route(present(context), user.toByteArray());
-          var _ = context.awaitApplied(partition.writeAll(List.of(new Command.Deliver(write))));
-        });
+  /** Takes the names of conversations, and the copies of their meta, out of all indexes. */
+  void removeFromIndexes(List<byte[]> conversations) throws Exception {
+    IndexErasurePage.Builder page = IndexErasurePage.newBuilder();
+    conversations.forEach(key -> page.addConversations(ByteString.copyFrom(key)));
+    do {
+      page.setFrom(steps.ask(context -> removeFromIndexes(page.build(), context)));
+    } while (!page.getFrom().isEmpty());
+  }
+
+  /** Returns where the next page begins; empty after the last of the store. */
+  private ByteString removeFromIndexes(IndexErasurePage page, CallContext context)
+      throws Exception {
+    StoreDescriptor now = present(context);
+    PartitionDescriptor range = now.partitionOf(page.getFrom().toByteArray());
+    Command.Deliver command =
+        new Command.Deliver(DeliveryWrite.newBuilder().setEraseFromIndexes(page).build());
+    Partition partition = handlers().stores().partition(now, range);
+    ByteString next =
+        context.awaitApplied(partition.write(command)).result().outcome().getNextFrom();
+    return next.isEmpty() ? ByteString.copyFrom(range.end()) : next;
   }
 
   /** Recalls an entry if {@code clean} is recalled, and else writes the fields that differ. */

@@ -2,10 +2,10 @@ package io.tideline.server.service.messenger.erase;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 
-import com.google.common.collect.Iterables;
+import com.google.common.collect.Streams;
+import com.google.common.graph.Traverser;
 import com.google.common.hash.Hashing;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.EraseResponse;
 import io.tideline.proto.v1.EraseUserRequest;
@@ -22,7 +22,9 @@ import io.tideline.server.service.validate.Feeds;
 import io.tideline.server.service.validate.UserValidator;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /** ErasureService.Erase and UserService.EraseUser. */
 public final class EraseCalls {
@@ -86,8 +88,17 @@ public final class EraseCalls {
             .setRequestId(idOf(request))
             .build();
     List<Cleanup> cleanups = new ArrayList<>();
-    for (DeliveryStores one : messengers(store, context)) {
-      if (Feeds.isFeed(one.conversations().options())) {
+    List<DeliveryStores> messengers = messengers(store, context);
+    // The erasure of a page reaches the copies of a feed, also those without its mark.
+    Set<Long> withPage =
+        messengers.stream()
+            .map(DeliveryStores::conversations)
+            .filter(one -> Feeds.isFeed(one.options()))
+            .flatMap(feed -> Streams.stream(withDeliveringCopies(feed)))
+            .map(StoreDescriptor::storeId)
+            .collect(Collectors.toSet());
+    for (DeliveryStores one : messengers) {
+      if (withPage.contains(one.conversations().storeId())) {
         cleanups.add(new Cleanup(handlers, one, pageOf(request), null));
       }
       cleanups.add(new Cleanup(handlers, one, last, request));
@@ -132,14 +143,20 @@ public final class EraseCalls {
    */
   private List<DeliveryStores> messengers(StoreDescriptor store, CallContext context) {
     List<DeliveryStores> messengers = new ArrayList<>();
-    for (StoreDescriptor one : Iterables.concat(erasures.copies(store), List.of(store))) {
-      if (one.state() == StoreState.LIVE && one.options().hasDelivery()) {
+    for (StoreDescriptor one : withDeliveringCopies(store)) {
+      if (one.options().hasDelivery()) {
         context.permit().requireAlso(Need.NEED_MANAGE, one.name());
         messengers.add(requireManaged(one, context));
         three(messengers.getLast()).forEach(its -> erasures.requireRightsOnCopies(its, context));
       }
     }
     return messengers;
+  }
+
+  /** Each store comes after its own copies. */
+  private Iterable<StoreDescriptor> withDeliveringCopies(StoreDescriptor store) {
+    return Traverser.<StoreDescriptor>forGraph(erasures::deliveringCopies)
+        .depthFirstPostOrder(store);
   }
 
   private EraseResponse complete(

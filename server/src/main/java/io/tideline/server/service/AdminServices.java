@@ -67,7 +67,8 @@ final class AdminServices {
             node.info(),
             allWarnings,
             shared.cluster,
-            balance);
+            balance,
+            shared.revocations);
     this.heat =
         new HeatCalls(
             node.catalog(), shared.stores, node.members(), node.calls(), node.controller().heat());

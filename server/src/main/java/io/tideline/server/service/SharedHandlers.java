@@ -3,6 +3,7 @@ package io.tideline.server.service;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.server.service.admin.ClusterNodes;
 import io.tideline.server.service.admin.CompactCalls;
+import io.tideline.server.service.admin.RevocationCopies;
 import io.tideline.server.service.conversation.ConversationCalls;
 import io.tideline.server.service.conversation.MembershipWalks;
 import io.tideline.server.service.conversation.Summaries;
@@ -54,6 +55,7 @@ final class SharedHandlers {
   final Inspections inspections;
   final RepairStatus repairs;
   final CompactCalls compactions;
+  final RevocationCopies revocations;
 
   SharedHandlers(NodeParts node) {
     protos = new StoreProtos(node.catalog(), node.localReplicas(), node.members(), node.info());
@@ -92,5 +94,8 @@ final class SharedHandlers {
     repairs = new RepairStatus(node.catalog(), inspections);
     compactions =
         new CompactCalls(node.jobs(), node.reclaimer(), node.members(), node.peers(), stores);
+    revocations =
+        new RevocationCopies(
+            node.catalog(), node.members(), node.calls(), node.backups().accessMirror());
   }
 }

@@ -17,7 +17,6 @@ import io.tideline.server.service.admin.RemovalEstimates;
 import io.tideline.server.service.admin.RestoreCalls;
 import io.tideline.server.service.admin.RestoredDelivery;
 import io.tideline.server.service.admin.RestoredIndexes;
-import io.tideline.server.service.admin.RevocationCopies;
 import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.rpc.ServiceTable;
 import io.tideline.server.service.search.IndexDescriptions;
@@ -55,8 +54,7 @@ final class StoreServices {
             shared.stores,
             node.calls(),
             node.door(),
-            new RevocationCopies(
-                node.catalog(), node.members(), node.calls(), node.backups().accessMirror()),
+            shared.revocations,
             node.info(),
             node.messageBytesMax());
     return List.of(

@@ -2,6 +2,7 @@ package io.tideline.tools.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.DrainState;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.NodeDisk;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.NodeStatus;
@@ -404,11 +405,19 @@ public final class NodeCommands {
                   + "`.");
         }
         ObjectNode json = Json.object().put("node", nodeId);
-        client.admin().removeNode(nodeId).forEach(json.putArray("nodes_left")::add);
-        output.done(
+        String removed =
             nodeId
-                + " is no longer in the cluster. It stops by itself; disable its service, then delete its data directory and its tls.directory.",
-            json);
+                + " is no longer in the cluster. It stops by itself; disable its service, then delete its data directory and its tls.directory.";
+        try {
+          client.admin().removeNode(nodeId).forEach(json.putArray("nodes_left")::add);
+        } catch (TidelineException failed) {
+          if (failed.code() == ErrorCode.BACKUP_FAILED) {
+            throw new ToolException(
+                ExitCode.FAILED, String.valueOf(failed.getMessage()), removed, failed);
+          }
+          throw failed;
+        }
+        output.done(removed, json);
       }
       return ExitCode.OK;
     }

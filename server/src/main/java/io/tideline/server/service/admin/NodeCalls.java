@@ -58,6 +58,7 @@ public final class NodeCalls {
   private final Supplier<List<String>> warnings;
   private final ClusterNodes cluster;
   private final BalanceCalls balance;
+  private final RevocationCopies revocations;
   private final DroppedBytes dropped;
 
   public NodeCalls(
@@ -70,7 +71,8 @@ public final class NodeCalls {
       Supplier<NodeInfo> node,
       Supplier<List<String>> warnings,
       ClusterNodes cluster,
-      BalanceCalls balance) {
+      BalanceCalls balance,
+      RevocationCopies revocations) {
     this.catalog = catalog;
     this.localReplicas = localReplicas;
     this.controller = controller;
@@ -81,6 +83,7 @@ public final class NodeCalls {
     this.warnings = warnings;
     this.cluster = cluster;
     this.balance = balance;
+    this.revocations = revocations;
     this.dropped = new DroppedBytes(localReplicas.disks());
   }
 
@@ -224,6 +227,9 @@ public final class NodeCalls {
     if (left.isEmpty()) {
       // The catalog lists no nodes while they are those with which the cluster began.
       left = members.ids();
+    }
+    if (members.transport().tls().isPresent()) {
+      revocations.require(context); // The removal has revoked the node's certificate.
     }
     return Reply.of(RemoveNodeResponse.newBuilder().addAllNodeIds(left).build());
   }

@@ -35,8 +35,15 @@ public record RevocationCopies(
 
   /** Call it after the change is made. It does not wait for one that only gives. */
   void require(AccessChange change, CallContext context) throws InterruptedException {
+    if (takesAway(change)) {
+      require(context);
+    }
+  }
+
+  /** Waits until the targets have all that this node's catalog has revoked. */
+  void require(CallContext context) throws InterruptedException {
     List<String> targets = AccessMirror.targetsOf(catalog.image());
-    if (targets.isEmpty() || !takesAway(change)) {
+    if (targets.isEmpty()) {
       return;
     }
     long millis = Math.max(1, context.millisLeft() / WAIT_DIVISOR);

@@ -81,7 +81,8 @@ final class RestorePointTest {
                           warning -> warning.contains("`tideline restore` brings them back")));
       assertThat(run(node, OK, "restore --store chat")).doesNotContain("Note");
       assertThat(run(node, FAILED, "restore --beside"))
-          .contains("Restored 1 store", "accounts: app", "store chat_restored is LEFT OUT");
+          .contains("Restored 1 store", "accounts: app", "store chat_restored is LEFT OUT")
+          .contains("it was restored from store chat at", "Repeat that restore");
       for (String store : List.of("chat", "chat_restored")) {
         assertThat(run(node, OK, "timeline scan " + store + " family")).contains("after the copy");
       }

@@ -2,6 +2,7 @@ package io.tideline.server.backup.replay;
 
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.RestoreRecord;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.backup.repository.Repository;
 import java.io.Closeable;
@@ -108,15 +109,23 @@ public record RestorePoint(Replay replay, List<StoreDescriptor> stores) implemen
                 .formatted(store.name(), Instant.ofEpochMilli(covered.replay.timeMillis())));
       } else {
         warnings.accept(
-            "store %s is LEFT OUT, because %s"
-                .formatted(
-                    store.name(),
-                    history.hasNothingOf(store.storeId())
-                        ? "the newest backup lacks it: " + history.coverage(store.storeId()).gap()
-                        : "it was not live at that time; restore it by itself"));
+            "store %s is LEFT OUT, because %s".formatted(store.name(), whyLeftOut(store, history)));
       }
     }
     return covered;
+  }
+
+  private static String whyLeftOut(StoreDescriptor store, History history) {
+    if (!history.hasNothingOf(store.storeId())) {
+      return "it was not live at that time; restore it by itself";
+    }
+    RestoreRecord origin = store.facts().getRestore();
+    if (origin.getRestoredFromCount() > 0 && origin.getEndTimeMs() > history.last().getTimeMs()) {
+      return ("it was restored from store %s at %s, and no backup has followed. Repeat that restore"
+              + " if you need it; later writes to it are not in this target")
+          .formatted(origin.getRestoredFrom(0), Instant.ofEpochMilli(origin.getEndTimeMs()));
+    }
+    return "the newest backup lacks it: " + history.coverage(store.storeId()).gap();
   }
 
   /** The only one with a wanted store. One that has restored stores supersedes those before it. */

@@ -97,6 +97,14 @@ class RealNodeTest {
   }
 
   @Test
+  void anUnsecuredNodeRefusesAnAccountAndSaysHowToSecureIt() {
+    Result refused = run("account", "create", "ana", "viewer");
+
+    assertThat(refused.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(refused.err()).contains("Securing a running cluster").doesNotContain("version");
+  }
+
+  @Test
   void cursorRemoveTakesTimelinesOrAll() {
     run(ExitCode.OK, "store", "create", "left", "--id=room");
     for (String room : List.of("a", "b")) {

@@ -106,9 +106,12 @@ public final class ClientErrors {
             case "store" ->
                 "See the store's options: 'tideline store describe " + refused.store() + "'.";
             default ->
-                refused.limit().equals(MasterKey.FILE)
-                    ? "See \"Access keys\" in docs/operating/security.md."
-                    : "'tideline cluster status' shows the version of each node.";
+                switch (refused.limit()) {
+                  case MasterKey.FILE -> "See \"Access keys\" in docs/operating/security.md.";
+                  case "a secured node" ->
+                      "See \"Securing a running cluster\" in docs/operating/security.md.";
+                  default -> "'tideline cluster status' shows the version of each node.";
+                };
           };
       case ERASURE_BLOCKED ->
           "'tideline cluster health' warns until it is complete. A node that is gone for good must be removed.";

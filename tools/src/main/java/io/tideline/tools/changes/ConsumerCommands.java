@@ -47,7 +47,7 @@ public final class ConsumerCommands {
             Column.number("WORKERS", "workers"),
             Column.number("SHARES", "shares"),
             Column.number("LAG MS", "lag_ms"),
-            Column.number("SLOWEST PARTITION", "slowest_partition_id"),
+            Column.id("SLOWEST PARTITION", "slowest_partition_id"),
             new Column(
                 "IN SNAPSHOT", false, row -> row.path("in_snapshot").asBoolean() ? "yes" : "no"),
             new Column("EXPIRED", false, row -> row.path("expired").asBoolean() ? "yes" : "no"),

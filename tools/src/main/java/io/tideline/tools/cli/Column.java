@@ -18,6 +18,11 @@ public record Column(String title, boolean right, Function<ObjectNode, String> c
     return new Column(title, false, row -> row.path(field).asText());
   }
 
+  /** A number that commands take as an argument, so without separators; empty if absent. */
+  public static Column id(String title, String field) {
+    return new Column(title, true, row -> row.path(field).asText());
+  }
+
   /** A whole number with thousands separators; empty if absent. */
   public static Column number(String title, String field) {
     return new Column(title, true, row -> number(row.path(field)));

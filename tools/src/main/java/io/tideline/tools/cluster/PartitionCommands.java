@@ -90,7 +90,7 @@ public final class PartitionCommands {
 
     private static final List<Column> COLUMNS =
         List.of(
-            Column.number("PARTITION", "partition_id"),
+            Column.id("PARTITION", "partition_id"),
             Column.text("STORE", "store"),
             Column.text("LEADER", "leader"),
             Column.text("FOLLOWERS (LAG)", "followers"),

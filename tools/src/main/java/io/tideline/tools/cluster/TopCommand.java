@@ -58,7 +58,7 @@ public final class TopCommand implements Callable<Integer> {
 
   private static final List<Column> PARTITIONS =
       List.of(
-          Column.number("PARTITION", "partition_id"),
+          Column.id("PARTITION", "partition_id"),
           Column.text("STORE", "store"),
           Column.text("LEADER", "leader"),
           Column.number("LOAD", "load"),
@@ -70,7 +70,7 @@ public final class TopCommand implements Callable<Integer> {
       List.of(
           Column.text("TIMELINE", "timeline"),
           Column.text("STORE", "store"),
-          Column.number("PARTITION", "partition_id"),
+          Column.id("PARTITION", "partition_id"),
           Column.text("LEADER", "leader"),
           rate("WRITES/S", "writes_per_second"),
           rate("READS/S", "reads_per_second"),

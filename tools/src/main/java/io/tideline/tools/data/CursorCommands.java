@@ -33,7 +33,7 @@ public final class CursorCommands {
       List.of(
           Column.text("TIMELINE", "timeline"),
           Column.text("READER", "reader"),
-          Column.number("ID", "sequence_id"),
+          Column.id("ID", "sequence_id"),
           Column.time("MOVED", "update_time_ms"),
           Column.text("ERROR", "error"));
 
@@ -41,8 +41,8 @@ public final class CursorCommands {
       List.of(
           Column.text("TIMELINE", "timeline"),
           new Column("UNREAD", true, CursorCommands::unreadCell),
-          Column.number("LAST", "last_sequence_id"),
-          Column.number("CURSOR", "cursor_sequence_id"),
+          Column.id("LAST", "last_sequence_id"),
+          Column.id("CURSOR", "cursor_sequence_id"),
           Column.text("ERROR", "error"));
 
   private CursorCommands() {}

@@ -19,16 +19,16 @@ import java.util.Locale;
 public final class EntryJson {
   static final List<Column> ENTRY_COLUMNS =
       List.of(
-          Column.number("ID", "sequence_id"),
+          Column.id("ID", "sequence_id"),
           Column.time("APPENDED", "append_time_ms"),
           new Column("CONTENT", false, EntryJson::content));
 
   static final List<Column> HEAD_COLUMNS =
       List.of(
           Column.text("TIMELINE", "timeline"),
-          Column.number("LAST", "last_sequence_id"),
-          Column.number("FIRST RETAINED", "first_retained_sequence_id"),
-          Column.number("TRIMMED", "trimmed_through_sequence_id"),
+          Column.id("LAST", "last_sequence_id"),
+          Column.id("FIRST RETAINED", "first_retained_sequence_id"),
+          Column.id("TRIMMED", "trimmed_through_sequence_id"),
           Column.number("APPENDED", "appended_count"),
           Column.time("LAST APPEND", "last_append_time_ms"),
           Column.text("ERROR", "error"));

@@ -40,7 +40,7 @@ public final class FanOutCommand implements Callable<Integer> {
       List.of(
           Column.text("STORE", "store"),
           Column.text("TIMELINE", "timeline"),
-          Column.number("ID", "sequence_id"),
+          Column.id("ID", "sequence_id"),
           Column.text("DUPLICATE", "duplicate"),
           Column.text("ERROR", "error"));
 

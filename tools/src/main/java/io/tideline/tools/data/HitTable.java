@@ -29,7 +29,7 @@ final class HitTable {
     if (kind == IndexKind.META) {
       columns.add(Column.time("UPDATED", "update_time_ms"));
     } else {
-      columns.add(Column.number("ID", "sequence_id"));
+      columns.add(Column.id("ID", "sequence_id"));
       columns.add(Column.time("APPENDED", "append_time_ms"));
     }
     if (HitJson.hasScores(spec)) {

@@ -46,7 +46,7 @@ final class IndexJson {
 
   private static final List<Column> REPLICA_COLUMNS =
       List.of(
-          Column.number("PARTITION", "partition_id"),
+          Column.id("PARTITION", "partition_id"),
           Column.text("NODE", "node_id"),
           Column.text("STATE", "state"),
           Column.number("DOCUMENTS", "documents"),

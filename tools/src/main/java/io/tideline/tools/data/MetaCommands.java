@@ -27,7 +27,7 @@ public final class MetaCommands {
   static final List<Column> COLUMNS =
       List.of(
           Column.text("TIMELINE", "timeline"),
-          Column.number("REVISION", "revision"),
+          Column.id("REVISION", "revision"),
           Column.time("UPDATED", "update_time_ms"),
           new Column("FIELDS", false, row -> Json.write(row.path("fields"))));
 

@@ -58,7 +58,7 @@ final class StoreJson {
 
   static final List<Column> PARTITION_COLUMNS =
       List.of(
-          Column.number("PARTITION", "partition_id"),
+          Column.id("PARTITION", "partition_id"),
           Column.text("START", "start_key"),
           Column.text("END", "end_key"),
           Column.text("LEADER", "leader_node_id"),

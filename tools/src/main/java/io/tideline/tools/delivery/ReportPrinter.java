@@ -26,7 +26,7 @@ final class ReportPrinter {
       List.of(
           Column.text("READER", "reader"),
           Column.text("STORE", "store"),
-          new Column("ID", true, cursor -> cursor.path("sequence_id").asText()),
+          Column.id("ID", "sequence_id"),
           new Column("REACHED", false, ReportPrinter::reachedCell),
           Column.time("MOVED", "update_time_ms"));
 

@@ -69,7 +69,7 @@ public final class InspectCommand implements Callable<Integer> {
 
   private static final List<Column> MANIFEST_COLUMNS =
       List.of(
-          Column.number("PARTITION", "partition"),
+          Column.id("PARTITION", "partition"),
           Column.number("RUNS", "runs"),
           Column.number("TABLES", "tables"),
           Column.size("SIZE", "table_bytes"),
@@ -81,7 +81,7 @@ public final class InspectCommand implements Callable<Integer> {
 
   private static final List<Column> TABLE_COLUMNS =
       List.of(
-          Column.number("PARTITION", "partition"),
+          Column.id("PARTITION", "partition"),
           Column.text("RUN", "run"),
           Column.text("TABLE", "file"),
           Column.size("SIZE", "bytes"),

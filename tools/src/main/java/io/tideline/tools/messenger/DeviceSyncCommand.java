@@ -42,7 +42,7 @@ public final class DeviceSyncCommand extends MessengerCommand {
   private static final List<Column> COLUMNS =
       List.of(
           Column.text("CONVERSATION", "conversation"),
-          Column.number("ID", "sequence_id"),
+          Column.id("ID", "sequence_id"),
           Column.text("EVENT", "kind"),
           new Column("CONTENT", false, DeviceSyncCommand::content));
 

@@ -107,7 +107,7 @@ public final class MessengerCommands {
   public static final class Backlog extends MessengerCommand {
     private static final List<Column> COLUMNS =
         List.of(
-            Column.number("PARTITION", "partition_id"),
+            Column.id("PARTITION", "partition_id"),
             Column.number("CONVERSATIONS", "conversations"),
             Column.number("ENTRIES", "entries"),
             Column.number("LAG MS", "lag_ms"),

@@ -35,7 +35,7 @@ public final class RosterCommand extends MessengerCommand {
       List.of(
           Column.text("USER", "user"),
           new Column("PRESENT", false, row -> row.path("present").asBoolean() ? "yes" : "no"),
-          Column.number("CURSOR", "cursor_sequence_id"),
+          Column.id("CURSOR", "cursor_sequence_id"),
           new Column("FIELDS", false, row -> Json.write(row.path("fields"))),
           new Column(
               "SHARED", false, row -> row.has("shared") ? Json.write(row.path("shared")) : ""));

@@ -152,7 +152,7 @@ public final class UserCommands {
         List.of(
             Column.text("TYPE", "type"),
             Column.text("CONVERSATION", "conversation"),
-            Column.number("ID", "sequence_id"),
+            Column.id("ID", "sequence_id"),
             new Column("CONTENT", false, Export::content));
 
     @Parameters(index = "1", paramLabel = "USER", description = "Name of the user.")

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A lost cluster is rebuilt with its certificates, and restored from its backup target. */
 @Tag("slow")
-final class RebuiltClusterTest {
+final class RestoredRevocationsTest {
   @TempDir private Path directory;
 
   @Test

@@ -42,6 +42,18 @@ def test_events_tell_of_a_trim_behind_the_position(store, room):
         assert (shrunk.coverage.first_retained_id, tail.positions) == (2, {room: 2})
 
 
+def test_a_loop_goes_on_when_its_erased_timeline_begins_again(client, store):
+    chat = client.messenger(f"{store.name}e").create_stores()
+    chat.store.append("team", {"text": "before"})
+    with chat.store.tail({"team": None}) as tail:
+        next(tail)
+        chat.erase_conversation("team")
+        next(each for each in tail.events() if isinstance(each, Shrunk) and each.coverage.rewound)
+        chat.store.append("team", {"text": "after"})
+
+        assert next(tail).message == {"text": "after"}
+
+
 def test_a_loop_raises_if_a_restore_has_undone_its_position_and_names_its_store(store):
     entries = {
         "timeline": {"fields": [{"string_value": "team"}]},

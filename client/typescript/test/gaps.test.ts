@@ -1,11 +1,12 @@
 // What a reader has missed, or holds in vain, is never passed in silence.
 import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
 import { test } from "node:test";
 import { Code } from "@connectrpc/connect";
 import type { Coverage } from "@tideline/client";
 import { ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
 import { connect, fakeNode, refusal } from "./fake-node.js";
-import { newStore } from "./real-node.js";
+import { newStore, tideline } from "./real-node.js";
 
 const rooms = await newStore();
 const fill = (timeline: string) => rooms.appendAll([1, 2, 3].map((n) => ({ timeline, message: { n } })));
@@ -46,6 +47,27 @@ test("a tail tells of a trim behind its position", async () => {
   for await (const { id } of tail) if (id === 3n) await rooms.trim("passed", 2);
 
   assert.partialDeepStrictEqual(shrunk, { firstRetainedId: 3n, rewound: false });
+});
+
+test("a tail goes on when its erased timeline begins again", async () => {
+  const chat = await tideline.messenger(`${rooms.name}e`).createStores();
+  await chat.store.append("team", { text: "before" });
+  const shrinks = new EventEmitter();
+  const erased = once(shrinks, "rewound");
+  const tail = chat.store.tail([{ timeline: "team" }], {
+    onShrink(_, { rewound }) {
+      if (rewound) shrinks.emit("rewound");
+    },
+  });
+  await tail.next();
+  const next = tail.next();
+
+  await chat.eraseConversation("team");
+  await erased;
+  await chat.store.append("team", { text: "after" });
+
+  assert.equal((await next).value?.message.text, "after");
+  await tail.return();
 });
 
 test("a tail does not resume in a later store of the same name", async (t) => {

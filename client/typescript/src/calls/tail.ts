@@ -81,7 +81,9 @@ export async function* tail<M>(
         options.signal?.throwIfAborted();
         yield decodeEntry<M>(timeline, entry);
       }
-      if (rewound || after === undefined || after < nextId) position.afterSequenceId = nextId - 1n;
+      // An erased timeline begins again above its old ids, which the tail has not missed.
+      if (rewound && coverage.lastId === 0n) delete position.afterSequenceId;
+      else if (rewound || after === undefined || after < nextId) position.afterSequenceId = nextId - 1n;
     }
   }
 }

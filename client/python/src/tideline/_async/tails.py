@@ -222,7 +222,10 @@ class Tail(_Stream[TailEvent]):
                 yield Shrunk(news.timeline, news.coverage)
             if news.coverage.trimmed:
                 yield Gap(news.timeline, news.coverage.first_retained_id)
-            if not news.entries:
+            if news.coverage.rewound and news.coverage.last_id == 0:
+                # An erased timeline begins again above its old ids, which the tail has not missed.
+                self.positions[news.timeline] = None
+            elif not news.entries:
                 self.positions[news.timeline] = news.position
             yield from news.entries
 

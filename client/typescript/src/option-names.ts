@@ -28,9 +28,9 @@ export const STORE = {
   index: INDEX,
   metaIndex: INDEX,
   changeRetentionMs: true,
-  ownedConsumers: true,
+  ownedConsumers: "boolean",
   delivery: { ...DELIVERY_LIMITS, inboxStore: true, membershipStore: true, senderField: true },
-  ifAbsent: true,
+  ifAbsent: "boolean",
 } as const;
 
 // Writes to timelines.
@@ -38,7 +38,7 @@ export const STORE = {
 export const APPEND = { ...KEYED, expectedLastId: true } as const;
 export const APPEND_ITEMS = ["each", { timeline: true, message: true, key: true, expectedLastId: true }] as const;
 export const FAN_OUT = { ...KEYED, conversation: { store: true, timeline: true } } as const;
-export const PUT = { ...CALL, overwrite: true } as const;
+export const PUT = { ...CALL, overwrite: "boolean" } as const;
 
 export const CHANGES = {
   set: true,
@@ -50,9 +50,9 @@ export const CHANGES = {
 } as const;
 export const MESSAGE_EDIT = { ...KEYED, onlyIf: "filter", expectedRevision: true } as const;
 export const MESSAGE_RECALL = { ...KEYED, keep: true } as const;
-export const REMOVAL = { ...KEYED, announce: true } as const;
-export const UPDATE = { ...MESSAGE_EDIT, announce: true } as const;
-export const RECALL = { ...MESSAGE_RECALL, announce: true } as const;
+export const REMOVAL = { ...KEYED, announce: "boolean" } as const;
+export const UPDATE = { ...MESSAGE_EDIT, announce: "boolean" } as const;
+export const RECALL = { ...MESSAGE_RECALL, announce: "boolean" } as const;
 
 // Reads of timelines.
 
@@ -62,8 +62,8 @@ export const SCAN = {
   fields: true,
   from: true,
   to: true,
-  backward: true,
-  messagesOnly: true,
+  backward: "boolean",
+  messagesOnly: "boolean",
   where: "filter",
   onGap: true,
 } as const;
@@ -96,25 +96,25 @@ export const SEARCH = {
   fields: true,
   timelines: true,
   whereMeta: "query",
-  sort: ["each", { field: true, descending: true }],
-  highlight: true,
-  total: true,
+  sort: ["each", { field: true, descending: "boolean" }],
+  highlight: "boolean",
+  total: "boolean",
 } as const;
 
 // Meta and cursors.
 
-export const META_PUT = { ...CALL, ifAbsent: true } as const;
-export const META_ITEMS = ["each", { timeline: true, fields: true, ifAbsent: true }] as const;
-export const META_UPDATE = { ...MESSAGE_EDIT, create: true } as const;
+export const META_PUT = { ...CALL, ifAbsent: "boolean" } as const;
+export const META_ITEMS = ["each", { timeline: true, fields: true, ifAbsent: "boolean" }] as const;
+export const META_UPDATE = { ...MESSAGE_EDIT, create: "boolean" } as const;
 export const META_LIST = { ...LIST, fields: true } as const;
-export const CURSOR_REMOVAL = { ...CALL, withDevices: true } as const;
+export const CURSOR_REMOVAL = { ...CALL, withDevices: "boolean" } as const;
 export const CURSOR_TAIL = { ...STREAM, reader: true, onReset: true, onHeartbeat: true } as const;
 
 // Change streams.
 
-export const CHANGE_FOLLOW = { ...PAGE, position: true, snapshot: true } as const;
+export const CHANGE_FOLLOW = { ...PAGE, position: true, snapshot: "boolean" } as const;
 export const CHANGE_READ = { ...CHANGE_FOLLOW, waitMs: true } as const;
-export const WORKER = { snapshot: true, retry: true, patienceMs: true, onFailure: true } as const;
+export const WORKER = { snapshot: "boolean", retry: "boolean", patienceMs: true, onFailure: true } as const;
 
 // Writes to a messenger.
 
@@ -126,23 +126,23 @@ export const MESSENGER = {
   changeRetentionMs: true,
 } as const;
 export const RULES = { ifMember: "filter", ifMeta: "filter" } as const;
-export const MEMBERS = { ...KEYED, withHistory: true, message: true } as const;
+export const MEMBERS = { ...KEYED, withHistory: "boolean", message: true } as const;
 export const MEMBER_CHANGE = { ...MEMBERS, join: true, leave: true } as const;
 
-const TARGET = { id: true, onlyIf: "filter", onlyOwn: true, onlyOwnOr: "filter" } as const;
+const TARGET = { id: true, onlyIf: "filter", onlyOwn: "boolean", onlyOwnOr: "filter" } as const;
 const REACTION = { ...TARGET, kind: true, user: true } as const;
 export const STEP = {
   ...RULES,
   by: true,
-  ifNew: true,
+  ifNew: "boolean",
   ifTargets: "filter",
-  ignoreRules: true,
+  ignoreRules: "boolean",
   unban: true,
   join: true,
-  withHistory: true,
+  withHistory: "boolean",
   share: ["each", CHANGES],
   meta: CHANGES,
-  edit: { ...TARGET, ...CHANGES, keepEarlier: true, purgeEarlier: true },
+  edit: { ...TARGET, ...CHANGES, keepEarlier: true, purgeEarlier: "boolean" },
   purgeEarlier: TARGET,
   recall: { ...TARGET, keep: true },
   delete: TARGET,
@@ -156,15 +156,15 @@ export const STEP = {
   key: true,
   members: ["each", CHANGES],
   purge: TARGET,
-  reaction: { ...REACTION, remove: true },
+  reaction: { ...REACTION, remove: "boolean" },
 } as const;
 
 export const POST = { ...KEYED, ttlMs: true } as const;
-export const SEND = { ...POST, wait: true } as const;
+export const SEND = { ...POST, wait: "boolean" } as const;
 export const ANSWER = { ...SEND, message: true, onDraftError: true } as const;
 export const SIGNAL = { ...CALL, text: true, ttlMs: true } as const;
-export const TTL = { ...CALL, removeOlder: true } as const;
-export const ERASE_USER = { ...KEYED, withMessages: true } as const;
+export const TTL = { ...CALL, removeOlder: "boolean" } as const;
+export const ERASE_USER = { ...KEYED, withMessages: "boolean" } as const;
 
 // Reads of a messenger.
 
@@ -174,22 +174,22 @@ export const ROSTER = {
   whereMember: "filter",
   where: "filter",
   whereShared: "filter",
-  unread: true,
-  withoutSender: true,
-  banned: true,
+  unread: "boolean",
+  withoutSender: "boolean",
+  banned: "boolean",
 } as const;
 export const REACTIONS = { ...PAGE, kind: true, seenBy: true } as const;
 export const DEVICE_TAIL = {
   ...STREAM_CALL,
   position: true,
-  fromNow: true,
+  fromNow: "boolean",
   pageSize: true,
-  state: true,
+  state: "boolean",
   recent: true,
   whereMessage: "filter",
 } as const;
 export const DEVICE_SYNC = { ...DEVICE_TAIL, ...CALL } as const;
-export const AROUND = { ...PAGE, whereMessage: "filter", where: "filter", asVisitor: true } as const;
+export const AROUND = { ...PAGE, whereMessage: "filter", where: "filter", asVisitor: "boolean" } as const;
 export const HISTORY = { ...AROUND, before: true, from: true } as const;
 
 const SELECTION = { whereMessage: "filter", whereMember: "filter", where: "filter" } as const;
@@ -197,8 +197,8 @@ export const FEED = { ...PAGE, ...SELECTION } as const;
 export const UNREAD = {
   ...CALL,
   ...SELECTION,
-  asDelivered: true,
-  fromInbox: true,
+  asDelivered: "boolean",
+  fromInbox: "boolean",
   counts: ["each", "filter"],
 } as const;
 export const USER_LIST = { ...UNREAD, ...PAGE } as const;

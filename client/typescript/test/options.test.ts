@@ -120,6 +120,20 @@ test("a value that would stand for no condition is refused", async (t) => {
   await assert.rejects(rooms.delete("team", 1, { announce: false }), { field: "announce" });
 });
 
+test("a switch takes only a boolean, so that the string false does not turn it on", async (t) => {
+  const chat = connect(t, await fakeNode(t, {})).messenger("chat");
+  const no = "false" as unknown as boolean;
+  const calls: Record<string, () => unknown> = {
+    "options.withHistory": () => chat.join("team", ["ana"], { withHistory: no }),
+    "options.withMessages": () => chat.eraseUser("ana", { withMessages: no }),
+    "options.removeOlder": () => chat.setTtl("team", 1000, { removeOlder: no }),
+    "change.ignoreRules": () => chat.change("team", { by: "ana", ignoreRules: no }),
+  };
+
+  for (const [field, call] of Object.entries(calls))
+    await assert.rejects(async () => await call(), { reason: "MALFORMED_REQUEST", field });
+});
+
 test("a browser refuses the TLS that it cannot give", () => {
   assert.throws(() => openLink("http://127.0.0.1:7422", {}), { field: "address" });
   assert.throws(() => openLink("https://127.0.0.1:7422", { ca: "pem" }), unknown("ca", "options.tls"));

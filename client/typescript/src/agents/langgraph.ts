@@ -59,7 +59,7 @@ export class TidelineSaver extends BaseCheckpointSaver {
   /** Creates the store if it is missing. Refuses one with a TTL or a cap, because new checkpoints need old values. */
   static async open(tideline: Tideline, store: string, options: { serde?: SerializerProtocol } = {}) {
     // The serializer is an object of LangGraph, whose members are no options.
-    checkOptions({ ...options, serde: true }, { serde: true });
+    checkOptions({ ...options, serde: true }, { serde: "boolean" });
     await openLasting(tideline, store, "thread");
     return new TidelineSaver(tideline.store(store), options.serde);
   }

@@ -87,7 +87,7 @@ export class CursorCalls {
   ): Promise<number> {
     checkOptions(options, names.CURSOR_REMOVAL);
     const { caller, store } = this.#target;
-    if ("all" in timelines) checkOptions(timelines, { all: true }, "timelines");
+    if ("all" in timelines) checkOptions(timelines, { all: "boolean" }, "timelines");
     const where = "all" in timelines ? { allTimelines: timelines.all } : { timelines: encodeTimelines(timelines) };
     const request = { store, reader: encodeText(reader, "reader"), withDevices: options.withDevices, ...where };
     let pageToken: Uint8Array = new Uint8Array();

@@ -9,12 +9,13 @@ import type { Typed } from "./values.js";
 
 /**
  * - true: a value without names of options. Its encoder checks it.
+ * - "boolean": no other value, because the string "false" would switch the option on.
  * - "filter", "query": a result of the functions of that name.
  * - an object: options with just these names.
  * - ["each", rule]: an array, or an object with names of the application's choice.
  * - ["scalarOr", rule]: the rule holds only for an object.
  */
-type AnyRule = true | "filter" | "query" | readonly ["each" | "scalarOr", AnyRule] | Names;
+type AnyRule = true | "boolean" | "filter" | "query" | readonly ["each" | "scalarOr", AnyRule] | Names;
 interface Names {
   readonly [name: string]: AnyRule;
 }
@@ -24,7 +25,9 @@ type Rule<T> = [T] extends [Filter]
   : [T] extends [Query]
     ? "query"
     : [WithNames<T>] extends [never]
-      ? true
+      ? [T] extends [boolean]
+        ? "boolean"
+        : true
       : [T] extends [WithNames<T>]
         ? RuleOfParts<T>
         : readonly ["scalarOr", RuleOfParts<WithNames<T>>];
@@ -64,6 +67,10 @@ export function checkOptions<T, const R extends AnyRule>(
 
 function check(value: unknown, rule: AnyRule, field: string): void {
   if (rule === true) return;
+  if (rule === "boolean") {
+    if (typeof value === "boolean" || value === null) return;
+    throw invalid("MALFORMED_REQUEST", field, describe(value), "true or false");
+  }
   const isObject = typeof value === "object" && value !== null;
   if (typeof rule === "string") {
     if (isObject && "$typeName" in value && value.$typeName === TYPE_NAMES[rule]) return;

@@ -23,12 +23,12 @@ export const query = {
   all: () => of(undefined),
   /** Whatever a user has typed, with phrases, `-word` and `word*`. With `prefix`, the last word may go on. */
   searchBox: (field: string, text: string, options: { prefix?: boolean } = {}) => {
-    const { prefix } = checkOptions(options, { prefix: true });
+    const { prefix } = checkOptions(options, { prefix: "boolean" });
     return of({ case: "searchBox", value: { field, text, prefix } });
   },
   /** Words without operators: all of them, or `atLeast` so many. */
   match: (field: string, text: string, options: { atLeast?: number; prefix?: boolean } = {}) => {
-    const { atLeast, prefix } = checkOptions(options, { atLeast: true, prefix: true });
+    const { atLeast, prefix } = checkOptions(options, { atLeast: true, prefix: "boolean" });
     return of({ case: "match", value: { field, text, minimumMatch: atLeast, prefix } });
   },
   phrase: (field: string, text: string, options: { slop?: number } = {}) => {

@@ -13,6 +13,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.TailResponse;
+import io.tideline.proto.v1.TrimRequest;
 import io.tideline.server.http.Caller.Refusal;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.messenger.device.Chat;
@@ -141,6 +142,37 @@ final class EventStreamTest {
         new Events(http, tailInbox(device.clearPositionPatches()).header("Last-Event-ID", "1"))) {
       assertThat(events.next()).containsOnlyKeys("data");
     }
+  }
+
+  @Test
+  void aDeviceWithoutOptionsHearsOfATrim() throws Exception {
+    Chat chat = new Chat(node, "trimmed", 10);
+    chat.join("team", "ana");
+    chat.send("team", "a");
+    try (Events events = new Events(http, tailInbox(chat.device("ana")))) {
+      assertThat(nextNews(events)).containsExactly("team 1 MESSAGE a");
+
+      var _ =
+          node.timelines()
+              .trim(
+                  TrimRequest.newBuilder()
+                      .setStore("trimmed")
+                      .setTimeline(TestNode.timeline("team"))
+                      .setThroughSequenceId(1)
+                      .build());
+
+      assertThat(nextNews(events)).containsExactly("team 1 DELETED");
+    }
+  }
+
+  private static List<String> nextNews(Events events) throws Exception {
+    List<String> news;
+    do {
+      news =
+          Chat.describe(
+              Caller.parse(events.next().get("data"), SyncInboxResponse.newBuilder()).build());
+    } while (news.isEmpty());
+    return news;
   }
 
   /** The body is as long as with the position of 50,000 conversations. */

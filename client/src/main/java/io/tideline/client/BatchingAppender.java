@@ -37,8 +37,9 @@ import org.slf4j.LoggerFactory;
  * same code, until you call {@link #resume}. So the rest can be added again, in order. An item that
  * has only found no room may be added again, and its timeline then goes on. Other timelines go on
  * anyway, unless {@link BatchingOptions#withStopAtFailure} says otherwise. An item whose key has
- * another message (MESSAGE_KEY_REUSED) cannot stop those in its own batch, and one with an expected
- * last id cannot stop others with one. Their futures tell what was written.
+ * another message (MESSAGE_KEY_REUSED), or whose sender a ban or a messenger's rules refuse, cannot
+ * stop those in its own batch, and one with an expected last id cannot stop others with one. Their
+ * futures tell what was written.
  *
  * <p><b>When a batch is sent.</b> When the items that may be sent fill one, or when the first of
  * them has lingered, provided that fewer than {@link BatchingOptions#maxInFlight} batches of the

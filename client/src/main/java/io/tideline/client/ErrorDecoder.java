@@ -88,7 +88,12 @@ final class ErrorDecoder {
       case ERROR_REASON_MESSAGE_KEY_REUSED ->
           "the key belongs to another message, which has id " + detail.getValue();
       case ERROR_REASON_CONDITION_FAILED ->
-          "the value is what was found, the limit what was expected";
+          switch (detail.getField()) {
+            case "ban" -> "the sender is banned from the conversation";
+            case "rules.member_filter", "rules.meta_filter" ->
+                "the store's rules refuse the sender";
+            default -> "the value is what was found, the limit what was expected";
+          };
       case ERROR_REASON_DEDUP_WINDOW_EXPIRED ->
           "the first attempt is too long ago to know whether it was written";
       case ERROR_REASON_NOT_RETAINED ->

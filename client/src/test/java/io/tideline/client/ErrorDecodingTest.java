@@ -66,6 +66,17 @@ class ErrorDecodingTest {
   }
 
   @Test
+  void anItemTellsThatItsSenderIsBanned() {
+    ErrorDetail.Builder ban =
+        ErrorDetail.newBuilder()
+            .setReason(ErrorReason.ERROR_REASON_CONDITION_FAILED)
+            .setField("ban");
+    assertThat(
+            ErrorDecoder.ofItem(ItemError.newBuilder().setDetail(ban).build(), "chat").describe())
+        .contains("the sender is banned");
+  }
+
+  @Test
   void everyFieldOfTheDetailIsThere() {
     ErrorDetail detail =
         ErrorDetail.newBuilder()

@@ -14,6 +14,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.search.IndexSchema;
+import io.tideline.tools.cli.StoreLookup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,8 +68,14 @@ final class ImStores {
     try {
       // Existing stores stay as their operator has them.
       MessengerSettings settings = MessengerSettings.defaults();
-      settings = exists(client, INBOXES) ? settings : settings.withInboxTtl(inboxTtl);
-      settings = exists(client, CONVERSATIONS) ? settings : settings.withIndex(INDEX);
+      settings =
+          StoreLookup.find(client, INBOXES).isPresent()
+              ? settings
+              : settings.withInboxTtl(inboxTtl);
+      settings =
+          StoreLookup.find(client, CONVERSATIONS).isPresent()
+              ? settings
+              : settings.withIndex(INDEX);
       messenger(client).createStores(settings);
     } catch (TidelineException refused) {
       if (!lacksDelivery(refused) && refused.code() != ErrorCode.PERMISSION_DENIED) {
@@ -96,20 +103,8 @@ final class ImStores {
         .forEach(store -> createIfAbsent(client, store.build()));
   }
 
-  private static boolean exists(TidelineClient client, String store) {
-    try {
-      client.stores().describe(store);
-      return true;
-    } catch (TidelineException absent) {
-      if (absent.code() != ErrorCode.STORE_NOT_FOUND) {
-        throw absent;
-      }
-      return false;
-    }
-  }
-
   private static void createIfAbsent(TidelineClient client, StoreSpec store) {
-    if (exists(client, store.name())) {
+    if (StoreLookup.find(client, store.name()).isPresent()) {
       return;
     }
     try {

@@ -15,6 +15,7 @@ import io.tideline.client.TidelineException;
 import io.tideline.client.search.IndexSchema;
 import io.tideline.tools.chat.ChatFormat;
 import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.StoreLookup;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.formats.Fields;
 import java.time.Duration;
@@ -61,7 +62,7 @@ public final class ChatStores {
     Messenger chat = client.messenger(prefix);
     // The index is no request of the user, so an existing store may have another.
     MessengerSettings settings =
-        exists(client, chat.store())
+        StoreLookup.find(client, chat.store()).isPresent()
             ? MessengerSettings.defaults()
             : MessengerSettings.defaults().withIndex(schema());
     boolean isNew = delivery(client, chat.store()).isEmpty();
@@ -83,18 +84,6 @@ public final class ChatStores {
     }
   }
 
-  private static boolean exists(TidelineClient client, String name) {
-    try {
-      client.stores().describe(name);
-      return true;
-    } catch (TidelineException absent) {
-      if (absent.code() != ErrorCode.STORE_NOT_FOUND) {
-        throw absent;
-      }
-      return false;
-    }
-  }
-
   /** Empty if the store does not exist, or the cluster does not deliver its messages. */
   static Optional<DeliverySettings> delivery(TidelineClient client, String name) {
     try {
@@ -109,15 +98,8 @@ public final class ChatStores {
 
   private static StoreInfo ensure(
       TidelineClient client, String name, String field, Optional<Duration> ttl) {
-    StoreInfo store;
-    try {
-      store = client.stores().describe(name).store();
-    } catch (TidelineException absent) {
-      if (absent.code() != ErrorCode.STORE_NOT_FOUND) {
-        throw absent;
-      }
-      store = create(client, name, field, ttl);
-    }
+    StoreInfo store =
+        StoreLookup.find(client, name).orElseGet(() -> create(client, name, field, ttl));
     requireFit(store);
     return store;
   }

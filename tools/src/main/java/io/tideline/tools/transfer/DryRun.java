@@ -1,7 +1,6 @@
 package io.tideline.tools.transfer;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tideline.client.ErrorCode;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
@@ -14,6 +13,7 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
+import io.tideline.tools.cli.StoreLookup;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
@@ -104,16 +104,9 @@ final class DryRun {
   }
 
   private static Optional<StoreInfo> find(TidelineClient client, String name) {
-    try {
-      StoreInfo store = client.stores().describe(name).store();
-      ChatStores.requireFit(store);
-      return Optional.of(store);
-    } catch (TidelineException absent) {
-      if (absent.code() != ErrorCode.STORE_NOT_FOUND) {
-        throw absent;
-      }
-      return Optional.empty();
-    }
+    Optional<StoreInfo> store = StoreLookup.find(client, name);
+    store.ifPresent(ChatStores::requireFit);
+    return store;
   }
 
   /** Goes on to the end, to meet every message that is too large. */

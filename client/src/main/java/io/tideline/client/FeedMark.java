@@ -3,7 +3,6 @@ package io.tideline.client;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tideline.proto.v1.AlterStoreRequest;
-import io.tideline.proto.v1.Annotations;
 import io.tideline.proto.v1.Store;
 import io.tideline.proto.v1.StoreServiceGrpc;
 
@@ -56,16 +55,11 @@ final class FeedMark {
 
   /** False if another change of the annotations came first. */
   private boolean trySet(Store store) {
-    Annotations present = store.getOptions().getAnnotations();
-    AlterStoreRequest.Builder request =
-        AlterStoreRequest.newBuilder()
-            .setName(store.getName())
-            .setStoreId(store.getStoreId())
-            .setExpectedAnnotations(present)
-            .addUpdateFields("annotations");
+    AlterStoreRequest.Builder request = MessengerSetup.alterationOfAnnotations(store);
     request
         .getOptionsBuilder()
-        .setAnnotations(present.toBuilder().putValues(NAME, ByteString.copyFromUtf8("1")));
+        .getAnnotationsBuilder()
+        .putValues(NAME, ByteString.copyFromUtf8("1"));
     try {
       calls.write(StoreServiceGrpc.getAlterStoreMethod(), request.build(), null);
       return true;

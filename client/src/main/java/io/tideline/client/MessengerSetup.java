@@ -151,7 +151,7 @@ final class MessengerSetup {
     return request.build();
   }
 
-  private static AlterStoreRequest.Builder alterationOfAnnotations(Store store) {
+  static AlterStoreRequest.Builder alterationOfAnnotations(Store store) {
     Annotations present = store.getOptions().getAnnotations();
     AlterStoreRequest.Builder request =
         AlterStoreRequest.newBuilder()

@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
  * A real node without any store, in a process of its own, on free ports of this machine and with
  * its data in a temporary directory. For tests without JUnit; else see {@link TidelineExtension}.
  *
- * <p>It needs Linux or macOS. If that is not found, name it in {@code TIDELINE_JAVA_HOME}. The
- * first start unpacks the node into {@code ~/.cache/tideline}.
+ * <p>It needs Linux or macOS, and runs on the Java of the tests, or that in {@code
+ * TIDELINE_JAVA_HOME}. The first start unpacks the node into {@code ~/.cache/tideline}.
  *
  * <p>Lifetime: until {@link #close}, or the end of this process. Thread-safe.
  */

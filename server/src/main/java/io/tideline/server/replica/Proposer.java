@@ -122,12 +122,9 @@ final class Proposer {
     this.seeds = new SeedSource(clock.millis());
   }
 
-  /** From now on entries go to {@code newGroup}, in {@code newTerm}. */
-  void lead(RaftGroup newGroup, long newTerm) {
-    lead(newGroup, newTerm, List.of());
-  }
-
   /**
+   * From now on entries go to {@code newGroup}, in {@code newTerm}.
+   *
    * @param first admitted writes that precede all others of the term
    */
   void lead(RaftGroup newGroup, long newTerm, List<PendingWrite<?>> first) {

@@ -48,7 +48,7 @@ final class ProposerTest {
 
   @Test
   void aWriteAloneBecomesAnEntryAtOnceStampedByTheClock() {
-    proposer.lead(group, 3);
+    proposer.lead(group, 3, List.of());
     var _ = submit("a");
     assertThat(group.proposed()).hasSize(1);
     assertThat(group.proposed().getFirst().term()).isEqualTo(3);
@@ -58,7 +58,7 @@ final class ProposerTest {
 
   @Test
   void writesGatherWhileAnEntryIsInFlightAndKeepTheirOrder() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     CompletableFuture<WriteOutcome<String>> first = submit("0");
     List<CompletableFuture<WriteOutcome<String>>> later = new ArrayList<>();
     for (int i = 1; i <= 10; i++) {
@@ -78,7 +78,7 @@ final class ProposerTest {
 
   @Test
   void deliveriesStartOneEntryInEachInterval() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     gather("first");
     applyEntry(0);
     gather("second");
@@ -93,7 +93,7 @@ final class ProposerTest {
 
   @Test
   void gatheredDeliveriesJoinAnEarlierEntryOrAreReleased() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     gather("first");
     applyEntry(0);
     gather("second");
@@ -118,7 +118,7 @@ final class ProposerTest {
 
   @Test
   void manyWaitingWritesDoNotWaitForTheEntryInFlight() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     for (int i = 0; i < 1_000; i++) {
       var _ = submit("" + i);
     }
@@ -135,7 +135,7 @@ final class ProposerTest {
 
   @Test
   void aBatchIsNeverDividedAndEntriesStayBounded() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     var _ = submit("first");
     String half = "x".repeat(600_000);
     for (int i = 0; i < 4; i++) {
@@ -151,7 +151,7 @@ final class ProposerTest {
   /** Each may take a thousand cursors with it: an entry of many has no room in any memory. */
   @Test
   void fewTimelinesAreDeletedByOneEntry() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     for (int i = 0; i < 100; i++) {
       var _ = proposer(List.of(new Command.DeleteTimeline(new byte[] {(byte) i})));
     }
@@ -174,7 +174,7 @@ final class ProposerTest {
 
   @Test
   void losingTheLeadershipRefusesWhatWaitsAndLeavesWhatIsInFlightToTheGroup() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     CompletableFuture<WriteOutcome<String>> inFlight = submit("in flight");
     CompletableFuture<WriteOutcome<String>> waiting = submit("waiting");
     proposer.stopLeading();
@@ -187,7 +187,7 @@ final class ProposerTest {
 
   @Test
   void theFirstOutcomeToldStands() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     CompletableFuture<WriteOutcome<String>> write = submit("a");
     Proposal proposal = group.proposed().getFirst().proposal();
     proposal.unknown("stepped down");
@@ -199,7 +199,7 @@ final class ProposerTest {
 
   @Test
   void closingRefusesWhatWaitsAndWaitsForWhatIsInFlight() throws Exception {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     CompletableFuture<WriteOutcome<String>> inFlight = submit("in flight");
     CompletableFuture<WriteOutcome<String>> waiting = submit("waiting");
     proposer.close(Refusal.of(Refusal.Reason.SHUTTING_DOWN, "closing", 0));
@@ -215,7 +215,7 @@ final class ProposerTest {
 
   @Test
   void abandonedWritesHaveAnUnknownOutcome() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     CompletableFuture<WriteOutcome<String>> write = submit("a");
     proposer.abandonInFlight("the log failed");
     assertThat(write).isCompletedWithValue(new WriteOutcome.Unknown<>("the log failed"));
@@ -223,7 +223,7 @@ final class ProposerTest {
 
   @Test
   void underPressureEntriesGoOneAtATimeWithPauses() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     pressure = new Pressure(Pressure.Level.DELAY, Pressure.Reason.RUN_COUNT, 0.5);
     for (int i = 0; i < 200; i++) {
       var _ = submit("" + i);
@@ -239,7 +239,7 @@ final class ProposerTest {
 
   @Test
   void aWriteWhoseDataCannotBeReadIsRefusedAndTheNextOfItsTimelineGoesOn() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     CompletableFuture<Optional<String>> fetch = new CompletableFuture<>();
     CompletableFuture<WriteOutcome<String>> held = submitHeld("a", fetch);
     var _ = submit("a");
@@ -252,11 +252,11 @@ final class ProposerTest {
 
   @Test
   void aHeldWriteDoesNotOutliveItsTerm() {
-    proposer.lead(group, 1);
+    proposer.lead(group, 1, List.of());
     CompletableFuture<Optional<String>> fetch = new CompletableFuture<>();
     CompletableFuture<WriteOutcome<String>> held = submitHeld("a", fetch);
     proposer.stopLeading();
-    proposer.lead(group, 2);
+    proposer.lead(group, 2, List.of());
     fetch.complete(Optional.empty());
 
     assertThat(held).isCompletedWithValueMatching(it -> isRefused(it, Refusal.Reason.NOT_LEADER));

@@ -70,5 +70,8 @@ final class InboxCheck {
     assertThat(Content.of(row).text())
         .as("the copy of %s %d", conversation, message.id)
         .isEqualTo(hasText ? message.shownTo(user).text() : "");
+    assertThat(Content.of(row).likes())
+        .as("the set in the copy of %s %d", conversation, message.id)
+        .isSubsetOf(message.content().likes());
   }
 }

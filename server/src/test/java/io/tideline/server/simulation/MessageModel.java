@@ -57,10 +57,14 @@ final class MessageModel {
   private int reducedAt;
 
   MessageModel(long id, String sender, long timeMillis, String text) {
+    this(id, sender, timeMillis, new Content(text));
+  }
+
+  MessageModel(long id, String sender, long timeMillis, Content sent) {
     this.id = id;
     this.sender = sender;
     this.timeMillis = timeMillis;
-    versions.add(new Content(text));
+    versions.add(sent);
   }
 
   MessageModel(MessageModel other) {

@@ -18,6 +18,7 @@ import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
 import java.util.List;
@@ -72,6 +73,13 @@ final class MessageSteps {
             ? request.getMemberMessageBuilder()
             : request.getExpiringMessageBuilder().setTtlMs(ttlMillis).getMemberMessageBuilder();
     sent.setSender(userId(sender)).setMessage(TestNode.message(text));
+    // Only what a set has from the start gets into the copies.
+    List<String> likes = conversation.messages.size() % 4 == 3 ? Simulation.USERS : List.of();
+    if (!likes.isEmpty()) {
+      Value.Builder set = Value.newBuilder();
+      set.getStringListValueBuilder().addAllValues(likes);
+      sent.getMessageBuilder().putFields(Content.LIKES, set.build());
+    }
     if (!conversation.members.contains(sender)) {
       run.transcript.add("send", conversation, "by", sender, "who is no member");
       Refusals.assertRefused(
@@ -80,9 +88,10 @@ final class MessageSteps {
       return Optional.empty();
     }
     run.own.signal(conversation, sender, text);
-    Channel channel = run.own.channel("send", sender, ttlMillis == 0);
+    Channel channel = run.own.channel("send", sender, ttlMillis == 0 && likes.isEmpty());
     long id = TimelineServiceGrpc.newBlockingStub(channel).append(request.build()).getSequenceId();
-    MessageModel message = new MessageModel(id, sender, run.node.millis(), text);
+    MessageModel message =
+        new MessageModel(id, sender, run.node.millis(), new Content(text, likes, 0, List.of()));
     message.ttlMillis = ttlMillis;
     conversation.add(message);
     run.transcript.add("send", conversation, id, "by", sender, text, "TTL", message.ttlMillis);

@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.server.command.format.BinaryReader;
 import io.tideline.server.command.format.BinaryWriter;
 import io.tideline.server.command.format.FormatException;
@@ -12,7 +13,8 @@ import io.tideline.server.command.format.RecordTables;
  * @param options in force
  * @param agingWindowMillis smallest window under which keys that are still alive may have been
  *     written before {@code changedAtMillis}
- * @param changedAtMillis just after the window was last changed, 0 if never
+ * @param changedAtMillis later than all keys that were written before the window last changed; 0 if
+ *     it never did
  * @param floorMillis keys of appends before this time may have been forgotten under earlier windows
  * @param retentionSince log index of the entry that last changed what timelines keep; 0 while they
  *     keep any number of entries
@@ -44,6 +46,9 @@ record PartitionState(
 
   /** Likewise by less than this part of the time to live. */
   private static final int AHEAD_PART = 20;
+
+  /** An earlier leader's stamps can be so far ahead, because each clock may be 5 s off. */
+  private static final long EARLIER_STAMPS_AHEAD_MILLIS = 10_000;
 
   /**
    * The state after a partition got its first options.
@@ -96,7 +101,7 @@ record PartitionState(
   /**
    * The state after {@code newOptions} came into force at {@code now}.
    *
-   * @param stamp what the entry that gave them bears, as all keys until then do at most
+   * @param stamp what the entry that gave them bears
    * @param logIndex of that entry
    */
   PartitionState with(PartitionOptions newOptions, long now, long stamp, long logIndex) {
@@ -128,8 +133,12 @@ record PartitionState(
             ? Math.min(agingWindowMillis, options.store().getDedupWindowMs())
             : options.store().getDedupWindowMs();
     // Keys of this very millisecond may have been written under the old window.
+    long changedAt = stamp + 1;
+    if (newOptions.version().isAtLeast(ClusterVersion.V0_8)) {
+      changedAt += EARLIER_STAMPS_AHEAD_MILLIS;
+    }
     return new PartitionState(
-        newOptions, aging, stamp + 1, byPartitionTime(now), keptSince, behindSinceMillis, indexing);
+        newOptions, aging, changedAt, byPartitionTime(now), keptSince, behindSinceMillis, indexing);
   }
 
   PartitionState with(ChangeIndexing indexing) {

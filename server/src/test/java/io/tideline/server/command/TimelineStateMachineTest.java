@@ -206,10 +206,11 @@ final class TimelineStateMachineTest {
     // At 11,200 "early" is forgotten although the window is a day now.
     assertThat(fixture.applyOne(11_200, attempt("a", "early", 10_000)))
         .isEqualTo(new AppendResult.DedupWindowExpired(10_000, 10_200));
-    // Once the small window has aged out, everything since the change is promised.
-    fixture.apply(20_000, append("a", "late", "x"));
-    assertThat(fixture.applyOne(20_000, attempt("a", "other", 10_400)))
-        .isEqualTo(new AppendResult.DedupWindowExpired(10_400, 10_501));
+    // Once the small window has aged out, everything since the change is promised, but for the
+    // 10 s by which an earlier leader's clock can have been ahead.
+    fixture.apply(30_000, append("a", "late", "x"));
+    assertThat(fixture.applyOne(30_000, attempt("a", "other", 10_400)))
+        .isEqualTo(new AppendResult.DedupWindowExpired(10_400, 20_501));
   }
 
   @Test

@@ -289,7 +289,11 @@ final class Pull {
     if (share.isFull()) {
       return false;
     }
-    List<ByteString> groups = withNews.of(position.followed());
+    // Only a read names a group, so a quiet one would otherwise count as gone.
+    List<ByteString> groups =
+        removals != null && removals.doubtsUnnamed()
+            ? List.copyOf(position.followed())
+            : withNews.of(position.followed());
     List<ByteString> served = new ArrayList<>();
     DeviceState state = position.state();
     List<MemberPage> pages = read(groups, Long.MAX_VALUE, share);

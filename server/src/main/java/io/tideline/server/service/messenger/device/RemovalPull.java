@@ -81,6 +81,11 @@ final class RemovalPull {
     }
   }
 
+  /** Whether {@link #finish} will take the conversations without a name for gone. */
+  boolean doubtsUnnamed() {
+    return stored.getDoubtsUnnamed();
+  }
+
   /** The first conversations from one on that the position names. */
   Stream<ByteString> named(ByteString from, int limit) {
     return state.names().tailSet(from).stream().limit(limit);

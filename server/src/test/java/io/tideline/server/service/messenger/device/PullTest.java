@@ -214,6 +214,17 @@ final class PullTest {
     assertThat(pullAll()).isEmpty();
   }
 
+  @Test
+  void aTailWhosePositionIsAdoptedIsNotRewoundForAQuietLargeGroup() throws Exception {
+    deliver(ORIGIN_KIND_FOLLOW, "g", 0);
+    assertThat(pull(10)).hasSize(FakeSources.LAST_ID);
+
+    Pull tail = Pull.resume(DEVICE, sources, position, null, _ -> List.of());
+    tail.tellRemovals(true);
+
+    assertThat(tail.next(new Room(10, 1 << 20)).events()).isEmpty();
+  }
+
   private List<String> pullAll() throws Exception {
     List<String> events = new ArrayList<>();
     do {

@@ -62,7 +62,7 @@ final class MessengerWorld implements AutoCloseable {
     }
     talks.add(new Talk(client, messenger, TALKS.getLast(), USERS, /* isTrimmed= */ false));
     for (int i = 0; i < USERS.size(); i++) {
-      devices.add(new ModelDevice(messenger, USERS.get(i), i % 2 == 1, tally));
+      devices.add(new ModelDevice(messenger, USERS.get(i), i % 2 == 1, new Rewinds(client), tally));
     }
   }
 
@@ -152,7 +152,8 @@ final class MessengerWorld implements AutoCloseable {
       findings.addAll(device.catchUp(models));
     }
     for (String user : USERS) {
-      try (ModelDevice fresh = new ModelDevice(messenger, user, false, tally)) {
+      try (ModelDevice fresh =
+          new ModelDevice(messenger, user, false, new Rewinds(client), tally)) {
         fresh.catchUp(models).forEach(what -> findings.add("from the start, " + what));
       }
       List<Entry> inbox = new ArrayList<>();

@@ -42,10 +42,12 @@ final class ModelDevice implements AutoCloseable {
   private final Map<Map.Entry<String, Long>, Instant> ends = new HashMap<>();
 
   private final Map<String, Long> lastIds = new HashMap<>();
+  private final Rewinds rewinds;
   private DevicePosition position = DevicePosition.START;
   private @Nullable DeviceTail tail;
 
-  ModelDevice(Messenger messenger, String user, boolean tails, Tally tally) {
+  ModelDevice(Messenger messenger, String user, boolean tails, Rewinds rewinds, Tally tally) {
+    this.rewinds = rewinds;
     this.messenger = messenger;
     this.user = user;
     this.tails = tails;
@@ -156,9 +158,9 @@ final class ModelDevice implements AutoCloseable {
       }
       case DELETED -> messages.remove(id);
       case REWOUND -> {
-        messages.clear();
-        lastIds.remove(event.conversation());
-        if (!StateWorld.tellsOfARemoval(event)) {
+        shown.keySet().removeIf(talk -> Rewinds.drops(event, talk));
+        lastIds.keySet().removeIf(talk -> Rewinds.drops(event, talk));
+        if (!rewinds.allow(event)) {
           tally.find(this + " got " + event);
         }
       }

@@ -54,10 +54,18 @@ final class StateDevice implements AutoCloseable {
   private final Tally tally;
   private final DeviceState state;
   private final Map<String, Long> lastIds = new HashMap<>();
+  private final Rewinds rewinds;
   private boolean asksForState;
   private @Nullable DeviceTail tail;
 
-  StateDevice(Messenger messenger, String user, Habit habit, Tally tally, InstantSource clock) {
+  StateDevice(
+      Messenger messenger,
+      String user,
+      Habit habit,
+      Rewinds rewinds,
+      Tally tally,
+      InstantSource clock) {
+    this.rewinds = rewinds;
     this.messenger = messenger;
     this.user = user;
     this.habit = habit;
@@ -127,8 +135,8 @@ final class StateDevice implements AutoCloseable {
         case STATE, SKIPPED, GONE, LIST_STARTED, LIST_ENDED -> tally.add("state_events", 1);
         case CHANGED, DELETED -> {}
         case REWOUND -> {
-          lastIds.remove(event.conversation());
-          if (asksForState || !StateWorld.tellsOfARemoval(event)) {
+          lastIds.keySet().removeIf(talk -> Rewinds.drops(event, talk));
+          if (asksForState || !rewinds.allow(event)) {
             tally.find(this + " got " + event);
           }
         }

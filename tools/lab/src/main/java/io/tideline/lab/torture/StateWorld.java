@@ -2,7 +2,6 @@ package io.tideline.lab.torture;
 
 import io.tideline.client.AppendItem;
 import io.tideline.client.AppendOutcome;
-import io.tideline.client.DeviceEvent;
 import io.tideline.client.ListOptions;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
@@ -36,7 +35,7 @@ final class StateWorld implements AutoCloseable {
    */
   private static final String WITH_ALL_REMOVALS = "0.8";
 
-  private static final String FADING = "-fading";
+  static final String FADING = "-fading";
   private static final int FIRST_STEPS = 6;
   private static final Duration POLL = Duration.ofMillis(50);
 
@@ -93,7 +92,7 @@ final class StateWorld implements AutoCloseable {
   }
 
   private StateDevice device(String user, Habit habit) {
-    return new StateDevice(messenger, user, habit, tally, deviceClock);
+    return new StateDevice(messenger, user, habit, new Rewinds(client), tally, deviceClock);
   }
 
   private void open(String name, List<String> users, Random random) {
@@ -106,9 +105,9 @@ final class StateWorld implements AutoCloseable {
     fading.add(talk);
   }
 
-  /** Whether a REWOUND may be how a device without state hears that most messages are gone. */
-  static boolean tellsOfARemoval(DeviceEvent rewound) {
-    return rewound.sequenceId() == 0 && rewound.conversation().endsWith(FADING);
+  /** Whether the cluster's version tells a device without state of every removal. */
+  static boolean hasAllRemovals(TidelineClient client) {
+    return client.admin().versions().active().compareTo(WITH_ALL_REMOVALS) >= 0;
   }
 
   /** Finds out whether an upgrade has been finalized. */
@@ -233,10 +232,10 @@ final class StateWorld implements AutoCloseable {
           .difference(server)
           .ifPresent(what -> findings.add(device + " " + what));
     }
-    if (client.admin().versions().active().compareTo(WITH_ALL_REMOVALS) >= 0) {
+    if (hasAllRemovals(client)) {
       List<ModelDevice> plain = new ArrayList<>(plainDevices);
       plain.removeIf(device -> !device.user().equals(user));
-      plain.add(new ModelDevice(messenger, user, false, tally));
+      plain.add(new ModelDevice(messenger, user, false, new Rewinds(client), tally));
       for (ModelDevice device : plain) {
         new Screen(server.list(), server.badge(), device.messages(talks, deviceClock.instant()))
             .withEditsAfterLeaving(server)

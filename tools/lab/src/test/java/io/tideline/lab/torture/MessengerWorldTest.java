@@ -107,7 +107,12 @@ final class MessengerWorldTest {
                   client, world, random, tally, node.clocks(), machine, System::nanoTime);
           StateDevice behind =
               new StateDevice(
-                  client.messenger(MessengerWorld.PREFIX), user, Habit.TAILING, tally, machine)) {
+                  client.messenger(MessengerWorld.PREFIX),
+                  user,
+                  Habit.TAILING,
+                  new Rewinds(client),
+                  tally,
+                  machine)) {
         Messenger messenger = client.messenger(MessengerWorld.PREFIX);
         StateDevice tailing = state.devices().getFirst();
         messenger.join(LARGE, user);

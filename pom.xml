@@ -33,6 +33,7 @@
     <!-- Two are built at a time (.mvn/maven.config). What the server waits for comes first; the clients are then built
          beside it. -->
     <module>proto</module>
+    <module>server/jraft</module>
     <module>tools/worlds</module>
     <module>lsm-engine</module>
     <module>partition-manager</module>
@@ -64,7 +65,7 @@
 
     <!-- Libraries. -->
     <awssdk.version>2.61.10</awssdk.version>
-    <!-- What JRaft ${jraft.version} is built with; declared because our transport names its classes. -->
+    <!-- What JRaft ${jraft.version} is built with. -->
     <bolt.version>1.6.12</bolt.version>
     <caffeine.version>3.3.1</caffeine.version>
     <cassandra-driver.version>4.19.4</cassandra-driver.version>
@@ -81,6 +82,7 @@
     <icu4j.version>79.1</icu4j.version>
     <jackson.version>2.23.1</jackson.version>
     <jctools.version>4.0.7</jctools.version>
+    <java-diff-utils.version>4.18</java-diff-utils.version>
     <jedis.version>8.0.2</jedis.version>
     <jetty.version>12.1.16</jetty.version>
     <jraft.version>1.4.1</jraft.version>
@@ -244,6 +246,11 @@
       </dependency>
       <dependency>
         <groupId>io.tideline</groupId>
+        <artifactId>tideline-jraft</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tideline</groupId>
         <artifactId>tideline-partition-manager</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -369,57 +376,6 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-core</artifactId>
         <version>${logback.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.alipay.sofa</groupId>
-        <artifactId>bolt</artifactId>
-        <version>${bolt.version}</version>
-        <exclusions>
-          <!-- Java serialization of arbitrary classes off the wire; the transport refuses it instead. -->
-          <exclusion>
-            <groupId>com.alipay.sofa</groupId>
-            <artifactId>hessian</artifactId>
-          </exclusion>
-          <!-- Netty 4.1.42 of 2019; gRPC's Netty takes its place. -->
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-all</artifactId>
-          </exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>com.alipay.sofa</groupId>
-        <artifactId>jraft-core</artifactId>
-        <version>${jraft.version}</version>
-        <exclusions>
-          <!-- The log is ours: no RocksDB at run time, and no JNA, which the logs of JRaft's own need. -->
-          <exclusion>
-            <groupId>org.rocksdb</groupId>
-            <artifactId>rocksdbjni</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>net.java.dev.jna</groupId>
-            <artifactId>jna</artifactId>
-          </exclusion>
-          <!-- As for Bolt above. -->
-          <exclusion>
-            <groupId>com.alipay.sofa</groupId>
-            <artifactId>hessian</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-all</artifactId>
-          </exclusion>
-          <!-- Benchmark harness that leaked into compile scope. -->
-          <exclusion>
-            <groupId>org.openjdk.jmh</groupId>
-            <artifactId>jmh-core</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>org.openjdk.jmh</groupId>
-            <artifactId>jmh-generator-annprocess</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.github.ben-manes.caffeine</groupId>

@@ -36,16 +36,8 @@
       <artifactId>logback-core</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.lmax</groupId>
-      <artifactId>disruptor</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.alipay.sofa</groupId>
-      <artifactId>bolt</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.alipay.sofa</groupId>
-      <artifactId>jraft-core</artifactId>
+      <groupId>io.tideline</groupId>
+      <artifactId>tideline-jraft</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

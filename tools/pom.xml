@@ -122,8 +122,7 @@
           <forkCount>2</forkCount>
         </configuration>
       </plugin>
-      <!-- This jar names all others: one order of the class path, on which the start-up caches depend, as does a
-           class of the server's that replaces one of JRaft's. -->
+      <!-- This jar names all others: one order of the class path, on which the start-up caches depend. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

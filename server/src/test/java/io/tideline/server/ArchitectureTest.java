@@ -40,8 +40,6 @@ final class ArchitectureTest {
 
   private static final JavaClasses MAIN =
       new ClassFileImporter()
-          // The module also holds classes in JRaft's packages.
-          .withImportOption(location -> location.contains("/io/tideline/server/"))
           .importUrl(TidelineServer.class.getProtectionDomain().getCodeSource().getLocation());
 
   private static final PackageOrder LAYERS =

@@ -147,7 +147,8 @@ class InstallationIT {
             .toList();
     List<String> jars =
         list(Launcher.distribution()).stream()
-            .filter(name -> name.endsWith(".jar") && !name.startsWith("tideline-"))
+            .filter(name -> name.endsWith(".jar"))
+            .filter(name -> !name.startsWith("tideline-") || name.startsWith("tideline-jraft-"))
             .toList();
 
     assertThat(jars)

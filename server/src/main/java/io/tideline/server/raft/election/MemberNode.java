@@ -35,7 +35,6 @@ import com.google.protobuf.UnknownFieldSet;
 import io.tideline.lsm.LogPosition;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.failpoint.Failpoint;
-import io.tideline.server.raft.jraft.ApplyQueue;
 import io.tideline.server.raft.jraft.Liveness;
 import io.tideline.server.raft.jraft.NodeFacts;
 import io.tideline.server.raft.jraft.WaitingReads;
@@ -201,8 +200,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
   public boolean init(NodeOptions options) {
     boolean runs = initAndElect(options);
     if (runs) {
-      WaitingReads.endScanner(this);
-      ApplyQueue.keepFromCommits(this, APPLY_SLOTS_KEPT);
+      getBallotBox().keepSlotsFromCommits(APPLY_SLOTS_KEPT);
       leaveCommitsToLeader();
     }
     votes = !runs || voters().contains(getServerId());

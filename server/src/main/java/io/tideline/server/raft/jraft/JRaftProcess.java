@@ -57,15 +57,8 @@ public final class JRaftProcess {
 
   private JRaftProcess() {}
 
-  /**
-   * Runs the initialiser; must come before any other use of JRaft.
-   *
-   * @throws IllegalStateException if the class path has another version of JRaft, or has JRaft
-   *     before the classes that replace parts of it
-   */
+  /** Runs the initialiser; must come before any other use of JRaft. */
   public static void initialize() {
-    JRaftVersion.verify();
-    JRaftThreads.verify();
     Executor ready = EXECUTOR;
     if (ready == null) {
       throw new AssertionError("the static initialiser did not run");

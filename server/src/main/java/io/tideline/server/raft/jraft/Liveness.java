@@ -17,18 +17,18 @@ public final class Liveness {
 
   /** A follower has heard from its leader, so its election timeout begins anew. Under its lock. */
   public static void leaderHeard(NodeImpl follower) {
-    PrivateFields.setLastLeaderTimestamp(follower, Utils.monotonicMs());
-    if (PrivateFields.electionTimeout(follower) instanceof WheelTimers.Pending timeout) {
+    follower.updateLastLeaderTimestamp(Utils.monotonicMs());
+    if (follower.getElectionTimer().getTimeout() instanceof WheelTimers.Pending timeout) {
       timeout.restart();
     }
   }
 
   /** The next heartbeat to a member; null if none waits for its time. Under the leader's lock. */
   public static @Nullable NextHeartbeat nextHeartbeat(NodeImpl leader, PeerId member) {
-    ThreadId id = PrivateFields.replicators(leader).getReplicator(member);
+    ThreadId id = leader.getReplicatorGroup().getReplicator(member);
     return id != null
             && id.getData() instanceof Replicator replicator
-            && PrivateFields.heartbeatTimer(replicator) instanceof WheelTimers.Once timer
+            && replicator.getHeartbeatTimer() instanceof WheelTimers.Once timer
             && !timer.isDone()
         ? new NextHeartbeat(replicator, timer)
         : null;
@@ -52,7 +52,7 @@ public final class Liveness {
      * @param pauseMillis from that look-up until JRaft sends its own
      */
     public void replaced(long pauseMillis) {
-      PrivateFields.raiseLastRpcSendTimestamp(replicator, foundMillis);
+      replicator.raiseLastRpcSendTimestamp(foundMillis);
       timer.postpone(foundMillis + pauseMillis - Utils.monotonicMs());
     }
 

@@ -2,13 +2,12 @@ package io.tideline.server.raft.jraft;
 
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
-import com.alipay.sofa.jraft.core.NodeAccess;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.error.RaftError;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node knows of its group and JRaft does not make public.
+ * What a node knows of its group.
  *
  * @param term the newest it has seen
  * @param membership in force for counting its quorum; another object after every change, and after
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public record NodeFacts(long term, ConfigurationEntry membership) {
 
   public static NodeFacts of(NodeImpl node) {
-    return new NodeFacts(NodeAccess.term(node), NodeAccess.membership(node));
+    return new NodeFacts(node.getCurrentTerm(), node.getConf());
   }
 
   /**
@@ -25,7 +24,7 @@ public record NodeFacts(long term, ConfigurationEntry membership) {
    * NodeImpl#getLastCommittedIndex} is only what its applying thread has heard of.
    */
   public static long committedIndex(NodeImpl node) {
-    return NodeAccess.ballotBox(node).getLastCommittedIndex();
+    return node.getBallotBox().getLastCommittedIndex();
   }
 
   /**
@@ -33,13 +32,13 @@ public record NodeFacts(long term, ConfigurationEntry membership) {
    * before the log has it on disk: a leader may apply entries that only its followers have stored.
    */
   public static @Nullable ConfigurationEntry membershipAt(NodeImpl node, long index) {
-    return PrivateFields.logManager(node).getConfiguration(index);
+    return node.getLogManager().getConfiguration(index);
   }
 
   /** Has a node begin to wait for a leader, which JRaft leaves out for one that was a learner. */
   public static void startElections(NodeImpl node) {
-    NodeAccess.increaseTermTo(
-        node, NodeAccess.term(node), new Status(RaftError.ENEWLEADER, "this member votes now"));
+    node.increaseTermTo(
+        node.getCurrentTerm(), new Status(RaftError.ENEWLEADER, "this member votes now"));
   }
 
   /**
@@ -47,7 +46,7 @@ public record NodeFacts(long term, ConfigurationEntry membership) {
    * tells of more. Under the node's write lock.
    */
   public static void forgetCommitted(NodeImpl node) {
-    PrivateFields.setLastCommittedIndex(NodeAccess.ballotBox(node), node.getLastAppliedLogIndex());
+    node.getBallotBox().resetLastCommittedIndex(node.getLastAppliedLogIndex());
   }
 
   /**

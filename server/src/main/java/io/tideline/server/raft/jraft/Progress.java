@@ -2,7 +2,6 @@ package io.tideline.server.raft.jraft;
 
 import com.alipay.sofa.jraft.FSMCaller;
 import com.alipay.sofa.jraft.core.BallotBox;
-import com.alipay.sofa.jraft.core.NodeAccess;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import java.util.function.LongConsumer;
 
@@ -13,8 +12,8 @@ public final class Progress {
   private final FSMCaller applier;
 
   public Progress(NodeImpl node) {
-    this.commits = NodeAccess.ballotBox(node);
-    this.applier = PrivateFields.applier(node);
+    this.commits = node.getBallotBox();
+    this.applier = node.getFsmCaller();
   }
 
   public long committedIndex() {

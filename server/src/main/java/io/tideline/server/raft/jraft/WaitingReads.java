@@ -5,21 +5,15 @@ import com.alipay.sofa.jraft.core.ReadOnlyServiceImpl;
 
 /**
  * Reads of a node that wait for log entries to be applied. JRaft tells them of each entry, but not
- * of a snapshot: for that it has a thread in each node that looks every few seconds.
+ * of a snapshot.
  */
 public final class WaitingReads {
 
   private WaitingReads() {}
 
-  /** Ends that thread of a node that has started: of a thousand nodes they never let one idle. */
-  public static void endScanner(NodeImpl node) {
-    PrivateFields.scanner(node).shutdownNow();
-  }
-
   /** Tells readers what is applied. Called after a snapshot, also of a node that is starting. */
   public static void tell(NodeImpl node) {
-    ReadOnlyServiceImpl readers = PrivateFields.readOnlyService(node);
-    if (readers == null) {
+    if (!(node.getReadOnlyService() instanceof ReadOnlyServiceImpl readers)) {
       return;
     }
     long applied;

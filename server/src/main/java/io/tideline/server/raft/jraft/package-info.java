@@ -1,10 +1,9 @@
 /**
- * Tideline's fork of JRaft: its settings, threads and timers for thousands of groups, and every use
- * of its private fields and package-private methods. Only the classes that Java requires in a
- * package of JRaft are elsewhere, under {@code com.alipay.sofa.jraft}.
+ * How Tideline runs JRaft: its settings, executors and timers for thousands of groups, and the uses
+ * of its internals.
  *
  * <p>This package knows no other part of {@code raft}. Start reading at {@link
- * io.tideline.server.raft.jraft.JRaftProcess}, then {@code PrivateFields}.
+ * io.tideline.server.raft.jraft.JRaftProcess}.
  *
  * <p>What JRaft would create per group is shared or small:
  *
@@ -19,15 +18,9 @@
  * <h2>Why a fork</h2>
  *
  * <p>By default JRaft starts about ten threads per group, which rules out a thousand groups per
- * node. It has no setting for this, so Tideline treats JRaft as a fork. It replaces three of its
- * classes, and SOFABolt's timer and network threads, under {@code server/src/main/java/com/alipay},
- * and adds {@code NodeAccess} there for package-private methods. The other workarounds are in this
- * package, each with its reason. JRaft's threads become virtual, which needs JDK 24 or newer, where
- * {@code synchronized} no longer pins them.
- *
- * <p><b>The jar of {@code tideline-server} must come before {@code jraft-core} and {@code bolt} on
- * the class path.</b> The launcher and Maven keep that order, and a node refuses to start if JRaft
- * comes first. It also refuses another version of JRaft than {@code JRaftVersion} names.
+ * node. It has no setting for this, so Tideline treats JRaft as a fork. The module {@code
+ * server/jraft} builds JRaft and SOFABolt with Tideline's patches, each with its reason. JRaft's
+ * threads become virtual there.
  *
  * <p>Flushes, compactions and the log's writer run on platform threads. {@code jstack} does not
  * show virtual threads; {@code jcmd PID Thread.dump_to_file FILE} does.

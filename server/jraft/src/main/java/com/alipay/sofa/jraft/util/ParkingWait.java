@@ -1,4 +1,4 @@
-package io.tideline.server.raft.jraft;
+package com.alipay.sofa.jraft.util;
 
 import com.lmax.disruptor.AlertException;
 import com.lmax.disruptor.Sequence;
@@ -6,14 +6,13 @@ import com.lmax.disruptor.SequenceBarrier;
 import com.lmax.disruptor.WaitStrategy;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Parks the one consumer of a ring. Disruptor's own strategies wait on a monitor, and the JVM wakes
  * virtual threads from monitors through one further thread.
  */
-public final class ParkingWait implements WaitStrategy {
-  private volatile @Nullable Thread waiter;
+final class ParkingWait implements WaitStrategy {
+  private volatile Thread waiter;
 
   @Override
   public long waitFor(long sequence, Sequence cursor, Sequence dependent, SequenceBarrier barrier)

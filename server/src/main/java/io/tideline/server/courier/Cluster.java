@@ -32,7 +32,7 @@ interface Cluster {
   CompletableFuture<WriteOutcome<List<DeliveryOutcome>>> deliver(
       long partitionId, List<DeliveryWrite> writes, boolean mayWait);
 
-  /** Asks a partition's leader to propose what it has gathered. */
+  /** Asks the leader of a conversation partition to end its window now. */
   void releaseDeliveries(long partitionId);
 
   /** Completes with whether the writes are known to be applied. */

@@ -53,9 +53,6 @@ final class Conversation {
   /** How far all membership records are written. */
   private Progress recorded = Progress.NONE;
 
-  /** No later work is urgent by itself. */
-  private Progress urgentThrough = Progress.NONE;
-
   private long nextReactionsMillis = Long.MIN_VALUE;
 
   /** The entries after those of {@link #due}, through this id, are reactions that wait. */
@@ -74,8 +71,6 @@ final class Conversation {
     this.due = due;
     this.status = new Status(Progress.NONE, step.nowMillis);
     findLegs(step);
-    raiseUrgency(Progress.NONE.withDelivered(due.work().getDeliveredThrough()), step);
-    countDeliveries(due.entries(), step);
   }
 
   /** What the legs work towards. */
@@ -107,43 +102,15 @@ final class Conversation {
     for (Leg leg : legs) {
       if (leg.done.covers(due.goal())) {
         leg.waitingSinceMillis = step.nowMillis;
-        leg.urgency = Urgency.LOW;
       }
     }
     legs.removeIf(leg -> leg instanceof MembershipLeg && !leg.isBusy && !leg.isReady());
     boolean keepsLegs = due.goal().covers(next.goal().withDelivered(0).withoutNotices());
-    Progress known = due.goal();
-    long newEntries = next.appendedCount() - due.appendedCount();
     due = next;
     if (!keepsLegs) {
       findLegs(step);
     }
-    raiseUrgency(known, step);
-    countDeliveries(newEntries, step);
     return true;
-  }
-
-  private void countDeliveries(long newEntries, Step step) {
-    if (newEntries > 0 && due.lastId() <= due.largeAfter()) {
-      step.lanes.countDeliveries(newEntries * legs.size());
-    }
-  }
-
-  /** By the work that is due beyond what was known. */
-  private void raiseUrgency(Progress known, Step step) throws IOException {
-    Increment added = Increment.read(this, known, due, step.view(source));
-    if (added.least() == Urgency.HIGH) {
-      urgentThrough = due.goal();
-    }
-    for (Leg leg : legs) {
-      leg.urgency =
-          leg instanceof MembershipLeg ? Urgency.HIGH : leg.urgency.max(added.of(leg.onlyUser));
-    }
-  }
-
-  /** Whether a leg that has done this work may wait again, although it may never be idle. */
-  boolean hasNothingUrgentAfter(Due round) {
-    return round.goal().covers(urgentThrough);
   }
 
   private void skipIfNothingToSend(Due next, Step step) throws IOException {
@@ -249,10 +216,7 @@ final class Conversation {
               inboxLeg(member.getUser().toByteArray(), known, step), _ -> new ArrayList<>(1))
           .add(member);
     }
-    legs.forEach(leg -> leg.onlyUser = null);
     if (first.rest() == null) {
-      members.forEach(
-          (leg, all) -> leg.onlyUser = all.size() == 1 ? all.getFirst().getUser() : null);
       members.forEach(
           (leg, all) ->
               step.rosters.keep(
@@ -326,13 +290,9 @@ final class Conversation {
         all = all.min(leg.done);
         recorded = leg instanceof MembershipLeg ? all : recorded;
         since = Math.min(since, leg.waitingSinceMillis);
-        leg.urgency = waiters.isEmpty() ? leg.urgency : Urgency.HIGH;
       }
       if (!leg.isBusy && leg.isReady()) {
         step.lanes.enqueue(leg, step);
-      }
-      if (leg.isBusy) {
-        leg.lane.heed(leg, step);
       }
     }
     boolean hasAdvanced = !status.progress.covers(all);

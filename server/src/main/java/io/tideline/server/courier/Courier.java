@@ -59,15 +59,15 @@ public class Courier implements AutoCloseable {
         failing,
         scheduler,
         Residents.WEIGHT_MAX,
-        Runtime.getRuntime().availableProcessors());
+        Intake.QUIET_WRITES);
   }
 
   Courier(
-      Cluster cluster, FailingWork failing, Scheduler scheduler, int weightMax, int processors) {
+      Cluster cluster, FailingWork failing, Scheduler scheduler, int weightMax, int quietWrites) {
     this.failing = failing;
     this.cluster = cluster;
     this.scheduler = scheduler;
-    this.dispatcher = new Dispatcher(cluster, failing, scheduler, weightMax, processors);
+    this.dispatcher = new Dispatcher(cluster, failing, scheduler, weightMax, quietWrites);
   }
 
   /** Must hear of what this node's replicas apply, from before {@link #start}. */
@@ -227,7 +227,7 @@ public class Courier implements AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    dispatcher.mailbox.post(_ -> {});
+    dispatcher.mailbox.wake();
     Uninterruptibles.joinUninterruptibly(thread);
   }
 }

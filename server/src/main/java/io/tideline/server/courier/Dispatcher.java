@@ -49,6 +49,9 @@ final class Dispatcher implements ChangeListener {
   private final Map<Long, FieldRelay> relays = new ConcurrentHashMap<>();
   private final Map<String, LongAdder> sentRows = new ConcurrentHashMap<>();
 
+  /** The conversation partitions to ask in this step, once however many elections there were. */
+  private final Set<Long> toRelease = new HashSet<>();
+
   private Lanes lanes;
 
   /** Written by the stepping thread. */
@@ -60,8 +63,8 @@ final class Dispatcher implements ChangeListener {
   private long tickMillis = Long.MIN_VALUE;
 
   Dispatcher(
-      Cluster cluster, FailingWork failing, Scheduler scheduler, int weightMax, int processors) {
-    this.intake = new Intake(processors, scheduler.millis());
+      Cluster cluster, FailingWork failing, Scheduler scheduler, int weightMax, int quietWrites) {
+    this.intake = new Intake(quietWrites);
     this.failing = failing;
     this.cluster = cluster;
     this.scheduler = scheduler;
@@ -95,13 +98,30 @@ final class Dispatcher implements ChangeListener {
     }
     if (CommandTraits.erasesTimelines(commands.getFirst())) {
       replaced(partitionId); // No settlement may bring an erased name back into the log.
-    } else if (source.news.add(commands)) {
-      mailbox.post(
-          _ -> {
-            if (sources.get(partitionId) == source) {
-              intake.add(source);
+    } else if (intake.news.add(source, commands)) {
+      mailbox.wake();
+    }
+  }
+
+  /** A new leader of inboxes holds no hints, so it asks for the copies. */
+  @Override
+  public void elected(long partitionId, long term) {
+    mailbox.post(
+        step -> {
+          for (Route route : routes.values()) {
+            if (route.isOpen()
+                && route.hasHints()
+                && route.inboxStore().partition(partitionId).isPresent()) {
+              route.store().partitions().forEach(it -> toRelease.add(it.partitionId()));
             }
-          });
+          }
+        });
+  }
+
+  @Override
+  public void released(long partitionId) {
+    if (sources.containsKey(partitionId)) {
+      mailbox.post(intake::takeAll);
     }
   }
 
@@ -164,6 +184,8 @@ final class Dispatcher implements ChangeListener {
       tickRelays(step);
     }
     tasks.forEach(task -> task.accept(step));
+    toRelease.forEach(cluster::releaseDeliveries);
+    toRelease.clear();
     long next = Math.min(tickMillis, intake.takeIfDue(step));
     for (Source source : sources.values()) {
       try {
@@ -203,11 +225,6 @@ final class Dispatcher implements ChangeListener {
     }
     routes = found;
     lanes.retain(found.values());
-    intake.setInboxPartitions(
-        found.values().stream()
-            .filter(Route::isOpen)
-            .mapToLong(route -> route.inboxStore().partitions().size())
-            .sum());
     sentRows.keySet().retainAll(found.values().stream().map(it -> it.store().name()).toList());
     return true;
   }
@@ -230,7 +247,7 @@ final class Dispatcher implements ChangeListener {
         Source known = sources.get(id);
         if (known == null || known.term != term || !known.route.equals(route)) {
           close(id, step);
-          sources.put(id, new Source(id, term, route, rows, failing));
+          sources.put(id, new Source(id, term, route, intake.news, rows, failing));
         }
       }
     }
@@ -263,7 +280,6 @@ final class Dispatcher implements ChangeListener {
   private void close(long partitionId, Step step) {
     Source source = sources.remove(partitionId);
     if (source != null) {
-      intake.remove(source);
       source.close(step);
     }
   }

@@ -59,11 +59,6 @@ record Due(
     return goal.delivered();
   }
 
-  /** How many entries the conversation has ever had. */
-  long appendedCount() {
-    return work.getDeliveredCount() + entries;
-  }
-
   /** No later entry is copied. */
   long largeAfter() {
     return state.hasLargeAfter() ? state.getLargeAfter() : Long.MAX_VALUE;

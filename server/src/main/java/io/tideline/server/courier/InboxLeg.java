@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class InboxLeg extends Leg {
   // Bounds of a turn, so that conversations share a lane.
-  private static final int TURN_ITEMS_MAX = 256;
+  static final int TURN_ITEMS_MAX = 256;
   private static final int TURN_ROWS_MAX = 4_000;
 
   /** Former members in a page that are worth an index of the others. */
@@ -106,7 +106,6 @@ final class InboxLeg extends Leg {
         && (lane.isDiskFull() || (isMembershipDown && !isReady()))) {
       forerunner = new InboxLeg(conversation, lane.bypass(), users, done, true);
       forerunner.waitingSinceMillis = waitingSinceMillis;
-      forerunner.urgency = Urgency.HIGH;
       conversation.legs.add(forerunner);
     }
   }
@@ -147,9 +146,6 @@ final class InboxLeg extends Leg {
       case TRIM -> planTrim(step, round);
       case MEMBERS -> planMembers(step, round);
       case NOTICES -> planNotices(step, round);
-    }
-    if (nextPage != null || (pass == Pass.ENTRIES && turnThrough < round.lastId())) {
-      urgency = Urgency.HIGH; // Each further turn would wait again.
     }
   }
 
@@ -395,9 +391,6 @@ final class InboxLeg extends Leg {
       withdrawnUntilMillis = Math.max(withdrawnUntilMillis, due.trimmedUntilMillis());
       waitingSinceMillis = roundMillis;
       round = null;
-      if (urgency == Urgency.HIGH && !isForerunner && conversation.hasNothingUrgentAfter(due)) {
-        urgency = Urgency.ORDINARY;
-      }
     }
   }
 

@@ -1,94 +1,94 @@
 package io.tideline.server.courier;
 
-import java.util.LinkedHashSet;
+import java.util.List;
 
 /**
- * Decides when the {@link News} of sources is read: at once, unless much has just come. Then it is
- * read once in a window, so that each lane gets one write for all of it. A write costs a call and
- * several wake-ups, however few messages it has.
+ * Decides when the {@link News} is read. A quiet node reads it at once. A busy node reads sends and
+ * read marks once in a window, and what is prompt once in a short window.
  *
- * <p>The rule follows from the traffic, the partitions and the number of processors, never from the
- * load of the machine.
+ * <p>Windows end at multiples of their length on the wall clock. So the writes of all nodes reach
+ * an inbox's leader together, and share an entry there. Clocks that differ only lose that gain.
  */
 final class Intake {
-  /** A delivery that shares its write with none takes about a millisecond, on all its nodes. */
-  private static final int PROMPT_DELIVERIES_PER_SECOND_AND_PROCESSOR = 400;
+  static final long WINDOW_MILLIS = 120;
 
-  /** A window lets each processor send so many writes a second, within the bounds below. */
-  private static final int WRITES_PER_SECOND_AND_PROCESSOR = 100;
+  /** Too short for a user to notice, and a stream of edits still shares log entries. */
+  static final long SHORT_WINDOW_MILLIS = 40;
 
-  static final long WINDOW_MILLIS_MIN = 20;
+  /** A node stays quiet at this rate, where a window would save next to nothing. */
+  private static final long MILLIS_PER_QUIET_WRITE = 250;
 
-  /** About the longest that news waits. A {@link Waiter} does not wait for it. */
-  private static final long WINDOW_MILLIS_MAX = 80;
+  /** It also stays quiet for a burst of so many writes. */
+  static final int QUIET_WRITES = 100;
 
-  /** The traffic of a shorter time would often look busy by chance. */
-  static final long SAMPLE_MILLIS = 250;
+  /** However busy a node was, a pause of a second makes it quiet for its next write. */
+  private static final long OVERFLOW_MILLIS_MAX = 1_000 - MILLIS_PER_QUIET_WRITE;
 
   /** A step can be so early by the wall clock, because the two clocks round differently. */
-  static final long EARLY_MILLIS_MAX = 2;
+  private static final long EARLY_MILLIS_MAX = 2;
 
-  private final int processors;
-  private final LinkedHashSet<Source> waiting = new LinkedHashSet<>();
-  private long windowMillis = WINDOW_MILLIS_MIN;
-  private long sampledMillis;
-  private long endMillis = Long.MIN_VALUE;
+  private static final long NEVER = Long.MAX_VALUE;
 
-  private boolean gathers;
+  final News news = new News();
 
-  Intake(int processors, long nowMillis) {
-    this.sampledMillis = nowMillis;
-    this.processors = processors;
-  }
+  private final long burstMillis;
 
-  /** Of all stores with delivery. With more of them, fewer messages share a write. */
-  void setInboxPartitions(long count) {
-    windowMillis =
-        Math.clamp(
-            1_000 * count / ((long) WRITES_PER_SECOND_AND_PROCESSOR * processors),
-            WINDOW_MILLIS_MIN,
-            WINDOW_MILLIS_MAX);
-  }
+  /** A leaky bucket of writes is empty at this time. The node is busy while it overflows. */
+  private long drainedMillis = Long.MIN_VALUE;
 
-  void add(Source source) {
-    waiting.add(source);
-  }
+  private long endMillis = NEVER;
+  private long shortEndMillis = NEVER;
 
-  void remove(Source source) {
-    waiting.remove(source);
+  Intake(int quietWrites) {
+    this.burstMillis = quietWrites * MILLIS_PER_QUIET_WRITE;
   }
 
   /** Returns when it has to be called again; {@link Long#MAX_VALUE} if no news waits. */
   long takeIfDue(Step step) {
-    if (waiting.isEmpty()) {
-      return Long.MAX_VALUE;
+    step.endsWindow = step.nowMillis >= endMillis;
+    if (isQuiet(step) || step.endsWindow) {
+      takeAll(step);
+    } else if (step.nowMillis >= shortEndMillis) {
+      shortEndMillis = NEVER;
+      read(news.takePrompt(), step);
     }
-    if (gathers && step.nowMillis < endMillis) {
-      return endMillis;
+    News.Waiting waiting = news.waiting();
+    if (waiting == News.Waiting.NOTHING) {
+      endMillis = NEVER;
+    } else if (endMillis == NEVER) {
+      endMillis = nextEnd(WINDOW_MILLIS, step);
     }
-
-    while (!waiting.isEmpty()) {
-      waiting.removeFirst().takeNews(step);
+    if (waiting == News.Waiting.PROMPT && shortEndMillis == NEVER) {
+      shortEndMillis = nextEnd(SHORT_WINDOW_MILLIS, step);
     }
-    long sampleMillis = step.nowMillis - sampledMillis;
-    if (sampleMillis >= SAMPLE_MILLIS) {
-      // The lower bound for the end keeps a rate near the limit from changing the mode each time.
-      long promptPerSecond =
-          (long) PROMPT_DELIVERIES_PER_SECOND_AND_PROCESSOR * processors * (gathers ? 2 : 3) / 3;
-      gathers = 1_000 * step.lanes.takeDeliveryCount() > promptPerSecond * sampleMillis;
-      sampledMillis = step.nowMillis;
-    }
-    endMillis = step.nowMillis + millisToNextEnd(step.timeMillis);
-    return Long.MAX_VALUE;
+    return Math.min(endMillis, shortEndMillis);
   }
 
-  /**
-   * Windows end at multiples of their length on the wall clock. So the writes of all nodes reach an
-   * inbox's leader together, and share entries there. Clocks that differ only lose that gain.
-   */
-  private long millisToNextEnd(long timeMillis) {
-    return windowMillis
+  /** Ends the window now. */
+  void takeAll(Step step) {
+    endMillis = NEVER;
+    shortEndMillis = NEVER;
+    read(news.takeAll(), step);
+  }
+
+  private boolean isQuiet(Step step) {
+    long fullMillis = step.nowMillis + burstMillis;
+    drainedMillis =
+        Math.min(
+            Math.max(drainedMillis, step.nowMillis)
+                + MILLIS_PER_QUIET_WRITE * news.takeWriteCount(),
+            fullMillis + OVERFLOW_MILLIS_MAX);
+    return drainedMillis <= fullMillis;
+  }
+
+  private static void read(List<News.Taken> taken, Step step) {
+    taken.forEach(some -> some.source().takeNews(some, step));
+  }
+
+  private static long nextEnd(long lengthMillis, Step step) {
+    return step.nowMillis
+        + lengthMillis
         + EARLY_MILLIS_MAX
-        - Math.floorMod(timeMillis + EARLY_MILLIS_MAX, windowMillis);
+        - Math.floorMod(step.timeMillis + EARLY_MILLIS_MAX, lengthMillis);
   }
 }

@@ -18,21 +18,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The queue of legs for one target partition. One write is in flight, and what becomes ready
  * meanwhile forms the next. So batches grow with the load.
- *
- * <p>A write is as {@linkplain Urgency urgent} as the most urgent leg that waits. Legs of low
- * urgency join the next write, or leave after {@link #RIDE_MILLIS}. A lane that has been quiet
- * sends them at once.
  */
 final class Lane {
   // A batch ends with the command that reaches one of these.
   private static final int COMMANDS_MAX = 1_000;
   private static final long WRITTEN_BYTES_MAX = 2L << 20;
   private static final long SENT_BYTES_MAX = 512L << 10;
-
-  static final long RIDE_MILLIS = 200;
-
-  /** After so long without a write, another is unlikely to come in time. */
-  static final long QUIET_MILLIS = 1_000;
 
   private static final long RETRY_MILLIS_MIN = 20;
   private static final long RETRY_MILLIS_MAX = 1_000;
@@ -50,9 +41,6 @@ final class Lane {
     long writtenBytes;
     long sentBytes;
 
-    /** Whether the leader may still hold it back. */
-    boolean mayWait = true;
-
     boolean isFull() {
       return writes.size() >= SmallLimit.LANE_COMMANDS.or(COMMANDS_MAX)
           || writtenBytes >= WRITTEN_BYTES_MAX
@@ -61,7 +49,6 @@ final class Lane {
 
     void takeFrom(Leg leg) {
       legs.add(leg);
-      mayWait &= leg.urgency != Urgency.HIGH;
       while (!leg.outbox.isEmpty() && !isFull()) {
         DeliveryWrite write = leg.outbox.remove();
         writes.add(write);
@@ -80,12 +67,6 @@ final class Lane {
 
   private @Nullable Batch inFlight;
   private long sentMillis = Long.MIN_VALUE;
-
-  /** No leg in the queue is more urgent. */
-  private Urgency queued = Urgency.LOW;
-
-  /** When the queue leaves, even if all of it has low urgency. */
-  private long rideEndMillis;
 
   /** Why the last write has failed; null if it has not. */
   private @Nullable String failure;
@@ -106,25 +87,10 @@ final class Lane {
   void enqueue(Leg leg, Step step) {
     leg.isBusy = true;
     leg.queuedMillis = step.nowMillis;
-    if (queue.isEmpty()) {
-      boolean isQuiet = step.nowMillis >= sentMillis + QUIET_MILLIS;
-      rideEndMillis = step.nowMillis + (isQuiet ? 0 : RIDE_MILLIS);
-    }
     if (leg.outbox.isEmpty()) {
       queue.addLast(leg);
     } else {
       queue.addFirst(leg);
-    }
-  }
-
-  /** Takes note of the urgency of a leg that is queued or in flight. It may have risen. */
-  void heed(Leg leg, Step step) {
-    if (queue.contains(leg)) {
-      queued = queued.max(leg.urgency);
-    }
-    if (leg.urgency == Urgency.HIGH && inFlight != null && inFlight.mayWait) {
-      inFlight.mayWait = false;
-      step.cluster.releaseDeliveries(partitionId);
     }
   }
 
@@ -154,10 +120,7 @@ final class Lane {
 
   /** When it can send next; {@link Long#MAX_VALUE} if that depends on an event. */
   long dueMillis() {
-    if (inFlight != null || queue.isEmpty()) {
-      return Long.MAX_VALUE;
-    }
-    return queued == Urgency.LOW && failure == null ? rideEndMillis : retryMillis;
+    return inFlight != null || queue.isEmpty() ? Long.MAX_VALUE : retryMillis;
   }
 
   long bytesInFlight() {
@@ -175,22 +138,17 @@ final class Lane {
         release(leg, step);
       }
     }
-    if (queue.isEmpty()) {
-      queued = Urgency.LOW;
-    } else {
-      queued = Urgency.HIGH;
-      batch.mayWait = false;
-    }
     if (batch.legs.isEmpty()) {
       return;
     }
     inFlight = batch;
     sentMillis = step.nowMillis;
 
+    boolean mayWait = step.endsWindow && queue.isEmpty();
     Mailbox mailbox = step.mailbox;
     var _ =
         CompletableFuture.completedFuture(batch.writes)
-            .thenCompose(writes -> step.cluster.deliver(partitionId, writes, batch.mayWait))
+            .thenCompose(writes -> step.cluster.deliver(partitionId, writes, mayWait))
             .exceptionally(defect -> new WriteOutcome.Unknown<>(defect.toString()))
             .thenAccept(outcome -> mailbox.post(later -> answered(batch, outcome, later)));
   }

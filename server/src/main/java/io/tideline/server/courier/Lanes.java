@@ -22,8 +22,6 @@ final class Lanes {
   /** Those with work; the one that has sent last is last. */
   private final LinkedHashSet<Lane> active = new LinkedHashSet<>();
 
-  private long deliveryCount;
-
   Lanes(Scheduler scheduler) {
     this.scheduler = scheduler;
   }
@@ -48,18 +46,6 @@ final class Lanes {
   void enqueue(Leg leg, Step step) {
     leg.lane.enqueue(leg, step);
     active.add(leg.lane);
-  }
-
-  /** Notes new work: one delivery for each entry and lane, however many will share a write. */
-  void countDeliveries(long count) {
-    deliveryCount += count;
-  }
-
-  /** How many deliveries have been noted since the last call. */
-  long takeDeliveryCount() {
-    long count = deliveryCount;
-    deliveryCount = 0;
-    return count;
   }
 
   /** Has each lane that can send one batch. Returns when there will be more to send. */

@@ -1,12 +1,10 @@
 package io.tideline.server.courier;
 
-import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One conversation's work for the users of one lane.
@@ -24,12 +22,6 @@ abstract sealed class Leg permits InboxLeg, MembershipLeg {
   final Deque<DeliveryWrite> outbox = new ArrayDeque<>(1);
 
   Progress done;
-
-  /** Of all the work that it has yet to do. */
-  Urgency urgency = Urgency.LOW;
-
-  /** Its one member; null if it has several, or if that is not known. */
-  @Nullable ByteString onlyUser;
 
   /** Whether it is queued in its lane, or in flight. */
   boolean isBusy;

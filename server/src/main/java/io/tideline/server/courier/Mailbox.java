@@ -24,6 +24,11 @@ final class Mailbox {
     latch.countDown();
   }
 
+  /** Has the courier take a step. */
+  void wake() {
+    post(_ -> {});
+  }
+
   /** Open while there are tasks. */
   synchronized CountDownLatch posted() {
     return posted;

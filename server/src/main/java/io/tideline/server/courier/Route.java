@@ -5,6 +5,7 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.delivery.InboxRows;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,12 @@ record Route(
 
   /** A copy is written a moment after its original, and so may outlive it by this much. */
   private static final long OUTLIVED_MILLIS_MAX = 5_000;
+
+  /** So many messages fill a conversation's turn, so waiting for more would save nothing. */
+  private static final int WAITING_WRITES_MAX = InboxLeg.TURN_ITEMS_MAX;
+
+  /** Writes that wait for the window may take a 16th of a conversation's backlog. */
+  private static final int BACKLOG_PER_WAITING_WRITE = 16;
 
   static Route of(StoreDescriptor store, Map<String, StoreDescriptor> byName) {
     DeliveryOptions options = store.options().getDelivery();
@@ -63,6 +70,25 @@ record Route(
   /** Whether its notices may have previews, as from version 0.7. */
   boolean hasPreviews() {
     return store.facts().getClusterVersion() >= ClusterVersion.V0_7.number();
+  }
+
+  /** Whether hints show messages before their copies, as from version 0.8. */
+  boolean hasHints() {
+    return store.facts().getClusterVersion() >= ClusterVersion.V0_8.number();
+  }
+
+  /**
+   * How many writes to one conversation may wait for the window. Under a cap none may: a send has
+   * copies withdrawn there, and the cap spares what is not delivered.
+   */
+  int waitingWritesMax() {
+    StoreOptions options = store.options();
+    if (!hasHints() || options.getRetentionMaxEntries() > 0 || options.getRetentionMaxBytes() > 0) {
+      return 0;
+    }
+    return Math.min(
+        WAITING_WRITES_MAX,
+        options.getDelivery().getBacklogEntriesMax() / BACKLOG_PER_WAITING_WRITE);
   }
 
   /** Whether the walk has to watch a conversation's TTL, because no record has its next expiry. */
@@ -116,6 +142,7 @@ record Route(
     return store.options().equals(other.store.options())
         && hasNotices() == other.hasNotices()
         && hasPreviews() == other.hasPreviews()
+        && hasHints() == other.hasHints()
         && isLike(inboxes, other.inboxes)
         && isLike(memberships, other.memberships);
   }

@@ -34,7 +34,7 @@ final class Source {
   final long term;
   final Route route;
   final LongAdder sentRows;
-  final News news = new News();
+  final News news;
   final Settlements settlements;
   final ExpiryQueue expiries = new ExpiryQueue();
   final Walk walk;
@@ -59,12 +59,19 @@ final class Source {
   private volatile String problem = "";
   private volatile boolean isClosed;
 
-  Source(long partitionId, long term, Route route, LongAdder sentRows, FailingWork failing) {
+  Source(
+      long partitionId,
+      long term,
+      Route route,
+      News news,
+      LongAdder sentRows,
+      FailingWork failing) {
     this.failing = failing;
     this.task = Work.DELIVERY.ofPartition(partitionId);
     this.partitionId = partitionId;
     this.term = term;
     this.route = route;
+    this.news = news;
     this.sentRows = sentRows;
     this.settlements = new Settlements(partitionId);
     this.walk = new Walk(this);
@@ -84,8 +91,10 @@ final class Source {
     return admissions;
   }
 
-  void takeNews(Step step) {
-    News.Taken taken = news.take();
+  void takeNews(News.Taken taken, Step step) {
+    if (isClosed) {
+      return; // Its successor begins with a walk.
+    }
     step.renewView(this);
     walk.noteNews(step);
     if (!taken.isComplete()) {

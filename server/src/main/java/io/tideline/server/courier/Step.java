@@ -21,6 +21,9 @@ final class Step implements AutoCloseable {
   /** As {@link Cluster#timeMillis}. */
   final long timeMillis;
 
+  /** Whether it ends a window, so that other nodes write to the same partitions now. */
+  boolean endsWindow;
+
   private final Map<Source, ReadView> views = new HashMap<>();
   private final Set<Conversation> changed = new LinkedHashSet<>();
 

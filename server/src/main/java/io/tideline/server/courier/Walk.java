@@ -171,19 +171,23 @@ final class Walk {
       source.settlements.expire(name);
     }
     source.settlements.goOn(name, due.state()); // A new leader or a failed write has lost the part.
+    boolean waitsForWindow = !searches && source.news.has(source, name);
     if (!due.hasWork()) {
       if (oldest.isEmpty()) {
         source.settlements.settle(name, due.goal(), false);
       }
     } else if (resident != null) {
       counted.add(due, resident.status(), step.nowMillis);
-      source.advance(resident, due, step);
+      if (!waitsForWindow) {
+        source.advance(resident, due, step);
+      }
       if (resident.status().progress().delivered() > due.work().getDeliveredThrough()) {
         source.settlements.settle(
             name, resident.status().progress(), false); // One may have been lost.
       }
     } else {
       if (source.route.isOpen()
+          && !waitsForWindow
           && !source.settlements.willSettle(name)
           && source.admit(name, due, step) == null) {
         return false;

@@ -14,8 +14,7 @@
  * is the one answer to splits, merges, new leaders, altered stores, read errors and lack of room.
  *
  * <p>Each target partition has its own queue, in which conversations take turns and share log
- * entries. {@code Urgency} tells which work may wait for other work, here and at the target's
- * leader.
+ * entries.
  *
  * <p>Threading: confined to the courier's thread, where a class says nothing else.
  *
@@ -61,6 +60,26 @@
  *
  * <p>Step 5 must come before step 6. Otherwise the withdrawal would find nothing in Zoe's inbox,
  * and A's write could arrive before B's append. The recalled text would then stay there.
+ *
+ * <h2>The window</h2>
+ *
+ * <p>{@code Intake} alone makes work wait, by leaving the {@code News} unread. Once the courier has
+ * looked at a conversation, all its work leaves as fast as the lanes take it. The writes at the end
+ * of a window wait another 20 ms at the inbox's leader, for those of the other nodes.
+ *
+ * <p>Only sends and read marks wait for the window, because hints show them meanwhile. These wait
+ * only for the short window:
+ *
+ * <ul>
+ *   <li>every other write, and with it the earlier sends of its conversation;
+ *   <li>a conversation with more than 256 waiting writes, or a 16th of its {@code
+ *       backlog_entries_max};
+ *   <li>everything, once 1,000 conversations of the node wait;
+ *   <li>everything in a store with a cap, or before cluster version 0.8.
+ * </ul>
+ *
+ * <p>Nothing waits on a quiet node, in a conversation that a caller awaits, or when an inbox
+ * partition has a new leader.
  *
  * <h2>Other work</h2>
  *

@@ -32,6 +32,11 @@ final class ChangeListeners implements ChangeListener {
   }
 
   @Override
+  public void released(long partitionId) {
+    all.forEach(listener -> listener.released(partitionId));
+  }
+
+  @Override
   public void replaced(long partitionId) {
     all.forEach(listener -> listener.replaced(partitionId));
   }

@@ -43,7 +43,6 @@ import io.tideline.server.metrics.IndexMetrics;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.metrics.WrittenEntries;
 import io.tideline.server.pacing.ApplyShares;
-import io.tideline.server.pacing.DeliveryIntervals;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.DamageLog;
 import io.tideline.server.partition.DamagedCopy;
@@ -246,8 +245,6 @@ public final class ReplicaHost implements AutoCloseable {
                 () -> settings.thresholds().get().costlyWritesPercent(),
                 Runtime.getRuntime().availableProcessors(),
                 MonotonicClock.SYSTEM),
-            new DeliveryIntervals(
-                Runtime.getRuntime().availableProcessors(), timer, answers, MonotonicClock.SYSTEM),
             transfers,
             clock,
             clock::passed,

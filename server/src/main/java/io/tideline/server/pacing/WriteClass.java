@@ -4,7 +4,7 @@ package io.tideline.server.pacing;
 public enum WriteClass {
   ORDINARY,
 
-  /** An ordinary write that may wait for the end of one of the {@link DeliveryIntervals}. */
+  /** An ordinary write that may wait a moment for others, to share a log entry. */
   GATHERED,
 
   /**

@@ -1,7 +1,7 @@
 /**
  * What decides when a replica takes or proposes a write: its class, the work that its apply may
- * take, the entries that its log still lacks, and the intervals in which deliveries are gathered.
- * Nothing here knows Raft, or the load of the machine.
+ * take, and the entries that its log still lacks. Nothing here knows Raft, or the load of the
+ * machine.
  *
  * <h2>Why the leader paces costly writes</h2>
  *
@@ -28,27 +28,6 @@
  * as much as the leader. A read can still wait for one costly write. An ordinary write can pass a
  * costly one of its timeline that has not been answered yet. A conditional update keeps its lock
  * while it waits, so edits and updates of a 64th of the partition wait with it.
- *
- * <h2>Gathering deliveries</h2>
- *
- * <ul>
- *   <li><b>The inbox's leader gathers.</b> A partition starts at most one entry of deliveries in 20
- *       ms. The first after a quiet time leaves at once, and waiting ones join any earlier entry.
- *       So many that they fill an entry do not wait. A node that leads more than four inbox
- *       partitions for each processor lengthens the interval, up to 200 ms.
- *   <li><b>A sender's own copy and the notice of a read ride along.</b> They join the next write to
- *       that inbox partition, or leave after 200 ms. After a quiet second, they leave at once. The
- *       copy rides only if no other member's inbox is in the same partition.
- *   <li><b>A busy source gathers too.</b> A message causes one delivery for each inbox partition
- *       that it goes to. Above 400 of those a second for each processor, a node looks for new
- *       messages once in a window. The window is 10 ms for each inbox partition, divided by the
- *       processors, and between 20 and 80 ms. The windows of all nodes end together, so their
- *       writes share entries.
- * </ul>
- *
- * <p>Withdrawals, membership records and backlogs wait only for that window. A conversation whose
- * delivery a caller awaits does not wait at all: the courier then has the leader release what it
- * holds.
  *
  * <h2>Which writes are costly</h2>
  *

@@ -37,6 +37,9 @@ public interface ChangeListener {
   /** This node has begun to lead the partition. */
   default void elected(long partitionId, long term) {}
 
+  /** Somebody has asked for the partition's deliveries at once. Any thread. */
+  default void released(long partitionId) {}
+
   /** Whether somebody waits for the partition's changes, also where it only follows. Any thread. */
   default boolean isWatching(long partitionId) {
     return false;

@@ -64,7 +64,10 @@ public interface Partition {
   <R extends CommandResult> CompletableFuture<WriteOutcome<List<R>>> writeGathered(
       List<? extends Command.Write<R>> commands);
 
-  /** Asks the leader to propose what it holds back. If the request is lost, that only waits on. */
+  /**
+   * Asks the leader to release the deliveries that it holds back, to the partition or from it. If
+   * the request is lost, they only wait on.
+   */
   void releaseGathered();
 
   /**

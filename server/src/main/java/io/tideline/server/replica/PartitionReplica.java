@@ -116,7 +116,6 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     this.proposer =
         new Proposer(
             context.admission(),
-            context.intervals(),
             () -> engine.get().pressure(),
             stateMachine::takesSeeds,
             context.clock(),
@@ -258,6 +257,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   /** As {@link Partition#releaseGathered}. */
   public void releaseGathered() {
     proposer.releaseDeliveries();
+    context.changes().released(partitionId);
   }
 
   /** Writes a client's commands, as far as their timelines may get more entries. */

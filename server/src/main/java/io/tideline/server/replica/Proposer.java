@@ -4,7 +4,6 @@ import io.tideline.lsm.Pressure;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandFormat;
-import io.tideline.server.pacing.DeliveryIntervals;
 import io.tideline.server.prefetch.HeldWrites;
 import io.tideline.server.receipt.Receipts;
 import io.tideline.server.receipt.Seed;
@@ -33,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The simple case: nothing is in flight, so a write becomes an entry at once. While entries are
  * in flight, writes gather; the next entry is cut when one comes back, or earlier when {@link
  * #EAGER_COMMANDS} or {@link #EAGER_BYTES} are waiting and the pipeline has room. So load makes
- * entries larger by itself. Deliveries that may wait join any entry, but start only one in each of
- * the {@link DeliveryIntervals}.
+ * entries larger by itself. Deliveries that may wait join any entry, but start one only after
+ * {@link #GATHER_MILLIS}.
  *
  * <p>Invariants: (1) writes enter the log in the order in which they were submitted, unless {@link
  * HeldWrites} lets them pass: only one thread at a time cuts entries; (2) every write is answered
@@ -68,8 +67,10 @@ final class Proposer {
   /** A disk that fails or hangs is not well again at once. */
   private static final long COLD_RETRY_MILLIS = 1_000;
 
+  /** Nodes deliver at the same time, as far as their clocks and loads agree. */
+  private static final long GATHER_MILLIS = 20;
+
   private final Admission admission;
-  private final DeliveryIntervals.Gate gate;
   private final Supplier<Pressure> pressure;
   private final BooleanSupplier takesSeeds;
   private final InstantSource clock;
@@ -84,12 +85,14 @@ final class Proposer {
   private final HeldWrites<PendingWrite<?>> held = new HeldWrites<>(this::enqueue);
   private final Set<EntryProposal> inFlight = new HashSet<>();
   private final SeedSource seeds;
-  private int waitingUrgent;
   private int waitingCommands;
   private long waitingBytes;
   private long term;
   private boolean cutting;
   private boolean pausing;
+
+  /** Whether all that waits may wait for more. */
+  private boolean gathering;
 
   private @Nullable Refusal closedBy;
   private @Nullable RaftGroup group;
@@ -99,12 +102,11 @@ final class Proposer {
    * @param takesSeeds whether entries may have a seed
    * @param clock stamps entries
    * @param passed as in {@link ReplicaContext}
-   * @param timer for pauses under pressure
+   * @param timer for pauses under pressure, and for gathering
    * @param answers where callers' futures are completed, but for those of a {@link WriteRound}
    */
   Proposer(
       Admission admission,
-      DeliveryIntervals intervals,
       Supplier<Pressure> pressure,
       BooleanSupplier takesSeeds,
       InstantSource clock,
@@ -112,7 +114,6 @@ final class Proposer {
       ScheduledExecutorService timer,
       Executor answers) {
     this.admission = admission;
-    this.gate = intervals.newGate(this::pump);
     this.pressure = pressure;
     this.takesSeeds = takesSeeds;
     this.clock = clock;
@@ -187,9 +188,14 @@ final class Proposer {
     pump();
   }
 
-  /** Lets the deliveries that wait, or else the next ones, leave at once. */
+  /** Lets the deliveries that wait leave at once. */
   void releaseDeliveries() {
-    gate.open();
+    lock.lock();
+    try {
+      gathering = false;
+    } finally {
+      lock.unlock();
+    }
     pump();
   }
 
@@ -215,8 +221,15 @@ final class Proposer {
     if (write.fetch() != null) {
       write.enter(Phase.QUEUE);
     }
+    if (!write.mayWait()) {
+      gathering = false;
+    } else if (waiting.isEmpty()) {
+      gathering = true;
+      var _ =
+          timer.schedule(
+              () -> answers.execute(this::releaseDeliveries), GATHER_MILLIS, TimeUnit.MILLISECONDS);
+    }
     waiting.add(write);
-    waitingUrgent += write.mayWait() ? 0 : 1;
     waitingCommands += write.weight();
     waitingBytes += write.bytes();
   }
@@ -314,7 +327,7 @@ final class Proposer {
       return false;
     }
     if (inFlight.isEmpty()) {
-      return (waitingUrgent > 0 || isLarge() || gate.isOpen()) && !pauseUnderPressure();
+      return (!gathering || isLarge()) && !pauseUnderPressure();
     }
     return inFlight.size() < PIPELINE_DEPTH
         && isLarge()
@@ -356,7 +369,6 @@ final class Proposer {
     List<PendingWrite<?>> taken = new ArrayList<>();
     int commands = 0;
     long bytes = 0;
-    int urgent = 0;
     while (!waiting.isEmpty()) {
       PendingWrite<?> next = waiting.getFirst();
       commands += next.weight();
@@ -367,11 +379,6 @@ final class Proposer {
       taken.add(waiting.removeFirst());
       waitingCommands -= next.weight();
       waitingBytes -= next.bytes();
-      urgent += next.mayWait() ? 0 : 1;
-    }
-    waitingUrgent -= urgent;
-    if (urgent < taken.size()) {
-      gate.pass();
     }
     long timeMillis = Math.max(0, clock.millis());
     // Read later, it is behind only if the clock has stepped.
@@ -423,8 +430,6 @@ final class Proposer {
     waiting.addAll(held.takeAll());
     List<PendingWrite<?>> taken = List.copyOf(waiting);
     waiting.clear();
-    gate.retire();
-    waitingUrgent = 0;
     waitingCommands = 0;
     waitingBytes = 0;
     return taken;

@@ -3,7 +3,6 @@ package io.tideline.server.replica;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.metrics.WrittenEntries;
 import io.tideline.server.pacing.ApplyShares;
-import io.tideline.server.pacing.DeliveryIntervals;
 import io.tideline.server.transfer.SnapshotTransfers;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;
@@ -32,7 +31,6 @@ public record ReplicaContext(
     RaftGroups groups,
     Admission admission,
     ApplyShares applyShares,
-    DeliveryIntervals intervals,
     SnapshotTransfers transfers,
     InstantSource clock,
     InstantSource passed,

@@ -11,6 +11,7 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.internal.v1.MembersChange;
@@ -49,9 +50,9 @@ final class Chat implements AutoCloseable {
   static final long INBOX_TTL_MILLIS = 3_600_000;
   static final int BACKLOG_MAX = 2_000;
 
-  final FakeCluster cluster = new FakeCluster();
-  final SteeredNetwork network = new SteeredNetwork(cluster);
-  final FailingWork failing = new FailingWork(cluster.scheduler::millis);
+  final FakeCluster cluster;
+  final SteeredNetwork network;
+  final FailingWork failing;
   final Courier courier;
 
   /** Partitions whose writes fail. */
@@ -67,6 +68,26 @@ final class Chat implements AutoCloseable {
   }
 
   Chat(SequenceMode inboxMode, int fanOutMax, int weightMax) throws IOException {
+    this(
+        inboxMode, fanOutMax, weightMax, ClusterVersion.V0_6, /* quietWrites= */ Integer.MAX_VALUE);
+  }
+
+  /** Only this one's node gets busy, and then waits for windows. */
+  Chat(ClusterVersion version) throws IOException {
+    this(
+        SequenceMode.SEQUENCE_MODE_DENSE,
+        1_000,
+        Residents.WEIGHT_MAX,
+        version,
+        Intake.QUIET_WRITES);
+  }
+
+  private Chat(
+      SequenceMode inboxMode, int fanOutMax, int weightMax, ClusterVersion version, int quietWrites)
+      throws IOException {
+    this.cluster = new FakeCluster(version);
+    this.network = new SteeredNetwork(cluster);
+    this.failing = new FailingWork(cluster.scheduler::millis);
     this.inboxOptions = StoreOptions.newBuilder().setSequenceMode(inboxMode).build();
     StoreOptions.Builder options =
         StoreOptions.newBuilder().setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE);
@@ -82,7 +103,7 @@ final class Chat implements AutoCloseable {
     cluster.create(MEMBERSHIPS, "memberships", options, "user", "conversation");
     cluster.divide(MEMBERSHIPS, List.of(name("m")));
     createInboxes();
-    courier = new Courier(network, failing, cluster.scheduler, weightMax, /* processors= */ 2);
+    courier = new Courier(network, failing, cluster.scheduler, weightMax, quietWrites);
     cluster.listener = courier.listener();
   }
 

@@ -63,67 +63,6 @@ final class CourierTest {
   }
 
   @Test
-  void aBusyCourierGathersMessagesUnlessACallerWaits() throws IOException {
-    try (Chat chat = new Chat()) {
-      chat.join("gathered", "ana");
-      chat.join("awaited", "bob");
-      chat.settle();
-      chat.cluster.scheduler.advance(Intake.SAMPLE_MILLIS);
-      chat.send("gathered", "begins a sample");
-      chat.run();
-      int prompt = 300;
-      for (int i = 1; i < prompt + 3; i++) {
-        if (i == prompt - 1) {
-          chat.cluster.scheduler.advance(Intake.SAMPLE_MILLIS);
-        }
-        chat.send("gathered", "hi");
-        chat.run();
-      }
-      chat.send("awaited", "hi");
-      CompletableFuture<Boolean> done = chat.await("awaited", false);
-      chat.run();
-
-      assertThat(done).isCompletedWithValue(true);
-      assertThat(chat.inbox("bob")).containsExactly("COPY 1");
-      assertThat(chat.inbox("ana")).hasSize(prompt);
-      long waitMillis = chat.courier.dispatcher().step();
-      assertThat(waitMillis).isBetween(1L, Intake.WINDOW_MILLIS_MIN + Intake.EARLY_MILLIS_MAX);
-      chat.cluster.scheduler.advance(waitMillis);
-      chat.step();
-      assertThat(chat.inbox("ana")).hasSize(prompt + 3);
-
-      chat.cluster.scheduler.advance(Intake.SAMPLE_MILLIS);
-      for (int i = 0; i < 2; i++) {
-        chat.send("gathered", "hi");
-        chat.run();
-      }
-      assertThat(chat.inbox("ana")).as("after a calm sample").hasSize(prompt + 5);
-    }
-  }
-
-  @Test
-  void messagesCountAsTrafficAlsoIfTheyShareOneWrite() throws IOException {
-    try (Chat chat = new Chat()) {
-      chat.join("team", "ana");
-      chat.settle();
-      chat.cluster.scheduler.advance(Intake.SAMPLE_MILLIS);
-      chat.send("team", "begins a sample");
-      chat.run();
-      int together = 300;
-      for (int i = 1; i < together; i++) {
-        chat.send("team", "hi");
-      }
-      chat.cluster.scheduler.advance(Intake.SAMPLE_MILLIS);
-      chat.run();
-
-      chat.send("team", "waits for the window");
-      chat.run();
-
-      assertThat(chat.inbox("ana")).hasSize(together);
-    }
-  }
-
-  @Test
   void anEvictedConversationComesBackWithItsPresentMembers() throws IOException {
     try (Chat chat = new Chat(SEQUENCE_MODE_DENSE, 1_000, 1)) {
       chat.join("other", "kim");

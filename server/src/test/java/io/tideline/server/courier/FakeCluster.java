@@ -67,11 +67,11 @@ final class FakeCluster implements Cluster, AutoCloseable {
   /** All that were sent to inboxes. */
   final List<CopyWithdrawal> withdrawals = new ArrayList<>();
 
-  int releases;
   boolean isUnreadable;
   long reads;
   @Nullable Refusal refusal;
 
+  private final ClusterVersion version;
   private final EngineResources resources;
   private final Map<Long, StoreDescriptor> stores = new TreeMap<>();
   private final Map<Long, Engine> engines = new HashMap<>();
@@ -79,7 +79,8 @@ final class FakeCluster implements Cluster, AutoCloseable {
   private long nextPartitionId = SOURCE;
   private long index;
 
-  FakeCluster() throws IOException {
+  FakeCluster(ClusterVersion version) throws IOException {
+    this.version = version;
     resources =
         EngineResources.create(
             new CrashFileSystem(CrashFileSystem.Order.ORDERED), 256L << 20, 4L << 20, 1);
@@ -92,7 +93,7 @@ final class FakeCluster implements Cluster, AutoCloseable {
         StoreRecord.newBuilder()
             .setStoreId(storeId)
             .setName(name)
-            .setClusterVersion(ClusterVersion.V0_6.number())
+            .setClusterVersion(version.number())
             .setOptions(options.setDedupWindowMs(60_000));
     for (String field : fields) {
       facts
@@ -206,7 +207,7 @@ final class FakeCluster implements Cluster, AutoCloseable {
 
   @Override
   public void releaseDeliveries(long partitionId) {
-    releases++;
+    listener.released(partitionId);
   }
 
   @Override

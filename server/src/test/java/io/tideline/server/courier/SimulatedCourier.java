@@ -62,7 +62,7 @@ public final class SimulatedCourier extends Courier {
         new FailingWork(scheduler::millis),
         scheduler,
         random.nextInt(3) == 0 ? 6 : Residents.WEIGHT_MAX,
-        /* processors= */ 1);
+        /* quietWrites= */ Integer.MAX_VALUE); // The simulation delays the steps itself.
     this.network = network;
     this.scheduler = scheduler;
     this.random = random;

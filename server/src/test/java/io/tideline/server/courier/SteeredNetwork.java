@@ -82,9 +82,12 @@ final class SteeredNetwork implements Cluster {
     return behind.view(partitionId);
   }
 
+  /** Real elections come in real time, which must not steer a simulation. */
   @Override
   public void releaseDeliveries(long partitionId) {
-    behind.releaseDeliveries(partitionId);
+    if (behind instanceof FakeCluster) {
+      behind.releaseDeliveries(partitionId);
+    }
   }
 
   @Override

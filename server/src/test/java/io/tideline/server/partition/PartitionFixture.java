@@ -25,7 +25,6 @@ import io.tideline.server.cluster.Members;
 import io.tideline.server.command.PartitionOptions;
 import io.tideline.server.metrics.WrittenEntries;
 import io.tideline.server.pacing.ApplyShares;
-import io.tideline.server.pacing.DeliveryIntervals;
 import io.tideline.server.replica.Admission;
 import io.tideline.server.replica.ChangeListener;
 import io.tideline.server.replica.ReadSettings;
@@ -111,7 +110,6 @@ public final class PartitionFixture implements AutoCloseable {
                 groups,
                 new Admission(1 << 20, 0, 1L << 30),
                 new ApplyShares(() -> 20, 2, MonotonicClock.SYSTEM),
-                new DeliveryIntervals(2, timer, answers, MonotonicClock.SYSTEM),
                 transfers,
                 InstantSource.system(),
                 InstantSource.system(),

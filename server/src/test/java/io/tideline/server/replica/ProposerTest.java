@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.Pressure;
-import io.tideline.server.clock.ManualScheduler;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.result.CommandResult;
-import io.tideline.server.pacing.DeliveryIntervals;
 import io.tideline.server.slowlog.CallWatch;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -28,12 +26,10 @@ final class ProposerTest {
   private final FakeGroup group = new FakeGroup();
   private final Admission admission = new Admission(NO_LIMIT, 0, NO_LIMIT);
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-  private final ManualScheduler clock = new ManualScheduler();
   private volatile Pressure pressure = Pressure.NONE;
   private final Proposer proposer =
       new Proposer(
           admission,
-          new DeliveryIntervals(2, timer, Runnable::run, clock),
           () -> pressure,
           () -> false,
           () -> Instant.ofEpochMilli(5_000),
@@ -77,35 +73,41 @@ final class ProposerTest {
   }
 
   @Test
-  void deliveriesStartOneEntryInEachInterval() {
+  void deliveriesWaitForEachOther() {
+    CompletableFuture<Void> timerGoesOn = stopTimer();
     proposer.lead(group, 1, List.of());
     gather("first");
-    applyEntry(0);
     gather("second");
-    gather("third");
-    assertThat(group.proposed()).hasSize(1);
+    assertThat(group.proposed()).isEmpty();
 
-    clock.advance(20);
+    timerGoesOn.complete(null);
 
-    await().until(() -> group.proposed().size() == 2);
-    assertThat(texts(group.proposed().get(1))).containsExactly("second", "third");
+    await().until(() -> group.proposed().size() == 1);
+    assertThat(texts(group.proposed().getFirst())).containsExactly("first", "second");
   }
 
   @Test
   void gatheredDeliveriesJoinAnEarlierEntryOrAreReleased() {
+    CompletableFuture<Void> timerGoesOn = stopTimer();
     proposer.lead(group, 1, List.of());
     gather("first");
-    applyEntry(0);
-    gather("second");
 
     var _ = submit("urgent");
-    assertThat(texts(group.proposed().get(1))).containsExactly("second", "urgent");
-    applyEntry(1);
-    gather("third");
-    assertThat(group.proposed()).hasSize(2);
+    assertThat(texts(group.proposed().getFirst())).containsExactly("first", "urgent");
+    applyEntry(0);
+    gather("second");
+    assertThat(group.proposed()).hasSize(1);
 
     proposer.releaseDeliveries();
-    assertThat(texts(group.proposed().get(2))).containsExactly("third");
+    assertThat(texts(group.proposed().get(1))).containsExactly("second");
+    timerGoesOn.complete(null);
+  }
+
+  /** The timer runs no task until the future is complete. */
+  private CompletableFuture<Void> stopTimer() {
+    CompletableFuture<Void> goesOn = new CompletableFuture<>();
+    timer.execute(goesOn::join);
+    return goesOn;
   }
 
   private void gather(String text) {

@@ -2,6 +2,7 @@ package io.tideline.lab.bench;
 
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -9,7 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /**
  * What Linux tells of a process at one moment.
@@ -19,9 +19,14 @@ import java.util.stream.Stream;
  * @param cpuMillis CPU time since the process began, in steps of 10 ms
  * @param threadCpuMillis the same by thread name, numbers at the end of a name left out; a thread
  *     that has ended no longer counts
+ * @param contextSwitches by thread id, how often it has gone to sleep; preemptions do not count
  */
 public record ProcessSample(
-    int threads, long residentBytes, long cpuMillis, Map<String, Long> threadCpuMillis) {
+    int threads,
+    long residentBytes,
+    long cpuMillis,
+    Map<String, Long> threadCpuMillis,
+    Map<Long, Long> contextSwitches) {
 
   /** Where Linux tells of them. */
   public static final Path PROCESSES = Path.of("/proc");
@@ -30,6 +35,7 @@ public record ProcessSample(
   private static final int MILLIS_PER_TICK = 10;
 
   private static final int KIBIBYTE = 1_024;
+  private static final String SWITCHES = "voluntary_ctxt_switches:";
 
   // Fields of /proc/PID/stat behind the name in parentheses, from 0.
   private static final int USER_TICKS = 11;
@@ -66,8 +72,15 @@ public record ProcessSample(
         residentBytes = number(line, "VmRSS:") * KIBIBYTE;
       }
     }
+    Map<String, Long> millisByName = new TreeMap<>();
+    Map<Long, Long> switches = new HashMap<>();
+    try (DirectoryStream<Path> tasks = Files.newDirectoryStream(directory.resolve("task"))) {
+      for (Path task : tasks) {
+        addThread(task, millisByName, switches);
+      }
+    }
     return new ProcessSample(
-        threads, residentBytes, cpuMillis(stat(directory)), threadCpuMillis(directory));
+        threads, residentBytes, cpuMillis(stat(directory)), millisByName, switches);
   }
 
   /**
@@ -77,7 +90,7 @@ public record ProcessSample(
   public static ProcessSample withChildren(long pid) throws IOException {
     String stat = stat(PROCESSES.resolve(Long.toString(pid)));
     long ended = millis(stat, ENDED_CHILDREN_USER_TICKS, ENDED_CHILDREN_SYSTEM_TICKS);
-    ProcessSample sum = new ProcessSample(0, 0, ended, Map.of()).plus(proportional(pid));
+    ProcessSample sum = new ProcessSample(0, 0, ended, Map.of(), Map.of()).plus(proportional(pid));
     for (ProcessHandle child : ProcessHandle.of(pid).orElseThrow().children().toList()) {
       sum = sum.plus(proportional(child.pid()));
     }
@@ -94,31 +107,31 @@ public record ProcessSample(
             .filter(line -> line.startsWith("Pss:"))
             .mapToLong(line -> number(line, "Pss:") * KIBIBYTE)
             .sum();
-    return new ProcessSample(whole.threads, bytes, whole.cpuMillis, whole.threadCpuMillis);
+    return new ProcessSample(
+        whole.threads, bytes, whole.cpuMillis, whole.threadCpuMillis, whole.contextSwitches);
   }
 
   private static long number(String line, String name) {
     return Long.parseLong(line.substring(name.length()).replace("kB", "").strip());
   }
 
-  private static Map<String, Long> threadCpuMillis(Path directory) throws IOException {
-    Map<String, Long> byName = new TreeMap<>();
-    try (Stream<Path> tasks = Files.list(directory.resolve("task"))) {
-      for (Path task : (Iterable<Path>) tasks::iterator) {
-        try {
-          String stat = stat(task);
-          String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
-          byName.merge(name.replaceAll("[-#_ ]*[0-9]+$", ""), cpuMillis(stat), Long::sum);
-        } catch (IOException e) {
-          // A thread may end after it was listed: no such file, or no such process while it is
-          // read.
-          if (Files.exists(task)) {
-            throw e;
-          }
+  private static void addThread(Path task, Map<String, Long> millisByName, Map<Long, Long> switches)
+      throws IOException {
+    try {
+      String stat = stat(task);
+      String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
+      millisByName.merge(name.replaceAll("[-#_ ]*[0-9]+$", ""), cpuMillis(stat), Long::sum);
+      for (String line : Files.readAllLines(task.resolve("status"))) {
+        if (line.startsWith(SWITCHES)) {
+          switches.put(Long.valueOf(task.getFileName().toString()), number(line, SWITCHES));
         }
       }
+    } catch (IOException e) {
+      // A thread may end after it was listed: no such file, or no such process while it is read.
+      if (Files.exists(task)) {
+        throw e;
+      }
     }
-    return byName;
   }
 
   private static String stat(Path directory) throws IOException {
@@ -140,11 +153,27 @@ public record ProcessSample(
   public ProcessSample plus(ProcessSample other) {
     Map<String, Long> byName = new TreeMap<>(threadCpuMillis);
     other.threadCpuMillis.forEach((name, millis) -> byName.merge(name, millis, Long::sum));
+    Map<Long, Long> switches = new HashMap<>(contextSwitches);
+    switches.putAll(other.contextSwitches);
     return new ProcessSample(
         threads + other.threads,
         residentBytes + other.residentBytes,
         cpuMillis + other.cpuMillis,
-        byName);
+        byName,
+        switches);
+  }
+
+  /** Of one or more processes together. */
+  public static ProcessSample sum(List<ProcessSample> samples) {
+    return samples.stream().reduce(ProcessSample::plus).orElseThrow();
+  }
+
+  /** Without threads that have ended meanwhile. */
+  public long contextSwitchesSince(ProcessSample earlier) {
+    return contextSwitches.entrySet().stream()
+        .mapToLong(
+            thread -> thread.getValue() - earlier.contextSwitches.getOrDefault(thread.getKey(), 0L))
+        .sum();
   }
 
   /** CPU time by thread name since an earlier sample, most first. */

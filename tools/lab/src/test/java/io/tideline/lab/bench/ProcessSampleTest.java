@@ -46,6 +46,19 @@ class ProcessSampleTest {
   }
 
   @Test
+  void aThreadThatHasEndedTakesNoContextSwitchesAway() throws IOException {
+    process(7, "java", 100, 20);
+    task(7, 8, "busy", 3, 1);
+    process(17, "java", 100, 20);
+    task(17, 18, "ending", 400, 0);
+    ProcessSample first = ProcessSample.of(processes, 7).plus(ProcessSample.of(processes, 17));
+    task(7, 8, "busy", 13, 50);
+    task(7, 9, "new", 2, 0);
+
+    assertThat(ProcessSample.of(processes, 7).contextSwitchesSince(first)).isEqualTo(12);
+  }
+
+  @Test
   void aProcessThatIsGoneIsAnError() {
     assertThatThrownBy(() -> ProcessSample.of(processes, 8))
         .isInstanceOf(NoSuchFileException.class);
@@ -64,6 +77,9 @@ class ProcessSampleTest {
     Path directory = processes.resolve(Long.toString(pid)).resolve("task/" + tid);
     Files.createDirectories(directory);
     Files.writeString(directory.resolve("stat"), stat(tid, name, user, system));
+    Files.writeString(
+        directory.resolve("status"),
+        "voluntary_ctxt_switches:\t" + user + "\nnonvoluntary_ctxt_switches:\t" + system + "\n");
   }
 
   private static String stat(long id, String name, long user, long system) {

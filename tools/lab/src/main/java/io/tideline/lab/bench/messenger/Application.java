@@ -3,14 +3,10 @@ package io.tideline.lab.bench.messenger;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.SplittableRandom;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.HdrHistogram.Histogram;
-import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,14 +20,20 @@ final class Application {
   private static final int LIST_EVERY = 10;
   private static final int SEARCH_EVERY = 100;
 
-  /** Rare, since it waits for delivery. A prime, so that it meets all kinds of operations. */
-  private static final int TIMED_EVERY = 199;
-
-  /** At a fixed rate, one of so many users has a tail, and all their messages are timed. */
-  private static final int TAILS_EVERY = 10;
-
   /** After bare sends, reading all inboxes would take longer than the rounds. */
   private static final int AUDITED_USERS = 32;
+
+  /**
+   * How late the mix's messages and read marks were.
+   *
+   * @param freshPulls those that had the message just sent
+   * @param freshLists those that showed every acknowledged write
+   */
+  record Lateness(Histogram toDeviceMicros, Share freshPulls, Share freshLists) {
+    Lateness() {
+      this(new Histogram(3), new Share(), new Share());
+    }
+  }
 
   private final Backend backend;
   private final Population people;
@@ -40,16 +42,13 @@ final class Application {
   private final Ledger ledger;
   private final Device[] devices;
   private final Device[] devicesBehind;
-  private final Recorder toDeviceMicros = new Recorder(3);
 
   /** The last send of each audited user. Racing senders may leave either's. */
   private final @Nullable Line[] lastSent = new Line[AUDITED_USERS];
 
-  private final Arrivals arrivals;
+  private final Tails tails;
 
-  /** Each closes one. */
-  private final Queue<Runnable> tails = new ConcurrentLinkedQueue<>();
-
+  private Lateness lateness = new Lateness();
   private int connectedDevices;
   private int expiredDays;
 
@@ -60,7 +59,7 @@ final class Application {
     this.questions = questions;
     this.nanoClock = nanoClock;
     this.ledger = new Ledger(people);
-    this.arrivals = new Arrivals(nanoClock, toDeviceMicros);
+    this.tails = new Tails(ledger, nanoClock);
     this.devices = new Device[people.users()];
     this.devicesBehind = new Device[people.users()];
   }
@@ -85,13 +84,9 @@ final class Application {
     connectedDevices =
         workloads.stream().anyMatch(Workload::isMix) ? people.users() : AUDITED_USERS;
     callers.forEach(connectedDevices, user -> devices[user] = new Device(backend, ledger, user));
-    if (workloads.stream().anyMatch(Workload::hasFixedRate)) {
-      callers.forEach(people.users() / TAILS_EVERY, i -> openTail(i * TAILS_EVERY));
+    if (workloads.stream().anyMatch(Workload::hasTails)) {
+      tails.open(backend, callers);
     }
-  }
-
-  private void openTail(int user) {
-    backend.tail(user, line -> arrivals.arrived(user, line)).ifPresent(tails::add);
   }
 
   void beginTurn(Workload workload) {
@@ -110,16 +105,17 @@ final class Application {
       case LIST -> ledger.checkList(random.nextInt(people.users()), backend::list);
       case LIST_FROM_INBOX ->
           ledger.checkList(random.nextInt(people.users()), backend::listFromInbox);
-      case SEARCH -> search(random);
+      case SEARCH, SEARCH_256 -> search(random);
       case FIRST_MINUTE,
           MIXED,
           MIXED_256,
           MIXED_1,
+          MIXED_PACED,
           MIXED_TENTH,
           MIXED_THIRD,
           MIXED_EXPIRING,
           THREE_CALLS ->
-          mix(workload, number, random);
+          mix(number, random);
     }
   }
 
@@ -150,7 +146,7 @@ final class Application {
   }
 
   /** The remainders differ, so that the dear parts fall into different operations. */
-  private void mix(Workload workload, long number, RandomGenerator random) {
+  private void mix(long number, RandomGenerator random) {
     long start = nanoClock.getAsLong();
     Line line =
         send(number % GROUP_EVERY == 1 ? people.group(random) : people.pair(random), random);
@@ -158,21 +154,12 @@ final class Application {
     do {
       reader = people.member(line.conversation(), random);
     } while (reader == line.sender());
-    boolean isTimed =
-        workload.hasFixedRate() ? reader % TAILS_EVERY == 0 : number % TIMED_EVERY == 0;
-    if (isTimed && !tails.isEmpty()) {
-      arrivals.expect(reader, line, start);
-      devices[reader].pull();
-    } else if (isTimed) {
-      devices[reader].receive(line);
-      toDeviceMicros.recordValue(TimeUnit.NANOSECONDS.toMicros(nanoClock.getAsLong() - start));
-    } else {
-      devices[reader].pull();
-    }
+    tails.expect(line, start);
+    lateness.freshPulls.add(devices[reader].catchesUpWith(line));
     ledger.willMarkRead(reader, line);
     ledger.markedRead(reader, line, backend.markRead(line.conversation(), reader, line.id()));
     if (number % LIST_EVERY == 2) {
-      ledger.checkList(reader, backend::list);
+      lateness.freshLists.add(ledger.checkList(reader, /* mayLag= */ true, backend::listFromInbox));
     }
     if (number % SEARCH_EVERY == 3) {
       search(random);
@@ -181,20 +168,22 @@ final class Application {
 
   void settle() throws InterruptedException {
     backend.settle();
-    arrivals.record();
+    tails.await(lateness.toDeviceMicros);
   }
 
-  /** The times from a send until a device had the message, since the last call of this. */
-  Histogram takeToDeviceMicros() {
-    return toDeviceMicros.getIntervalHistogram();
+  /** Since the last call of this. */
+  Lateness takeLateness() {
+    Lateness taken = lateness;
+    lateness = new Lateness();
+    return taken;
   }
 
   /** An acknowledgement alone does not show that anything was delivered or indexed. */
   void audit(Callers callers) throws InterruptedException {
-    tails.forEach(Runnable::run);
-    tails.clear();
+    tails.close();
     ledger.checkDense();
     callers.forEach(connectedDevices, user -> devices[user].checkComplete());
+    callers.forEach(AUDITED_USERS, user -> ledger.checkList(user, backend::listFromInbox));
     callers.forEach(
         AUDITED_USERS,
         user -> Optional.ofNullable(lastSent[user]).flatMap(Question::about).ifPresent(this::ask));

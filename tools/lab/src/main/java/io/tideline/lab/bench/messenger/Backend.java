@@ -2,14 +2,15 @@ package io.tideline.lab.bench.messenger;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Consumer;
 
 /** A messenger's storage, as its application calls it. Calls block, and come from many threads. */
 interface Backend {
 
   /** The most messages of a pull or a search. */
   int PAGE = 20;
+
+  /** The most messages of a sync, by Tideline's default. */
+  int SYNC_PAGE = 100;
 
   /** Where the count of a conversation's unread messages stops. */
   int UNREAD_MAX = 1_000;
@@ -18,10 +19,13 @@ interface Backend {
 
   /** A place in a user's inbox. Immutable. */
   interface Position {
-    Pulled pull();
+    /**
+     * @param limit {@link #PAGE} or {@link #SYNC_PAGE}
+     */
+    Pulled pull(int limit);
   }
 
-  record Pulled(List<Line> lines, Position next) {}
+  record Pulled(List<Line> lines, Position next, boolean hasMore) {}
 
   /** A row of a user's list of conversations. */
   record Listed(Line last, Instant time, long readThrough, int unread) {}
@@ -60,7 +64,7 @@ interface Backend {
     throw new UnsupportedOperationException("it knows no members' histories");
   }
 
-  /** Newest first. */
+  /** Newest first, with every acknowledged write. */
   List<Listed> list(int user);
 
   /** The same, but it may lack what is still being delivered. */
@@ -68,13 +72,17 @@ interface Backend {
     return list(user);
   }
 
-  /**
-   * Has the user's new messages pushed, until the result is run. Empty if the system cannot.
-   *
-   * @param arrived called on a thread of the backend
-   */
-  default Optional<Runnable> tail(int user, Consumer<Line> arrived) {
-    return Optional.empty();
+  /** Follows an inbox from its end. */
+  interface Follower {
+    /** Takes the next message. One call ends before the next begins. */
+    void arrived(Line line);
+
+    void failed(RuntimeException cause);
+  }
+
+  /** Has the user's new messages pushed, on a thread of the backend, until the result is run. */
+  default Runnable tail(int user, Follower follower) {
+    throw new UnsupportedOperationException("it has no tails");
   }
 
   List<Line> search(int user, String word);

@@ -24,6 +24,10 @@ import org.HdrHistogram.Recorder;
 /** Platform threads that make numbered, blocking calls. */
 public final class Callers implements AutoCloseable {
   static final int COUNT = 32;
+
+  /** A peak is the better rate of {@link #COUNT} callers and so many. */
+  static final int MANY = 256;
+
   static final Duration UNTIL_DONE = ChronoUnit.FOREVER.getDuration();
 
   private static final Turn.Call DONE = new Turn.Call(1, CompletableFuture.completedFuture(true));

@@ -1,5 +1,6 @@
 package io.tideline.lab.bench.messenger;
 
+import io.tideline.lab.bench.ProcessSample;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,7 +52,7 @@ final class Contest {
   private final List<Side> sides = new ArrayList<>();
 
   /** Tideline's rate in the mix. */
-  private double peakPerSecond;
+  private double mixedPerSecond;
 
   Contest(
       Plan plan,
@@ -79,11 +80,15 @@ final class Contest {
     }
     measure(asked(workload -> !workload.isMix()));
     measureWithDisk(
-        asked(workload -> workload == Workload.MIXED || workload.callers().isPresent()));
+        asked(
+            workload ->
+                workload == Workload.MIXED
+                    || (workload.isMix() && workload.callers().isPresent())));
     measure(asked(Workload::hasFixedRate));
     measureWithDisk(asked(Workload.MIXED_EXPIRING::equals));
     load(servers, asked(Workload.THREE_CALLS::equals));
     measure(asked(Workload.THREE_CALLS::equals));
+    report.addPeaks();
     node.stop();
   }
 
@@ -130,7 +135,7 @@ final class Contest {
 
   private static long cpuMillis(Server server) throws IOException {
     server.halt();
-    long millis = server.sample().cpuMillis();
+    long millis = ProcessSample.sum(server.sample()).cpuMillis();
     server.resume();
     return millis;
   }
@@ -189,7 +194,7 @@ final class Contest {
     int counted = Math.ceilDiv(plan.rounds, 2);
     finish(workloads, counted);
     if (workloads.contains(Workload.MIXED)) {
-      peakPerSecond = sides.getFirst().ofLastTurns(Workload.MIXED, counted).perSecond();
+      mixedPerSecond = sides.getFirst().ofLastTurns(Workload.MIXED, counted).perSecond();
     }
   }
 
@@ -203,7 +208,7 @@ final class Contest {
     Duration length = plan.turn.multipliedBy(workload.isMix() ? 2 : 1);
     if (workload.hasFixedRate()) {
       for (Side side : sides) {
-        side.takeTurnAtRate(workload, workload.shareOfPeak() * peakPerSecond, length);
+        side.takeTurnAtRate(workload, workload.perSecond(mixedPerSecond), length);
       }
     } else {
       List<Side> slowestFirst = new ArrayList<>(sides);

@@ -1,7 +1,6 @@
 package io.tideline.lab.bench.messenger;
 
 import java.util.Arrays;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Pulls a user's inbox, and checks that each message comes once and, where promised, in order.
@@ -9,11 +8,6 @@ import java.util.concurrent.locks.LockSupport;
  * <p>Threading: the monitor lets one pull run at a time.
  */
 final class Device {
-  private static final long POLL_NANOS = 2_000_000;
-
-  /** A minute or more. */
-  private static final int POLLS_MAX = 30_000;
-
   private final Ledger ledger;
   private final int user;
   private final boolean isOrdered;
@@ -35,9 +29,8 @@ final class Device {
     this.counts = countsAtStart.clone();
   }
 
-  /** Returns how many messages came. */
-  synchronized int pull() {
-    Backend.Pulled page = position.pull();
+  private Backend.Pulled pull(int limit) {
+    Backend.Pulled page = position.pull(limit);
     for (Line line : page.lines()) {
       long expected = ++counts[ledger.witness(user, line)];
       if (isOrdered && line.id() != expected) {
@@ -45,12 +38,12 @@ final class Device {
       }
     }
     position = page.next();
-    return page.lines().size();
+    return page;
   }
 
   /** For a device that began before the history: its next page, or the first after the last. */
   synchronized void pullHistory() {
-    int size = pull();
+    int size = pull(Backend.PAGE).lines().size();
     if (size != Backend.PAGE) {
       throw new WrongAnswerException("user %d got %d messages of %d", user, size, Backend.PAGE);
     }
@@ -60,26 +53,17 @@ final class Device {
     }
   }
 
-  synchronized void catchUp() {
-    int size;
+  private void catchUp() {
+    Backend.Pulled page;
     do {
-      size = pull();
-    } while (size == Backend.PAGE);
+      page = pull(Backend.SYNC_PAGE);
+    } while (page.hasMore());
   }
 
-  /** Polls until a message has come. Asking the server to await its delivery would hasten that. */
-  void receive(Line line) {
-    for (int polls = 1; !catchesUpWith(line); polls++) {
-      if (polls == POLLS_MAX) {
-        throw new WrongAnswerException("user %d has not got %s", user, line);
-      }
-      LockSupport.parkNanos(POLL_NANOS);
-    }
-  }
-
-  private synchronized boolean catchesUpWith(Line line) {
+  /** Syncs until there is no more, and tells whether the device then has a message. */
+  synchronized boolean catchesUpWith(Line line) {
     catchUp();
-    return !isOrdered || counts[ledger.witness(user, line)] >= line.id();
+    return counts[ledger.witness(user, line)] >= line.id();
   }
 
   /** No send may be under way. */

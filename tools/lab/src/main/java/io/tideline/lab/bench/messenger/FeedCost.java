@@ -12,12 +12,12 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
 
 /** Posts and home pages on a {@link FollowGraph}, in Tideline and perhaps in a peer. */
 record FeedCost(CostStage stage, CostRounds rounds) {
   private static final int USERS = 100_000;
-  private static final OptionalInt CALLERS = OptionalInt.of(Callers.COUNT);
 
   /** A prime, so that its multiples reach every user. */
   private static final long STRIDE = 7_919;
@@ -48,7 +48,7 @@ record FeedCost(CostStage stage, CostRounds rounds) {
     }
 
     compareRates(
-        "pages_per_second",
+        "pages",
         systems,
         graph.users(),
         (system, user) -> expect("a page is empty", false, system.home(user).isEmpty()));
@@ -65,11 +65,7 @@ record FeedCost(CostStage stage, CostRounds rounds) {
     }
     rounds.compare(readers);
 
-    compareRates(
-        "posts_per_second",
-        systems,
-        graph.authors(),
-        (system, author) -> system.post(author, TEXT));
+    compareRates("posts", systems, graph.authors(), (system, author) -> system.post(author, TEXT));
   }
 
   private void load(FeedSystem system, FollowGraph graph) throws InterruptedException {
@@ -124,20 +120,30 @@ record FeedCost(CostStage stage, CostRounds rounds) {
   /** Calls for one user after the other, in an order that mixes popular and other ones. */
   private CostRounds.Case rate(
       String figure, FeedSystem system, AtomicLong calls, int users, IntConsumer call) {
+    LongConsumer next = _ -> call.accept((int) (calls.incrementAndGet() * STRIDE % users));
     return new CostRounds.Case(
         system.name(),
         () -> {
-          long start = rounds.nanoClock().getAsLong();
-          Turn.Result turn =
-              stage
-                  .loaders()
-                  .run(
-                      CALLERS,
-                      Long.MAX_VALUE,
-                      rounds.turn().multipliedBy(4),
-                      _ -> call.accept((int) (calls.incrementAndGet() * STRIDE % users)));
-          system.settle();
-          return Map.of(figure, turn.operations() * 1e3 / rounds.millisSince(start));
+          Rate few = turn(system, Callers.COUNT, next);
+          Rate many = turn(system, Callers.MANY, next);
+          Rate peak = few.perSecond > many.perSecond ? few : many;
+          return Map.of(
+              figure + "_per_second", few.perSecond,
+              figure + "_peak_per_second", peak.perSecond,
+              figure + "_peak_p99_ms", peak.p99Millis);
         });
+  }
+
+  private record Rate(double perSecond, double p99Millis) {}
+
+  private Rate turn(FeedSystem system, int callers, LongConsumer call) throws InterruptedException {
+    Drain drain = Drain.ofAllProcesses(rounds.nanoClock());
+    Turn.Result turn =
+        stage
+            .loaders()
+            .run(OptionalInt.of(callers), Long.MAX_VALUE, rounds.turn().multipliedBy(4), call);
+    return new Rate(
+        turn.operations() * 1e9 / (turn.nanos() + drain.nanos(system::settle)),
+        turn.latencyMicros().getValueAtPercentile(99) / 1e3);
   }
 }

@@ -23,11 +23,11 @@ final class Figures {
    */
   record Measured(
       Turn.Result calls,
-      ProcessSample before,
-      ProcessSample after,
+      List<ProcessSample> before,
+      List<ProcessSample> after,
       long clientNanos,
       long messages,
-      Histogram toDeviceMicros,
+      Application.Lateness lateness,
       Map<RaftWork, Double> workBefore,
       Map<RaftWork, Double> workAfter,
       Pause pause) {}
@@ -39,6 +39,9 @@ final class Figures {
   private final Histogram toDeviceMicros = new Histogram(3);
   private final Map<RaftWork, Double> work = new EnumMap<>(RaftWork.class);
 
+  private final Share freshPulls = new Share();
+  private final Share freshLists = new Share();
+
   private long pauseNanos;
   private long pauseCpuMillis;
 
@@ -47,7 +50,9 @@ final class Figures {
       pauseNanos += turn.pause.nanos;
       pauseCpuMillis += turn.pause.cpuMillis;
       tally.add(turn.calls, turn.before, turn.after, turn.clientNanos, turn.messages);
-      toDeviceMicros.add(turn.toDeviceMicros);
+      toDeviceMicros.add(turn.lateness.toDeviceMicros());
+      freshPulls.addAll(turn.lateness.freshPulls());
+      freshLists.addAll(turn.lateness.freshLists());
       turn.workAfter.forEach(
           (kind, total) ->
               work.merge(kind, total - turn.workBefore.getOrDefault(kind, 0.0), Double::sum));
@@ -56,6 +61,10 @@ final class Figures {
 
   double perSecond() {
     return tally.perSecond();
+  }
+
+  double busiestCpuMicros() {
+    return tally.busiestCpuMicros();
   }
 
   long compilingPercent() {
@@ -71,6 +80,8 @@ final class Figures {
           .put("to_device_p99_ms", rounded(toDeviceMicros.getValueAtPercentile(99) / 1e3))
           .put("to_device_samples", toDeviceMicros.getTotalCount());
     }
+    freshPulls.percent().ifPresent(percent -> json.put("fresh_pulls_percent", rounded(percent)));
+    freshLists.percent().ifPresent(percent -> json.put("fresh_lists_percent", rounded(percent)));
     if (pauseNanos > 0) {
       json.put("cores_between_turns", rounded(pauseCpuMillis * 1e6 / pauseNanos));
     }

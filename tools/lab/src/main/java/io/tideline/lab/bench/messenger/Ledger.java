@@ -69,6 +69,12 @@ final class Ledger {
 
   /** Asks for a list, which must show all that was acknowledged before. */
   void checkList(int user, IntFunction<List<Backend.Listed>> call) {
+    var _ = checkList(user, /* mayLag= */ false, call);
+  }
+
+  /** Returns whether the list shows all that was acknowledged before. */
+  boolean checkList(int user, boolean mayLag, IntFunction<List<Backend.Listed>> call) {
+    boolean isFresh = true;
     long[] lastIds = lastIds(user);
     long[] marks = new long[lastIds.length];
     Arrays.setAll(marks, readMarks.get(user)::get);
@@ -77,8 +83,8 @@ final class Ledger {
     Instant previous = Instant.MAX;
     for (Backend.Listed row : rows) {
       int slot = people.slot(user, row.last().conversation());
-      if (row.last().id() < lastIds[slot]
-          || row.readThrough() < marks[slot]
+      isFresh &= row.last().id() >= lastIds[slot] && row.readThrough() >= marks[slot];
+      if ((!isFresh && !mayLag)
           || row.readThrough() > askedMarks.get(user).get(slot)
           || row.time().isAfter(previous)) {
         throw new WrongAnswerException(
@@ -92,6 +98,7 @@ final class Ledger {
       throw new WrongAnswerException(
           "user %d has %d conversations, not %s", user, lastIds.length, rows);
     }
+    return isFresh;
   }
 
   /** Asks for a page of history, which must begin with the newest message and have no gap. */

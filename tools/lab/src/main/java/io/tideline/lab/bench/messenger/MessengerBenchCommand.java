@@ -37,14 +37,15 @@ import picocli.CommandLine.Option;
       "Starts both systems on this machine and loads them alike. They take turns at the same",
       "operations from blocking callers. A failed call ends the run. A turn ends when all is",
       "delivered and indexed. Every answer is checked. A ratio is Tideline's rate divided by",
-      "PostgreSQL's. Takes a quarter of an hour. Linux only.",
+      "PostgreSQL's. In a mix, a third of the users hold a tail. A peak is a system's better rate",
+      "of --callers and 256. Takes twenty minutes. Linux only.",
       "With --costs, Tideline runs alone, and a small and a large case take turns of a quarter of",
       "--seconds. All --rounds count, after a warm-up. A --scale below 1 shrinks the cases.",
       "Only the cost 'feed' takes --warm-up, and has a peer if --peers names it.",
       "",
       "Examples:",
       "  tideline bench messenger --peers postgres",
-      "  tideline bench messenger --nodes 3 --partitions 16 --callers 256",
+      "  tideline bench messenger --nodes 3 --partitions 16 --workloads mixed,mixed-256",
       "  tideline bench messenger --costs --nodes 3 --partitions 16",
       "  tideline bench messenger --scale 10 --output json",
       "  tideline bench messenger --large --history 4",
@@ -85,9 +86,11 @@ public final class MessengerBenchCommand extends BenchCommand {
           decimal("RATIO", "ratio"),
           decimal("P99 MS", "p99_ms"),
           decimal("SERVER CPU US", "server_cpu_us"),
+          decimal("BUSIEST", "busiest_cpu_us"),
           Column.number("JIT %", "compiling_percent"),
           decimal("CLIENT CPU US", "client_cpu_us"),
           decimal("TO DEVICE P50 MS", "to_device_p50_ms"),
+          decimal("FRESH PULLS %", "fresh_pulls_percent"),
           Column.number("RSS MIB", "rss_mib"));
 
   private static final List<Column> RAFT_WORK =
@@ -98,7 +101,8 @@ public final class MessengerBenchCommand extends BenchCommand {
           decimal("REQUEST WRITES", RaftWork.REQUEST_WRITES.field()),
           decimal("PEER CALLS", RaftWork.PEER_CALLS.field()),
           decimal("READ BARRIERS", RaftWork.READ_BARRIERS.field()),
-          decimal("READ FALLBACKS", RaftWork.READ_FALLBACKS.field()));
+          decimal("READ FALLBACKS", RaftWork.READ_FALLBACKS.field()),
+          decimal("CONTEXT SWITCHES", "context_switches_per_operation"));
 
   private static final List<Column> LOADED =
       List.of(
@@ -138,10 +142,9 @@ public final class MessengerBenchCommand extends BenchCommand {
       paramLabel = "NAME",
       split = ",",
       description =
-          "Some of ${COMPLETION-CANDIDATES} (default: all but mixed-256, mixed-1 and mixed-expiring).")
+          "Some of ${COMPLETION-CANDIDATES} (default: all but mixed-1 and mixed-expiring).")
   private Set<Workload> workloads =
-      EnumSet.complementOf(
-          EnumSet.of(Workload.MIXED_256, Workload.MIXED_1, Workload.MIXED_EXPIRING));
+      EnumSet.complementOf(EnumSet.of(Workload.MIXED_1, Workload.MIXED_EXPIRING));
 
   @Option(
       names = "--costs",
@@ -297,8 +300,8 @@ public final class MessengerBenchCommand extends BenchCommand {
     require(rounds >= 1, "--rounds " + rounds + " is below 1");
     require(warmUp >= 0, "--warm-up " + warmUp + " is negative");
     require(
-        workloads.contains(Workload.MIXED) || workloads.stream().noneMatch(Workload::hasFixedRate),
-        "--workloads has a fixed rate without mixed, which gives the peak");
+        workloads.contains(Workload.MIXED) || workloads.stream().noneMatch(Workload::followsMixed),
+        "--workloads has mixed-tenth or mixed-third without mixed, which gives their rates");
     require(seconds > 0, "--seconds " + seconds + " is not above 0");
     require(firstMinuteSeconds >= 0, "--first-minute " + firstMinuteSeconds + " is negative");
     require(

@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
 import io.tideline.client.TidelineClient;
+import io.tideline.lab.bench.peers.Turn;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -30,13 +31,12 @@ public final class MessengerMix {
   /** Takes one turn. The rate includes the time until all is delivered and indexed. */
   public double perSecond(Duration turn) throws InterruptedException {
     long first = operations;
-    long start = nanoClock.getAsLong();
-    operations +=
-        callers
-            .run(Long.MAX_VALUE, turn, call -> application.operate(Workload.MIXED, first + call))
-            .operations();
-    application.settle();
-    return (operations - first) * 1e9 / (nanoClock.getAsLong() - start);
+    Drain drain = Drain.ofAllProcesses(nanoClock);
+    Turn.Result calls =
+        callers.run(
+            Long.MAX_VALUE, turn, call -> application.operate(Workload.MIXED, first + call));
+    operations += calls.operations();
+    return calls.operations() * 1e9 / (calls.nanos() + drain.nanos(application::settle));
   }
 
   /** Fails unless every device has all its messages. */

@@ -26,8 +26,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.stream.Gatherers;
 
 /** Tideline through {@link Messenger}: the cluster delivers. */
@@ -36,6 +34,9 @@ final class OneCallBackend implements Backend {
   static final String INBOXES = PREFIX + "_inboxes";
   static final DeliverySettings DELIVERY = DeliverySettings.of(INBOXES, PREFIX + "_memberships");
   static final ListOptions AS_DELIVERED = ListOptions.defaults().asDelivered();
+
+  /** Rare, because a {@link Drain} counts the CPU time of each poll. */
+  static final Duration DRAIN_POLL = Duration.ofMillis(200);
 
   private static final ListOptions FROM_INBOX = ListOptions.defaults().fromInbox();
 
@@ -147,9 +148,9 @@ final class OneCallBackend implements Backend {
   }
 
   private Position at(String user, DevicePosition position) {
-    return () -> {
-      DevicePage page = messenger.sync(user, position, PAGE);
-      return new Pulled(linesOf(page), at(user, page.position()));
+    return limit -> {
+      DevicePage page = messenger.sync(user, position, limit);
+      return new Pulled(linesOf(page), at(user, page.position()), page.hasMore());
     };
   }
 
@@ -178,7 +179,7 @@ final class OneCallBackend implements Backend {
 
   @Override
   public List<Listed> list(int user) {
-    return Conversations.listed(messenger.conversations(userName(user), AS_DELIVERED));
+    return Conversations.listed(messenger.conversations(userName(user)));
   }
 
   @Override
@@ -187,18 +188,20 @@ final class OneCallBackend implements Backend {
   }
 
   @Override
-  public Optional<Runnable> tail(int user, Consumer<Line> arrived) {
+  public Runnable tail(int user, Follower follower) {
     DevicePosition end = endPosition(user);
     DeviceTail tail = messenger.tail(userName(user), end);
-    Thread.startVirtualThread(() -> follow(tail, arrived));
-    return Optional.of(tail::close);
+    Thread.startVirtualThread(() -> follow(tail, follower));
+    return tail::close;
   }
 
-  private static void follow(DeviceTail tail, Consumer<Line> arrived) {
+  private static void follow(DeviceTail tail, Follower follower) {
     try {
       while (!tail.isClosed()) {
-        tail.next(LAG_MAX).ifPresent(page -> linesOf(page).forEach(arrived));
+        tail.next(LAG_MAX).ifPresent(page -> linesOf(page).forEach(follower::arrived));
       }
+    } catch (RuntimeException e) {
+      follower.failed(e);
     } catch (InterruptedException e) {
       throw new AssertionError("nobody knows this thread, but it was interrupted", e);
     }
@@ -212,15 +215,19 @@ final class OneCallBackend implements Backend {
   @Override
   public void settle() throws InterruptedException {
     conversations.awaitIndex();
-    awaitDelivery(messenger);
+    awaitDelivery(messenger, DRAIN_POLL);
   }
 
   static void awaitDelivery(Messenger messenger) throws InterruptedException {
-    for (long polls = LAG_MAX.dividedBy(POLL); polls > 0; polls--) {
+    awaitDelivery(messenger, POLL);
+  }
+
+  static void awaitDelivery(Messenger messenger, Duration poll) throws InterruptedException {
+    for (long polls = LAG_MAX.dividedBy(poll); polls > 0; polls--) {
       if (messenger.backlog().stream().allMatch(PartitionBacklog::isDelivered)) {
         return;
       }
-      Thread.sleep(POLL);
+      Thread.sleep(poll);
     }
     throw new IllegalStateException(
         "delivery has not ended within " + LAG_MAX.toSeconds() + " s: " + messenger.backlog());

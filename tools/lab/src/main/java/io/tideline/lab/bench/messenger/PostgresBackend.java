@@ -5,10 +5,12 @@ import java.sql.SQLException;
 import java.time.OffsetDateTime;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** The messenger of {@code messenger.sql}. A send delivers in its own transaction. */
 final class PostgresBackend implements Backend {
@@ -18,14 +20,22 @@ final class PostgresBackend implements Backend {
 
   private final Database database;
   private final AtomicLong keys = new AtomicLong();
-  private volatile String pull = "pull";
+  private final PostgresGateway gateway;
 
-  PostgresBackend(Database database) {
+  /** Ends the names of the parts that read inboxes. */
+  private volatile String inboxSuffix = "";
+
+  /** Null until it is created. */
+  private volatile @Nullable Population people;
+
+  PostgresBackend(Database database, Database ofGateway) {
+    this.gateway = new PostgresGateway(ofGateway, () -> "tails" + inboxSuffix);
     this.database = database;
   }
 
   @Override
   public void create(Population people, Callers callers) throws InterruptedException {
+    this.people = people;
     database.execute("schema");
     IntStream.range(0, people.users())
         .boxed()
@@ -48,7 +58,7 @@ final class PostgresBackend implements Backend {
     load(people);
     database.execute("inbox-by-day");
     database.execute("vacuum");
-    pull = "pull-today";
+    inboxSuffix = "-today";
   }
 
   @Override
@@ -80,7 +90,14 @@ final class PostgresBackend implements Backend {
 
   @Override
   public long send(int conversation, int sender, String text) {
-    return database.number("send", conversation, sender, text, nextKey());
+    long id = database.number("send", conversation, sender, text, nextKey());
+    gateway.wake(Objects.requireNonNull(people).members(conversation));
+    return id;
+  }
+
+  @Override
+  public Runnable tail(int user, Follower follower) {
+    return gateway.connect(user, database.number("position", user), follower);
   }
 
   @Override
@@ -89,12 +106,14 @@ final class PostgresBackend implements Backend {
   }
 
   private Position at(int user, long position) {
-    return () -> {
+    return limit -> {
+      String part = (limit == PAGE ? "pull" : "sync") + inboxSuffix;
       List<InboxRow> rows =
-          database.query(pull, row -> new InboxRow(line(row), row.getLong(6)), user, position);
+          database.query(part, row -> new InboxRow(line(row), row.getLong(6)), user, position);
       return new Pulled(
           rows.stream().map(InboxRow::line).toList(),
-          at(user, rows.isEmpty() ? position : rows.getLast().position()));
+          at(user, rows.isEmpty() ? position : rows.getLast().position()),
+          rows.size() == limit);
     };
   }
 
@@ -126,7 +145,7 @@ final class PostgresBackend implements Backend {
     return database.query("search", PostgresBackend::line, user, word);
   }
 
-  private static Line line(ResultSet row) throws SQLException {
+  static Line line(ResultSet row) throws SQLException {
     return new Line(row.getInt(1), row.getLong(2), row.getInt(3), row.getString(4));
   }
 

@@ -32,6 +32,10 @@ final class PostgresServer implements Server {
   private final int connections;
   private final String password = UUID.randomUUID().toString();
   private final Database database;
+
+  /** One connection, so that devices do not queue behind the callers. */
+  private final Database gateway;
+
   private final int standbys;
   private String moreSettings = "";
 
@@ -45,6 +49,7 @@ final class PostgresServer implements Server {
     this.directory = directory;
     this.connections = connections;
     this.database = new Database();
+    this.gateway = new Database();
   }
 
   @Override
@@ -62,6 +67,7 @@ final class PostgresServer implements Server {
     for (int i = 0; i < connections; i++) {
       database.add(connect(primary.process(), url));
     }
+    gateway.add(connect(primary.process(), url));
     for (int i = 1; i <= standbys; i++) {
       startStandby(primary, data, "standby" + i);
     }
@@ -181,8 +187,10 @@ final class PostgresServer implements Server {
   /** It sends by one call in either case. */
   @Override
   public Backend backend(boolean byThreeCalls) {
-    database.useNewSchema(byThreeCalls ? "three" : "chat");
-    return new PostgresBackend(database);
+    String schema = byThreeCalls ? "three" : "chat";
+    database.useNewSchema(schema);
+    gateway.useNewSchema(schema);
+    return new PostgresBackend(database, gateway);
   }
 
   @Override
@@ -202,23 +210,25 @@ final class PostgresServer implements Server {
   }
 
   @Override
-  public ProcessSample sample() throws IOException {
+  public List<ProcessSample> sample() throws IOException {
     haltAll();
-    ProcessSample sum = new ProcessSample(0, 0, 0, Map.of());
+    List<ProcessSample> samples = new ArrayList<>();
     for (PostgresProcess server : running) {
-      sum = sum.plus(ProcessSample.withChildren(server.process().pid()));
+      samples.add(ProcessSample.withChildren(server.process().pid()));
     }
     if (standbys > 0) {
       resume();
     }
-    return sum;
+    return samples;
   }
 
   /** Closes the connections, then the standbys, then the primary, each also after a failure. */
   @Override
   public void close() throws IOException {
     if (running.isEmpty()) {
-      database.close();
+      try (gateway) {
+        database.close();
+      }
       return;
     }
     try (var _ = running.removeFirst()) {

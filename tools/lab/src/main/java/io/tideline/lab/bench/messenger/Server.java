@@ -3,6 +3,7 @@ package io.tideline.lab.bench.messenger;
 import io.tideline.lab.bench.ProcessSample;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -34,6 +35,6 @@ interface Server extends Closeable {
   /** Of tables and indexes, without the log, for one replica. */
   long diskBytes();
 
-  /** Of the halted server. */
-  ProcessSample sample() throws IOException;
+  /** Of each node, while they are halted. */
+  List<ProcessSample> sample() throws IOException;
 }

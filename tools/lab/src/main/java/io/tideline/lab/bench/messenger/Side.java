@@ -35,7 +35,7 @@ final class Side {
   private long operations;
 
   /** At the end of the last turn; null before the first. */
-  private @Nullable ProcessSample lastSample;
+  private @Nullable List<ProcessSample> lastSample;
 
   private long lastEndNanos;
 
@@ -77,21 +77,24 @@ final class Side {
     long first = operations;
     Map<RaftWork, Double> workBefore = raftWork(workload);
     long writtenBefore = deviceBytes();
-    ProcessSample before = server.sample();
+    Drain drain = Drain.ofAllProcesses(nanoClock);
+    List<ProcessSample> before = server.sample();
     server.resume();
     long clientBefore = ProcessUse.ownCpuNanos();
     long start = nanoClock.getAsLong();
     Figures.Pause pause =
         lastSample == null || workload == Workload.FIRST_MINUTE
             ? new Figures.Pause(0, 0)
-            : new Figures.Pause(start - lastEndNanos, before.cpuMillis() - lastSample.cpuMillis());
+            : new Figures.Pause(
+                start - lastEndNanos,
+                ProcessSample.sum(before).cpuMillis() - ProcessSample.sum(lastSample).cpuMillis());
     application.beginTurn(workload);
     Turn.Result calls = load.run(number -> application.operate(workload, first + number));
+    long nanos = nanoClock.getAsLong() - start;
     if (workload.writes()) {
-      application.settle();
+      nanos += drain.nanos(application::settle);
     }
-    Turn.Result settled =
-        new Turn.Result(calls.operations(), nanoClock.getAsLong() - start, calls.latencyMicros());
+    Turn.Result settled = new Turn.Result(calls.operations(), nanos, calls.latencyMicros());
     long clientNanos = ProcessUse.ownCpuNanos() - clientBefore;
     server.halt();
     lastSample = server.sample();
@@ -104,7 +107,7 @@ final class Side {
                 lastSample,
                 clientNanos,
                 application.messages(),
-                application.takeToDeviceMicros(),
+                application.takeLateness(),
                 workBefore,
                 raftWork(workload),
                 pause));

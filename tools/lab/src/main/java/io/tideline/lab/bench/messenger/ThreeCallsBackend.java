@@ -124,8 +124,8 @@ final class ThreeCallsBackend implements Backend {
   }
 
   private Position at(Identifier inbox, long position) {
-    return () -> {
-      SyncSpec spec = SyncSpec.builder(INBOXES).after(inbox, position).limit(PAGE).build();
+    return limit -> {
+      SyncSpec spec = SyncSpec.builder(INBOXES).after(inbox, position).limit(limit).build();
       List<Line> lines = new ArrayList<>();
       long last = position;
       for (Entry entry : client.sync(spec).getFirst().orThrow().entries()) {
@@ -135,7 +135,7 @@ final class ThreeCallsBackend implements Backend {
                 copy.getString(CONVERSATION).orElseThrow(), copy.getLong(ID).orElseThrow(), copy));
         last = entry.sequenceId();
       }
-      return new Pulled(lines, at(inbox, last));
+      return new Pulled(lines, at(inbox, last), lines.size() == limit);
     };
   }
 

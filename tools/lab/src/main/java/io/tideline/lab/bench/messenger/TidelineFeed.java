@@ -97,7 +97,7 @@ record TidelineFeed(TidelineClient client, Feed feed, Partitioning split) implem
 
   @Override
   public void settle() throws InterruptedException {
-    OneCallBackend.awaitDelivery(messenger());
+    OneCallBackend.awaitDelivery(messenger(), OneCallBackend.DRAIN_POLL);
   }
 
   private Messenger messenger() {

@@ -151,8 +151,8 @@ final class TidelineServer implements Server {
   }
 
   @Override
-  public ProcessSample sample() throws IOException {
-    return ProcessSample.ofNodes(cluster).stream().reduce(ProcessSample::plus).orElseThrow();
+  public List<ProcessSample> sample() throws IOException {
+    return ProcessSample.ofNodes(cluster);
   }
 
   @Override

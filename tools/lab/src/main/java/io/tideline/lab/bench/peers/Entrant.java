@@ -6,8 +6,8 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -33,13 +33,13 @@ record Entrant(String name, boolean compiles, List<Long> pids, @Nullable Reins r
     }
   }
 
-  /** Of all its processes together. */
-  ProcessSample sample() throws IOException {
-    ProcessSample sum = new ProcessSample(0, 0, 0, Map.of());
+  /** Of each server. */
+  List<ProcessSample> sample() throws IOException {
+    List<ProcessSample> samples = new ArrayList<>();
     for (long pid : pids) {
-      sum = sum.plus(ProcessSample.of(ProcessSample.PROCESSES, pid));
+      samples.add(ProcessSample.of(ProcessSample.PROCESSES, pid));
     }
-    return sum;
+    return samples;
   }
 
   /** Runs a turn; the server must not be halted. */
@@ -66,7 +66,7 @@ record Entrant(String name, boolean compiles, List<Long> pids, @Nullable Reins r
       // One call each, unmeasured: timers are overdue after a halt, and connections may be gone.
       var _ = run(callers, Duration.ZERO, nanoClock);
     }
-    ProcessSample before = reins != null ? sample() : tally.lastSample().orElse(sample());
+    List<ProcessSample> before = reins != null ? sample() : tally.lastSample().orElse(sample());
     long clientBefore = ProcessUse.ownCpuNanos();
     Turn.Result turn = run(callers, length, nanoClock);
     long clientNanos = ProcessUse.ownCpuNanos() - clientBefore;

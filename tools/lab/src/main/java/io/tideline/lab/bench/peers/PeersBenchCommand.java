@@ -2,6 +2,7 @@ package io.tideline.lab.bench.peers;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.bench.BenchCommand;
+import io.tideline.lab.bench.ProcessSample;
 import io.tideline.lab.bench.ToolsJar;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
@@ -270,7 +271,7 @@ public final class PeersBenchCommand extends BenchCommand {
   private static void enter(Contest contest, Report report, Entrant entrant)
       throws IOException, InterruptedException {
     contest.enter(entrant);
-    report.filled(entrant.name(), entrant.sample());
+    report.filled(entrant.name(), ProcessSample.sum(entrant.sample()));
   }
 
   private Servers.Setup setup() throws IOException {

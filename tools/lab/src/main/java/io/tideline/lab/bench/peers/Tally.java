@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.bench.ProcessSample;
 import io.tideline.tools.cli.Json;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,17 +33,27 @@ public final class Tally {
   private long clientCpuNanos;
   private long residentBytesMax;
   private long entries;
-  private @Nullable ProcessSample lastSample;
+  private long contextSwitches;
+  private final Map<Integer, Long> cpuMillisByServer = new TreeMap<>();
+  private @Nullable List<ProcessSample> lastSample;
 
   /**
+   * @param eachBefore a sample of each server, in the order of {@code eachAfter}
    * @param entriesAfter that the system holds after the turn
    */
   public void add(
       Turn.Result turn,
-      ProcessSample before,
-      ProcessSample after,
+      List<ProcessSample> eachBefore,
+      List<ProcessSample> eachAfter,
       long clientNanos,
       long entriesAfter) {
+    for (int i = 0; i < eachAfter.size(); i++) {
+      cpuMillisByServer.merge(
+          i, eachAfter.get(i).cpuMillis() - eachBefore.get(i).cpuMillis(), Long::sum);
+    }
+    ProcessSample before = ProcessSample.sum(eachBefore);
+    ProcessSample after = ProcessSample.sum(eachAfter);
+    contextSwitches += after.contextSwitchesSince(before);
     ratesOfTurns.add(Math.round(turn.operations() * 1e9 / turn.nanos()));
     latencyMicros.add(turn.latencyMicros());
     after
@@ -54,17 +65,22 @@ public final class Tally {
     clientCpuNanos += clientNanos;
     residentBytesMax = Math.max(residentBytesMax, after.residentBytes());
     entries = entriesAfter;
-    lastSample = after;
+    lastSample = eachAfter;
   }
 
   /** From the end of the last turn. */
-  Optional<ProcessSample> lastSample() {
+  Optional<List<ProcessSample>> lastSample() {
     return Optional.ofNullable(lastSample);
   }
 
   /** Of the servers for an operation, without their JIT compilers, whose work comes to an end. */
   double lastingCpuMicros() {
     return (serverCpuMillis - compilingMillis()) * 1e3 / operations;
+  }
+
+  /** Of the server that has used most, for an operation. */
+  public double busiestCpuMicros() {
+    return microsEach(Collections.max(cpuMillisByServer.values()));
   }
 
   public double perSecond() {
@@ -83,6 +99,8 @@ public final class Tally {
             .put("p99_ms", rounded(latencyMicros.getValueAtPercentile(99) / 1e3))
             .put("p50_us", latencyMicros.getValueAtPercentile(50))
             .put("server_cpu_us", microsEach(serverCpuMillis))
+            .put("busiest_cpu_us", busiestCpuMicros())
+            .put("context_switches_per_operation", rounded((double) contextSwitches / operations))
             .put("compiling_cpu_us", microsEach(compilingMillis()))
             .put("client_cpu_us", microsEach(clientCpuNanos / 1e6))
             .put("rss_mib", residentBytesMax >> 20)

@@ -137,12 +137,39 @@ FROM (SELECT * FROM inbox WHERE member = ? AND position > ? ORDER BY position LI
 JOIN messages USING (conversation, id)
 ORDER BY position
 
--- name: pull-today
--- A device's position would name its day, so that older tables are not searched.
+-- name: sync
+-- Here and in tails, the subqueries let the planner reuse its plan.
 SELECT conversation, id, sender, body, sent_at, position
-FROM (SELECT * FROM inbox WHERE member = ? AND position > ? AND day >= 14 ORDER BY position LIMIT 20) page
+FROM (SELECT * FROM inbox WHERE member = ? AND position > (SELECT ?::bigint) ORDER BY position LIMIT 100) page
 JOIN messages USING (conversation, id)
 ORDER BY position
+
+-- name: tails
+SELECT page.*, device.number
+FROM unnest((SELECT ?::integer[]), (SELECT ?::bigint[])) WITH ORDINALITY AS device (member, after, number),
+LATERAL (
+  SELECT conversation, id, sender, body, sent_at, position
+  FROM inbox JOIN messages USING (conversation, id)
+  WHERE member = device.member AND position > device.after
+  ORDER BY position LIMIT 100) page
+ORDER BY device.number, position
+
+-- name: sync-today
+-- A device's position would name its day, so that older tables are not searched.
+SELECT conversation, id, sender, body, sent_at, position
+FROM (SELECT * FROM inbox WHERE member = ? AND position > (SELECT ?::bigint) AND day >= 14 ORDER BY position LIMIT 100) page
+JOIN messages USING (conversation, id)
+ORDER BY position
+
+-- name: tails-today
+SELECT page.*, device.number
+FROM unnest((SELECT ?::integer[]), (SELECT ?::bigint[])) WITH ORDINALITY AS device (member, after, number),
+LATERAL (
+  SELECT conversation, id, sender, body, sent_at, position
+  FROM inbox JOIN messages USING (conversation, id)
+  WHERE member = device.member AND position > device.after AND day >= 14
+  ORDER BY position LIMIT 100) page
+ORDER BY device.number, position
 
 -- name: mark-read
 UPDATE members SET read_through = greatest(read_through, ?) WHERE conversation = ? AND member = ?

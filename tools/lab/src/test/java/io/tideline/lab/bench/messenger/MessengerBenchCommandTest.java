@@ -83,7 +83,28 @@ class MessengerBenchCommandTest {
       }
       assertThat(report.path(workload.field() + "_ratio_postgres").isNumber())
           .isNotEqualTo(workload.hasFixedRate());
+      assertThat(ours.path("to_device_samples").asLong())
+          .isEqualTo(theirs.path("to_device_samples").asLong());
+      assertThat(ours.has("fresh_pulls_percent")).isEqualTo(workload.isMix());
+      assertThat(theirs.path("fresh_pulls_percent").asInt()).isEqualTo(workload.isMix() ? 100 : 0);
+      assertThat(ours.path("context_switches_per_operation").asDouble()).isPositive();
+      assertThat(ours.path("busiest_cpu_us").asDouble())
+          .isLessThanOrEqualTo(ours.path("server_cpu_us").asDouble());
     }
+    for (String system : List.of(TidelineServer.NAME, PostgresServer.NAME)) {
+      Map<String, Long> rates =
+          Json.objects(report, "results")
+              .filter(row -> row.path("system").asText().equals(system))
+              .collect(
+                  Collectors.toMap(
+                      row -> row.path("workload").asText(),
+                      row -> row.path("per_second").asLong()));
+      for (String workload : List.of("search", "mixed")) {
+        assertThat(rates.get(workload + "-peak"))
+            .isEqualTo(Math.max(rates.get(workload), rates.get(workload + "-256")));
+      }
+    }
+    assertThat(Json.objects(report, "results")).anyMatch(row -> row.has("to_device_p50_ms"));
     assertThat(Json.objects(report, "disk"))
         .hasSize(leftOut == Workload.PULL ? 4 : 0)
         .allMatch(system -> system.path("written_bytes_per_message").asLong() > 0);

@@ -19,6 +19,7 @@ final class ClientCore {
   private final Caller caller;
   private final Executor callbacks;
   private final LastingDamage damage;
+  private final OwnWrites ownWrites;
   private final MessageKeys messageKeys;
   private final boolean autoMessageKeys;
   private final boolean hasTls;
@@ -43,6 +44,7 @@ final class ClientCore {
     this.caller = caller;
     this.callbacks = callbacks;
     this.damage = new LastingDamage(caller.clock());
+    this.ownWrites = new OwnWrites(caller.clock());
     this.messageKeys = messageKeys;
     this.autoMessageKeys = autoMessageKeys;
     this.hasTls = hasTls;
@@ -67,6 +69,10 @@ final class ClientCore {
 
   LastingDamage damage() {
     return damage;
+  }
+
+  OwnWrites ownWrites() {
+    return ownWrites;
   }
 
   /** Gives names to requests that are not about messages, so that they can be repeated. */

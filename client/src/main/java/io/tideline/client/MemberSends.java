@@ -29,6 +29,7 @@ record MemberSends(ClientCore core, CallSettings settings) {
             settings,
             response -> {
               settings.saw(response.getSessionToken());
+              core.ownWrites().sent(sent.timeline(), sender, response.getSequenceId());
               return WireEntries.fromWire(response);
             },
             failure -> explain(failure.failure(), sent, ttlMillis).toException());

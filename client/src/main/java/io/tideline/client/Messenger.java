@@ -6,6 +6,7 @@ import io.tideline.client.search.SearchResult;
 import io.tideline.client.search.SearchSpec;
 import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.DescribeBacklogRequest;
+import io.tideline.proto.v1.Guard;
 import io.tideline.proto.v1.ListReactionsRequest;
 import io.tideline.proto.v1.TailSignalsRequest;
 import io.tideline.proto.v1.UserServiceGrpc;
@@ -28,7 +29,7 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>Its stores are {@code PREFIX_conversations}, {@code PREFIX_inboxes} and {@code
- * PREFIX_memberships}. They need cluster version 0.5. Thread-safe; it keeps no state.
+ * PREFIX_memberships}. They need cluster version 0.5. Thread-safe, and cheap to make.
  */
 public final class Messenger {
 
@@ -152,7 +153,16 @@ public final class Messenger {
 
   public CompletableFuture<ConversationChangeResult> changeAsync(
       String conversation, ConversationChange change) {
-    return members.change(conversation(conversation), change);
+    TimelineKey key = conversation(conversation);
+    Guard guard = change.wire.getGuard();
+    return Futures.map(
+        members.change(key, change),
+        result -> {
+          if (guard.hasUser() && result.sequenceId() != 0) {
+            core.ownWrites().sent(key, guard.getUser().getStringValue(), result.sequenceId());
+          }
+          return result;
+        });
   }
 
   /** The present members by name, fetched in pages while they are iterated. */
@@ -349,7 +359,9 @@ public final class Messenger {
 
   /** Notes that the user has read through this id. The cursor never moves back. */
   public Cursor markRead(String conversation, String user, long sequenceId) {
-    return client.cursors().commit(conversation(conversation), user, sequenceId);
+    Cursor cursor = client.cursors().commit(conversation(conversation), user, sequenceId);
+    core.ownWrites().read(cursor.timeline(), user, cursor.sequenceId());
+    return cursor;
   }
 
   /**

@@ -8,6 +8,7 @@ import io.tideline.proto.v1.HideMessagesRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.ListUserConversationsRequest;
+import io.tideline.proto.v1.OwnWrite;
 import io.tideline.proto.v1.ReadFeedRequest;
 import io.tideline.proto.v1.ReadHistoryRequest;
 import io.tideline.proto.v1.ReadHistoryResponse;
@@ -16,6 +17,7 @@ import io.tideline.proto.v1.TotalUnreadRequest;
 import io.tideline.proto.v1.TotalUnreadResponse;
 import io.tideline.proto.v1.UserServiceGrpc;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -82,7 +84,8 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
   }
 
   FeedPage feed(FeedSpec spec) {
-    ReadFeedRequest request = spec.toWire().setStore(calls.store()).setUser(user).build();
+    ReadFeedRequest request =
+        spec.toWire().setStore(calls.store()).setUser(user).addAllOwnWrites(ownWrites()).build();
     return new FeedPage(calls.read(UserServiceGrpc.getReadFeedMethod(), request));
   }
 
@@ -110,6 +113,9 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
             .setAsDelivered(options.isAsDelivered)
             .setFromInbox(options.isFromInbox)
             .setPageToken(pageToken);
+    if (options.isAsDelivered) {
+      request.addAllOwnWrites(ownWrites());
+    }
     if (options.filter != null) {
       request.setMembershipFilter(WireValues.toWire(options.filter));
     }
@@ -142,6 +148,9 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
             .setStore(calls.store())
             .setUser(user)
             .setAsDelivered(options.isAsDelivered);
+    if (options.isAsDelivered) {
+      request.addAllOwnWrites(ownWrites());
+    }
     if (options.filter != null) {
       request.setMembershipFilter(WireValues.toWire(options.filter));
     }
@@ -153,6 +162,10 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
     requireObeyed(
         options.isFiltered(), total.getIsFiltered(), "a badge with a message filter or counts");
     return new UnreadTotal(total);
+  }
+
+  private List<OwnWrite> ownWrites() {
+    return core.ownWrites().of(calls.store(), user.getStringValue());
   }
 
   void hide(TimelineKey conversation, Collection<Long> sequenceIds, long throughSequenceId) {

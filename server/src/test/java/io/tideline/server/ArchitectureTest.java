@@ -110,7 +110,7 @@ final class ArchitectureTest {
               "command.(Steps|StepEdit|StepGuards|EditRights|RuleChecks|LoadedCounts)",
               "service.read.(MemberReader|MemberStatuses|OriginalEntry)",
               "service.conversation.(Feeds|FeedPlace|Posts|Previews|UserIndexes|UserRows)",
-              "service.conversation.(IndexedSelection|InboxSummaries)"));
+              "service.conversation.(IndexedSelection|InboxSummaries|Undelivered)"));
 
   private static final Pattern OF_THE_WIRING = Pattern.compile("(service|node)[.][A-Z]\\w*");
 

@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.OwnIds;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
 import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.ListConversationsResponse;
@@ -24,6 +25,7 @@ import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.ConversationValidator;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
@@ -117,6 +119,7 @@ public final class ConversationCalls {
       DeliveryStores all,
       UserIndexes indexes,
       boolean isFromInbox,
+      List<OwnIds> own,
       CallContext context)
       throws Exception {
     boolean takesPreviews =
@@ -135,8 +138,11 @@ public final class ConversationCalls {
                 all,
                 new MembershipSelection(
                     stores, forwarding, store, all.memberships(), request.getMemberships()),
-                ReadUserIndexRequest.newBuilder().setNewest(true).setLimit(limit + 1)),
-        takesPreviews ? new InboxSummaries(previews, all, summaries::read) : summaries::read,
+                ReadUserIndexRequest.newBuilder()
+                    .setNewest(true)
+                    .setLimit(limit + 1)
+                    .addAllOwn(own)),
+        takesPreviews ? new InboxSummaries(previews, all, own, summaries::read) : summaries::read,
         context);
   }
 

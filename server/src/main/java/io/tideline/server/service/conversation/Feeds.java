@@ -2,6 +2,7 @@ package io.tideline.server.service.conversation;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.OwnIds;
 import io.tideline.proto.internal.v1.Post;
 import io.tideline.proto.internal.v1.PostList;
 import io.tideline.proto.internal.v1.PostScope;
@@ -57,14 +58,15 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
   }
 
   /** Answers a valid request that names its user. */
-  public Reply read(ReadFeedRequest request, DeliveryStores all, CallContext context)
+  public Reply read(
+      ReadFeedRequest request, DeliveryStores all, List<OwnIds> own, CallContext context)
       throws Exception {
     ByteString user = ByteString.copyFrom(all.user(FieldPath.of("user"), request.getUser()));
     PageTokens tokens = new PageTokens(all.conversations().storeId(), user, "this user's feed");
     Merge merge =
         new Merge(
             request, all, user, FeedPlace.decode(tokens.start(request.getPageToken())), context);
-    merge.select();
+    merge.select(own);
     merge.fetchRows();
     return Reply.of(merge.toReply(tokens), context);
   }
@@ -102,8 +104,8 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
       this.limit = request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT;
     }
 
-    void select() throws Exception {
-      Selection selection = selection();
+    void select(List<OwnIds> own) throws Exception {
+      Selection selection = selection(own);
       ByteString token = ByteString.EMPTY;
       int examined = 0;
       do {
@@ -128,7 +130,7 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
       return Math.min(BATCH_POSTS_MAX / (limit + 1), Limits.PAGE_ENTRIES_MAX);
     }
 
-    private Selection selection() {
+    private Selection selection(List<OwnIds> own) {
       UserMemberships.Builder asked =
           UserMemberships.newBuilder()
               .setStore(all.memberships().name())
@@ -144,6 +146,7 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
                   stores, forwarding, all.conversations(), all.memberships(), asked.build()),
               ReadUserIndexRequest.newBuilder()
                   .setNewest(true)
+                  .addAllOwn(own)
                   .setLimit(
                       Math.clamp(limit + 1, FIRST_CONVERSATIONS_MIN, Limits.PAGE_ENTRIES_MAX)));
       return request.hasMembershipFilter() ? indexed : indexed.withoutRecords();

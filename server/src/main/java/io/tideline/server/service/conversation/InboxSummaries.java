@@ -1,6 +1,7 @@
 package io.tideline.server.service.conversation;
 
 import com.google.common.collect.Lists;
+import io.tideline.proto.internal.v1.OwnIds;
 import io.tideline.proto.internal.v1.TimelineSummary;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.service.call.CallContext;
@@ -9,7 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Takes the summaries of a user's list from their inbox, and the rest from the conversations. */
-record InboxSummaries(Previews previews, DeliveryStores all, Summaries.Reader conversations)
+record InboxSummaries(
+    Previews previews, DeliveryStores all, List<OwnIds> own, Summaries.Reader conversations)
     implements Summaries.Reader {
 
   @Override
@@ -19,7 +21,7 @@ record InboxSummaries(Previews previews, DeliveryStores all, Summaries.Reader co
     List<TimelineSummary> summaries =
         new ArrayList<>(
             previews.read(
-                all, query.member(), Lists.transform(candidates, Candidate::key), context));
+                all, query.member(), Lists.transform(candidates, Candidate::key), own, context));
     List<Integer> lacking = new ArrayList<>();
     for (int place = 0; place < candidates.size(); place++) {
       TimelineSummary summary = summaries.get(place);

@@ -60,7 +60,7 @@ final class IndexedSelection implements Selection {
     this.all = all;
     this.memberships = memberships;
     this.user = memberships.user();
-    this.asked = asked;
+    this.asked = asked.setDeliveryId(all.conversations().options().getDeliveryId());
   }
 
   /** For a caller who filters no memberships, and takes what the user sees from the rosters. */

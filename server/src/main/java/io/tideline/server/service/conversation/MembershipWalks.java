@@ -3,6 +3,7 @@ package io.tideline.server.service.conversation;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.PartitionDescriptor;
+import io.tideline.proto.internal.v1.OwnIds;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
 import io.tideline.proto.internal.v1.TimelineSummary;
 import io.tideline.proto.v1.Conversation;
@@ -96,6 +97,7 @@ public final class MembershipWalks {
       DeliveryStores all,
       ListConversationsRequest list,
       @Nullable UserIndexes indexes,
+      List<OwnIds> own,
       CallContext context)
       throws Exception {
     Query query =
@@ -117,6 +119,7 @@ public final class MembershipWalks {
                 every,
                 ReadUserIndexRequest.newBuilder()
                     .setUnread(true)
+                    .addAllOwn(own)
                     .setLimit(Limits.PAGE_ENTRIES_MAX)),
         (candidates, part) -> count(query, candidates, total, part),
         context);

@@ -13,6 +13,7 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.InboxMark;
 import io.tideline.proto.internal.v1.IndexEntry;
 import io.tideline.proto.internal.v1.NodeInboxServiceGrpc;
+import io.tideline.proto.internal.v1.OwnIds;
 import io.tideline.proto.internal.v1.Preview;
 import io.tideline.proto.internal.v1.ReadPreviewsRequest;
 import io.tideline.proto.internal.v1.SummarizeResponse;
@@ -70,14 +71,18 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
         request.getConversationsList().stream().map(ByteString::toByteArray).toList();
     return Reply.of(
         SummarizeResponse.newBuilder()
-            .addAllSummaries(read(all, user, conversations, context))
+            .addAllSummaries(read(all, user, conversations, request.getOwnList(), context))
             .build(),
         context);
   }
 
   /** One for each conversation, from any node. One without content needs the conversation. */
   List<TimelineSummary> read(
-      DeliveryStores all, byte[] user, List<byte[]> conversations, CallContext context)
+      DeliveryStores all,
+      byte[] user,
+      List<byte[]> conversations,
+      List<OwnIds> own,
+      CallContext context)
       throws Exception {
     PartitionDescriptor partition = all.inboxes().partitionOf(user);
     if (!context.isForwarded() && !forwarding.hasReplica(partition)) {
@@ -86,6 +91,7 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
               .setStore(all.conversations().name())
               .setUser(ByteString.copyFrom(user))
               .addAllConversations(Lists.transform(conversations, UnsafeByteOperations::unsafeWrap))
+              .addAllOwn(own)
               .build();
       List<TimelineSummary> there =
           forwarding
@@ -99,10 +105,11 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
       Forwarding.requireCount(conversations.size(), there.size());
       return there;
     }
+    Undelivered undelivered = new Undelivered(own);
     try (ReadView view =
         new Reads(ReadOptions.getDefaultInstance(), context)
             .view(stores.route(all.inboxes(), user))) {
-      Inbox inbox = new Inbox(all, user, view, clock.millis());
+      Inbox inbox = new Inbox(all, user, view, undelivered, clock.millis());
       SmallReservations memory = new SmallReservations(context);
       List<TimelineSummary> summaries = new ArrayList<>(conversations.size());
       int bytes = 0;
@@ -119,6 +126,7 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
   private static final class Inbox {
     private final byte[] user;
     private final ReadView view;
+    private final Undelivered undelivered;
     private final UserIndex index;
     private final long deliveryId;
     private final InboxRows rows;
@@ -130,11 +138,12 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
      */
     private final long retainedFromMillis;
 
-    Inbox(DeliveryStores all, byte[] user, ReadView view, long nowMillis) {
+    Inbox(DeliveryStores all, byte[] user, ReadView view, Undelivered undelivered, long nowMillis) {
       StoreDescriptor conversations = all.conversations();
       long ttlMillis = all.inboxes().options().getTtlMs();
       this.user = user;
       this.view = view;
+      this.undelivered = undelivered;
       this.index = new UserIndex(user);
       this.deliveryId = conversations.options().getDeliveryId();
       this.rows = new InboxRows(Lists.transform(conversations.schema(), IdentifierField::getName));
@@ -150,7 +159,11 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
       InboxMark mark = index.mark(view, hash);
       IndexEntry entry = mark.getIndex();
       Preview preview = entry.getPreview();
-      if (preview.getMessageId() == 0 || preview.getOldestTimeMs() <= retainedFromMillis) {
+      ByteString name = UnsafeByteOperations.unsafeWrap(conversation);
+      if (preview.getMessageId() == 0
+          || preview.getOldestTimeMs() <= retainedFromMillis
+          || !undelivered.isShownBy(
+              name, preview, Math.max(preview.getThrough(), mark.getThrough()))) {
         return NONE;
       }
       byte[] row = row(entry.getLastRow());
@@ -160,7 +173,7 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
           || origin == null
           || origin.getKind() != OriginKind.ORIGIN_KIND_COPY
           || origin.getSequenceId() != preview.getMessageId()
-          || !origin.getConversation().equals(UnsafeByteOperations.unsafeWrap(conversation))
+          || !origin.getConversation().equals(name)
           || (meta == null && entry.getMetaHash() != 0)) {
         return NONE;
       }

@@ -1,6 +1,7 @@
 package io.tideline.server.service.conversation;
 
 import com.google.common.collect.Lists;
+import com.google.common.hash.HashCode;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
@@ -15,6 +16,7 @@ import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.command.delivery.UserIndex;
+import io.tideline.server.command.format.TaggedKeys;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -69,6 +71,7 @@ public record UserIndexes(
           UserIndexPage.parser(),
           context);
     }
+    Undelivered undelivered = new Undelivered(request.getOwnList());
     try (ReadView view =
         new Reads(ReadOptions.getDefaultInstance(), context).view(stores.route(inboxes, user))) {
       UserIndex index = new UserIndex(user);
@@ -79,7 +82,18 @@ public record UserIndexes(
             case CHANGES_AFTER, KIND_NOT_SET ->
                 index.changes(view, Math.max(0, request.getChangesAfter()), request.getLimit());
           };
-      UserIndexPage answer = found.setInboxErasure(ErasureMarks.erasedThrough(view, user)).build();
+      UserIndexPage.Builder outdated = UserIndexPage.newBuilder();
+      for (ByteString name : undelivered.conversations()) {
+        HashCode hash = TaggedKeys.hash(request.getDeliveryId(), name.toByteArray());
+        if (undelivered.outdates(name, index.mark(view, hash))) {
+          outdated.addConversations(name).addNumbers(Position.FIRST.timeMillis());
+        }
+      }
+      UserIndexPage answer =
+          outdated
+              .mergeFrom(found.build())
+              .setInboxErasure(ErasureMarks.erasedThrough(view, user))
+              .build();
       context.reserve(answer.getSerializedSize());
       return answer;
     }

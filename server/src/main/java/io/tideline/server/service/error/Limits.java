@@ -187,6 +187,9 @@ public final class Limits {
   /** A badge has three digits at most. */
   public static final int UNREAD_MAX = 1_000;
 
+  /** Each may cost a list, a badge or a feed the read of a conversation. */
+  public static final int OWN_WRITES_MAX = 100;
+
   /** Enough for "99+". */
   public static final int UNREAD_DEFAULT = 100;
 

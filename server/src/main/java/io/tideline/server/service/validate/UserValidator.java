@@ -8,6 +8,7 @@ import io.tideline.proto.v1.HideMessagesRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListReactionsRequest;
 import io.tideline.proto.v1.ListUserConversationsRequest;
+import io.tideline.proto.v1.OwnWrite;
 import io.tideline.proto.v1.ReadFeedRequest;
 import io.tideline.proto.v1.ReadHistoryRequest;
 import io.tideline.proto.v1.SyncInboxRequest;
@@ -17,9 +18,12 @@ import io.tideline.server.messenger.UserNames;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
+import java.util.List;
 
 /** Rules for the requests of UserService that hold whatever the store. */
 public final class UserValidator {
+  public static final FieldPath OWN_WRITES = FieldPath.of("own_writes");
+
   private static final FieldPath USER = FieldPath.of("user");
   private static final FieldPath FILTER = FieldPath.of("membership_filter");
   private static final FieldPath MESSAGE_FILTER = FieldPath.of("message_filter");
@@ -64,6 +68,7 @@ public final class UserValidator {
   }
 
   public static void validate(ReadFeedRequest request) {
+    validateOwnWrites(request.getOwnWritesList());
     FilterValidator.validate(FILTER, request.hasMembershipFilter(), request.getMembershipFilter());
     FilterValidator.validate(FieldPath.of("filter"), request.hasFilter(), request.getFilter());
     validateLimit(request.hasLimit(), request.getLimit());
@@ -86,6 +91,7 @@ public final class UserValidator {
   }
 
   public static void validate(ListUserConversationsRequest request) {
+    validateOwnWrites(request.getOwnWritesList());
     FilterValidator.validate(
         MESSAGE_FILTER, request.hasMessageFilter(), request.getMessageFilter());
     ConversationValidator.validateCounts(request.getCountsMap());
@@ -94,10 +100,22 @@ public final class UserValidator {
   }
 
   public static void validate(TotalUnreadRequest request) {
+    validateOwnWrites(request.getOwnWritesList());
     FilterValidator.validate(
         MESSAGE_FILTER, request.hasMessageFilter(), request.getMessageFilter());
     ConversationValidator.validateCounts(request.getCountsMap());
     FilterValidator.validate(FILTER, request.hasMembershipFilter(), request.getMembershipFilter());
+  }
+
+  private static void validateOwnWrites(List<OwnWrite> writes) {
+    Check.countAtMost(OWN_WRITES, writes.size(), Limits.OWN_WRITES_MAX, "give the newest");
+    for (int i = 0; i < writes.size(); i++) {
+      FieldPath path = OWN_WRITES.index(i);
+      OwnWrite write = writes.get(i);
+      String advice = "give the id from the write's reply";
+      Check.range(path.field("sent_sequence_id"), write.getSentSequenceId(), 0, Sight.OPEN, advice);
+      Check.range(path.field("read_sequence_id"), write.getReadSequenceId(), 0, Sight.OPEN, advice);
+    }
   }
 
   public static void validate(HideMessagesRequest request) {

@@ -1,9 +1,12 @@
 package io.tideline.server.service.messenger.person;
 
+import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.OwnIds;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.ListUserConversationsRequest;
+import io.tideline.proto.v1.OwnWrite;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.ReadFeedRequest;
 import io.tideline.proto.v1.TotalUnreadRequest;
@@ -19,7 +22,10 @@ import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.user.UserGate;
+import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.UserValidator;
+import java.util.ArrayList;
+import java.util.List;
 
 /** UserService.ListUserConversations, TotalUnread and ReadFeed. Holds no state. */
 public record UserLists(
@@ -49,8 +55,10 @@ public record UserLists(
     if (request.hasLimit()) {
       list.setLimit(request.getLimit());
     }
+    List<OwnIds> own = encode(request.getOwnWritesList(), all);
     return request.getAsDelivered() || request.getFromInbox()
-        ? conversations.listDelivered(list.build(), all, indexes, request.getFromInbox(), context)
+        ? conversations.listDelivered(
+            list.build(), all, indexes, request.getFromInbox(), own, context)
         : conversations.listMemberships(list.build(), all.memberships(), context);
   }
 
@@ -69,7 +77,12 @@ public record UserLists(
       list.getMembershipsBuilder().setFilter(request.getMembershipFilter());
     }
     return Reply.of(
-        walks.totalUnread(all, list.build(), request.getAsDelivered() ? indexes : null, context));
+        walks.totalUnread(
+            all,
+            list.build(),
+            request.getAsDelivered() ? indexes : null,
+            encode(request.getOwnWritesList(), all),
+            context));
   }
 
   public Reply feed(ReadFeedRequest request, CallContext context) throws Exception {
@@ -77,7 +90,28 @@ public record UserLists(
     DeliveryStores all = stores.requireDelivery(request.getStore(), context);
     versions.require(ClusterVersion.V0_6, "ReadFeed");
     IdentifierValue user = gate.self(all.conversations(), request.getUser(), context);
-    return feeds.read(request.toBuilder().setUser(user).build(), all, context);
+    return feeds.read(
+        request.toBuilder().setUser(user).build(),
+        all,
+        encode(request.getOwnWritesList(), all),
+        context);
+  }
+
+  private static List<OwnIds> encode(List<OwnWrite> writes, DeliveryStores all) {
+    List<OwnIds> encoded = new ArrayList<>(writes.size());
+    for (OwnWrite write : writes) {
+      FieldPath path = UserValidator.OWN_WRITES.index(encoded.size()).field("timeline");
+      byte[] conversation =
+          Identifiers.encode(
+              path, write.hasTimeline(), write.getTimeline(), all.conversations().schema());
+      encoded.add(
+          OwnIds.newBuilder()
+              .setConversation(UnsafeByteOperations.unsafeWrap(conversation))
+              .setSent(write.getSentSequenceId())
+              .setRead(write.getReadSequenceId())
+              .build());
+    }
+    return encoded;
   }
 
   private ListConversationsRequest.Builder listOf(

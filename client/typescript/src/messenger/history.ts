@@ -7,6 +7,7 @@ import { decodeTimeline, encodeTimeline, encodeUser } from "../data/timelines.js
 import { invalid, ofOlderNode, promised } from "../errors.js";
 import { UserService } from "../gen/tideline/v1/inbox_pb.js";
 import { decodePageToken, encodePageToken, invalidPageToken, type Page, type PageOptions, Pages } from "../pages.js";
+import { ownWritesOf } from "./own-writes.js";
 import type { MemberFilters, MessageFilters } from "./selection.js";
 
 export interface HistoryOptions extends PageOptions {
@@ -124,7 +125,7 @@ export function feed<M>({ caller, store }: Target, user: string, options: FeedOp
     const reply = await caller.call(
       "read",
       method.readFeed,
-      { ...request, pageToken: encodePageToken(token) },
+      { ...request, pageToken: encodePageToken(token), ownWrites: ownWritesOf({ caller, store }, user) },
       options,
     );
     const items = reply.items.map((item) => decodeEntry<M>(decodeTimeline(item.conversation), promised(item.entry)));

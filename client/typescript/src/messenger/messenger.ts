@@ -20,6 +20,7 @@ import { type AnswerOptions, streamAnswer } from "./answers.js";
 import * as devices from "./devices.js";
 import * as history from "./history.js";
 import * as members from "./members.js";
+import { noteOwnWrite } from "./own-writes.js";
 import { type MessengerRules, setRules } from "./rules.js";
 import * as sends from "./sends.js";
 import { conversationStoreOf, type MessengerOptions, Setup } from "./setup.js";
@@ -36,7 +37,7 @@ const REACTION_PREFIX = "reaction:";
 const TYPING_TTL_MS = 6000;
 
 /**
- * Conversations whose messages the cluster delivers to their members' devices, once and in order. It keeps no state,
+ * Conversations whose messages the cluster delivers to their members' devices, once and in order. It is cheap to make,
  * and needs cluster version 0.5.
  *
  * @typeParam M the shape of its messages, which nothing checks at run time
@@ -260,8 +261,10 @@ export class Messenger<M extends object = Fields> {
   }
 
   /** Notes that the user has read through this id. The cursor never moves back. */
-  markRead(conversation: string, user: string, id: Int64, options: CallOptions = {}): Promise<Cursor> {
-    return this.store.cursors.commit(conversation, user, id, options);
+  async markRead(conversation: string, user: string, id: Int64, options: CallOptions = {}): Promise<Cursor> {
+    const cursor = await this.store.cursors.commit(conversation, user, id, options);
+    noteOwnWrite(this.#target, conversation, user, { read: cursor.id });
+    return cursor;
   }
 
   /** Deletes up to 1,000 messages for this user alone. Needs cluster version 0.6, as the next two do. */

@@ -10,6 +10,7 @@ import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
 import type { Attempt } from "../rpc/attempt.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { attemptTimes, withKey } from "../rpc/keys.js";
+import { noteOwnWrite } from "./own-writes.js";
 
 export interface SendOptions extends CallOptions, Pick<AppendOptions, "key"> {
   /** Also waits until the inboxes have the message, with a timeout of its own. See `waitError`. */
@@ -43,6 +44,7 @@ export async function send(
   options: SendOptions,
 ): Promise<Sent> {
   const appended = await append(target, conversation, sender, message, options);
+  noteOwnWrite(target, conversation, sender, { sent: appended.id });
   try {
     if (options.wait) await awaitDelivery(target, conversation, appended.id, options);
     return appended;

@@ -11,6 +11,7 @@ import { Ending, type MessageChangeSchema } from "../gen/tideline/v1/conversatio
 import { MemberService } from "../gen/tideline/v1/members_pb.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { withKey } from "../rpc/keys.js";
+import { noteOwnWrite } from "./own-writes.js";
 
 /** An earlier message, and what must hold of it; else CONDITION_FAILED. */
 export interface MessageTarget {
@@ -126,6 +127,9 @@ export async function change(
   const reply = await withKey(given.key, "request_id", (requestId) =>
     caller.call("repeatable", MemberService.method.changeConversation, { ...request, requestId }, options),
   );
+  if (given.by !== undefined && reply.sequenceId) {
+    noteOwnWrite({ caller, store }, conversation, given.by, { sent: reply.sequenceId });
+  }
   return {
     id: reply.sequenceId || undefined,
     time: reply.sequenceId ? decodeTime(reply.appendTimeMs) : undefined,

@@ -10,6 +10,7 @@ import { UserService } from "../gen/tideline/v1/inbox_pb.js";
 import { encodePageToken, type PageOptions, Pages } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { withKey } from "../rpc/keys.js";
+import { ownWritesOf } from "./own-writes.js";
 import type { MemberFilters } from "./selection.js";
 
 export interface MembershipFilter extends MemberFilters {
@@ -22,7 +23,7 @@ export interface UserListOptions extends MembershipFilter {
   asDelivered?: boolean;
   /**
    * As `asDelivered`, but a list takes its rows from the user's inbox too, so it asks few nodes on any cluster. They then
-   * show a read mark, an edit, a recall or new meta only once that is delivered.
+   * show an edit, a recall or new meta only once that is delivered. This client's sends and read marks show at once.
    */
   fromInbox?: boolean;
   /** Only entries that match are messages, and can be the last or unread. Needs nodes of 0.6, as the next. */
@@ -69,7 +70,8 @@ export function conversations<M>(
   const { fromInbox, pageSize } = options;
   const request = { store, ...encodeSelection(user, options), fromInbox, limit: pageSize ?? 1000 };
   return new Pages(async (token) => {
-    const page = { ...request, pageToken: encodePageToken(token) };
+    const ownWrites = request.asDelivered ? ownWritesOf({ caller, store }, user) : [];
+    const page = { ...request, pageToken: encodePageToken(token), ownWrites };
     const call = async (rest: CallOptions) =>
       obeyed(options, await caller.call("read", method.listUserConversations, page, rest));
     return conversationPage<M>(caller, options, call, options.counts);
@@ -81,7 +83,8 @@ export async function unread(
   user: string,
   options: UserListOptions & CallOptions,
 ): Promise<UnreadTotal> {
-  const request = { store, ...encodeSelection(user, options) };
+  const selection = encodeSelection(user, options);
+  const request = { store, ...selection, ownWrites: selection.asDelivered ? ownWritesOf({ caller, store }, user) : [] };
   const reply = obeyed(options, await caller.call("read", method.totalUnread, request, options));
   const { conversations, capped } = reply;
   return { messages: Number(reply.messages), conversations, capped, ...decodeCounts(options.counts, reply.counts) };

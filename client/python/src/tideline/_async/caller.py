@@ -13,6 +13,7 @@ from tideline._attempts import RENEWALS_MAX, Attempts
 from tideline._errors import Kind, TidelineError
 from tideline._io_async import Supplied, resolve, sleep
 from tideline._nodes import Nodes, Tls, Trust
+from tideline._own_writes import OwnWrites
 from tideline.v1 import (
     changes_pb2,
     cursor_pb2,
@@ -80,6 +81,7 @@ class Caller:
         if not 0 < timeout < math.inf:
             raise ValueError(f"timeout {timeout} must be a positive number of seconds")
         self.nodes = Nodes(addresses, cluster_id)
+        self.own_writes = OwnWrites()
         self.timeout = timeout
         self.is_closed = False
         self._token = token

@@ -210,6 +210,7 @@ class History(StoreCalls):
                 membership_filter=encode_filter(both(where_member, member_where)),
                 limit=page_size,
                 page_token=token,
+                own_writes=self._caller.own_writes.of(self._store, user),
             ),
             wire.ReadFeedResponse,
             lambda reply: (

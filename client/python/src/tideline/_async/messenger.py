@@ -33,7 +33,7 @@ _REACTION_PREFIX = "reaction:"
 class Messenger(Members, Steps, Signals, Devices, History, Users):
     """Conversations that the cluster delivers to their members' devices, once and in order.
 
-    Get it from `Client.messenger`. It keeps no state, and needs cluster version 0.5.
+    Get it from `Client.messenger`. It is cheap to make, and needs cluster version 0.5.
     """
 
     def __init__(self, caller: Caller, prefix: str) -> None:
@@ -157,7 +157,9 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
 
     async def mark_read(self, conversation: Name, user: Name, entry_id: int) -> int:
         """Moves the user's cursor forward, never back. Returns where it stands."""
-        return await self.store.cursors.commit(conversation, user, entry_id)
+        position = await self.store.cursors.commit(conversation, user, entry_id)
+        self._caller.own_writes.note(self._store, conversation, user, read=position)
+        return position
 
     def search(
         self,

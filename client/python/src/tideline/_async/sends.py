@@ -49,6 +49,7 @@ class Sends(StoreCalls):
         fill_message(content.message, message)
         content.sender.string_value = encode_text(sender, "sender")
         sent = await self._append(request)
+        self._caller.own_writes.note(self._store, conversation, sender, sent=sent.id)
         if wait:
             try:
                 await self.await_delivery(conversation, sent.id)

@@ -202,6 +202,8 @@ class Steps(StoreCalls):
         reply = await self._caller.call(
             request, wire.ChangeConversationResponse, Kind.REPEATABLE, key
         )
+        if by is not None and reply.sequence_id:
+            self._caller.own_writes.note(self._store, conversation, by, sent=reply.sequence_id)
         return _decode_reply(reply)
 
     async def set_rules(

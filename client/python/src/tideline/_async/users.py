@@ -68,7 +68,8 @@ class Users(StoreCalls):
 
         `as_delivered` lets the answer lack what is not yet delivered. It then costs by its size,
         not by the user's conversations. `from_inbox` also takes the rows from the user's inbox, so
-        that it asks few nodes on any cluster. They then show reads, edits and meta once delivered.
+        that it asks few nodes on any cluster. They then show edits and meta once delivered. This
+        client's sends and read marks show at once.
 
         Only entries that match `where_message` can be the last or unread. `counts` names up to four
         further counts of unread messages, such as of mentions. Both need nodes of 0.6.
@@ -89,6 +90,7 @@ class Users(StoreCalls):
                 from_inbox=from_inbox,
                 message_filter=messages,
                 counts=counted,
+                own_writes=self._own_writes(user, as_delivered or from_inbox),
             ),
             list(counted) if counted or messages else None,
         )
@@ -140,12 +142,16 @@ class Users(StoreCalls):
             as_delivered=as_delivered or from_inbox,
             message_filter=encode_filter(both(where_message, message_where)),
             counts=_encode_counts(counts),
+            own_writes=self._own_writes(user, as_delivered or from_inbox),
         )
         reply = await self._caller.call(request, wire.TotalUnreadResponse)
         if (request.counts or request.HasField("message_filter")) and not reply.is_filtered:
             raise older_node("where_message or counts", "0.6")
         sums = {name: reply.counts.get(name, 0) for name in counts or ()}
         return UnreadTotal(reply.messages, reply.conversations, reply.capped, counts=sums)
+
+    def _own_writes(self, user: Name, as_delivered: bool) -> list[wire.OwnWrite]:
+        return self._caller.own_writes.of(self._store, user) if as_delivered else []
 
     async def hide(self, conversation: Name, user: Name, ids: Iterable[int]) -> None:
         """Deletes up to 1,000 messages for this user alone.

@@ -48,8 +48,9 @@ public final class ListOptions {
 
   /**
    * Lets the answer lack what has not reached the user's inbox yet, and conversations that never
-   * had a member. A call then costs by its answer, however many conversations the user has. Before
-   * cluster version 0.6 it changes nothing.
+   * had a member. It has the user's sends and read marks through this client. A call then costs by
+   * its answer, however many conversations the user has. Before cluster version 0.6 it changes
+   * nothing.
    */
   public ListOptions asDelivered() {
     return new ListOptions(filter, true, isFromInbox, messages, counts);
@@ -58,9 +59,8 @@ public final class ListOptions {
   /**
    * As {@link #asDelivered}, but a list takes its rows from the user's inbox too, so it asks few
    * nodes on any cluster. Rows that the inbox cannot give are read from their conversations. A row
-   * then shows a read mark, an edit, a recall or new meta only once that is delivered. It saves
-   * nothing with {@link #whereMessage} or {@link #counting}, for a badge, and before cluster
-   * version 0.7.
+   * then shows an edit, a recall or new meta only once that is delivered. It saves nothing with
+   * {@link #whereMessage} or {@link #counting}, for a badge, and before cluster version 0.7.
    */
   public ListOptions fromInbox() {
     return new ListOptions(filter, true, true, messages, counts);

@@ -130,6 +130,9 @@ final class ArchitectureTest {
           .layer("repository")
           .layer("storage");
 
+  private static final PackageOrder COURIER =
+      new PackageOrder(SERVER + ".courier").layer(PARENT).layer("hint");
+
   private static final PackageOrder RAFT =
       new PackageOrder(SERVER + ".raft")
           .layer(PARENT)
@@ -231,6 +234,11 @@ final class ArchitectureTest {
   }
 
   @Test
+  void courierPackagesKeepTheirOrder() {
+    COURIER.rule().check(MAIN);
+  }
+
+  @Test
   void raftPackagesKeepTheirOrder() {
     RAFT.rule().check(MAIN);
   }
@@ -285,7 +293,7 @@ final class ArchitectureTest {
   @Test
   void everyPackageHasAPlaceInAnOrder() {
     Set<String> placed =
-        Stream.of(LAYERS, SERVICE, MESSENGER, COMMAND, BACKUP, RAFT, SEARCH, TABLESTORE)
+        Stream.of(LAYERS, SERVICE, MESSENGER, COMMAND, COURIER, BACKUP, RAFT, SEARCH, TABLESTORE)
             .flatMap(PackageOrder::packages)
             .collect(toSet());
 

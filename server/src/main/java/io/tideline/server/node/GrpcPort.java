@@ -18,6 +18,7 @@ import io.tideline.server.clock.Scheduler;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.courier.Courier;
+import io.tideline.server.courier.hint.HeldHints;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.http.HttpPort;
@@ -125,6 +126,7 @@ final class GrpcPort {
       Reloads reloads,
       Eraser eraser,
       Courier courier,
+      HeldHints hints,
       CallRunner runner,
       InboundBudget inbound,
       NodeMetrics metrics,
@@ -194,6 +196,7 @@ final class GrpcPort {
             host.clock(),
             eraser,
             courier,
+            hints,
             config.count(ConfigKey.MESSAGE_BYTES_MAX),
             TablestorePort.rowLimits(host.catalog(), config.rowBytesMax()),
             config.count(ConfigKey.GRPC_CALLS_PER_CONNECTION),

@@ -27,6 +27,8 @@ import io.tideline.server.config.SecurityMode;
 import io.tideline.server.console.ConsoleAddress;
 import io.tideline.server.controller.Controller;
 import io.tideline.server.courier.Courier;
+import io.tideline.server.courier.HintSender;
+import io.tideline.server.courier.hint.HeldHints;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.erasure.ErasureJobs;
 import io.tideline.server.event.EventKeeper;
@@ -106,6 +108,7 @@ public final class TidelineServer implements AutoCloseable {
   private final CompletableFuture<Reloads> reloader = new CompletableFuture<>();
   private final CompletableFuture<LocalDoor> localDoor = new CompletableFuture<>();
   private final CompletableFuture<TimelineWatchers> watchers = new CompletableFuture<>();
+  private final CompletableFuture<HeldHints> hints = new CompletableFuture<>();
   private final CompletableFuture<Controller> controller = new CompletableFuture<>();
 
   /** Completes with the error that ends this node, if one does. */
@@ -337,6 +340,7 @@ public final class TidelineServer implements AutoCloseable {
                     host.failingWork(),
                     monotonic)));
     host.addListener(courier.listener());
+    hints.complete(openHints(host, metrics));
     watchers.complete(host.watchers());
     InboundBudget inbound = new InboundBudget(memory.networkBytes(), monotonic);
     Jobs jobs =
@@ -364,6 +368,7 @@ public final class TidelineServer implements AutoCloseable {
             reloads,
             eraser,
             courier,
+            hints(),
             runner,
             inbound,
             metrics,
@@ -563,6 +568,28 @@ public final class TidelineServer implements AutoCloseable {
     if (changed.isPresent()) {
       throw new StartException(changed.get());
     }
+  }
+
+  private HeldHints openHints(ReplicaHost host, NodeMetrics metrics) {
+    HeldHints held = new HeldHints(host.watchers(), expiryTimer);
+    opened("hints", held.sweep(monotonic));
+    held.bindTo(metrics);
+    String self = host.members().self().nodeId();
+    host.addListener(
+        new HintSender(
+            host.catalog(),
+            host.localReplicas(),
+            (node, batch) -> {
+              if (node.equals(self)) {
+                held.receive(batch);
+              }
+            }));
+    return held;
+  }
+
+  /** Public for tests, which lose and delay hints. */
+  public HeldHints hints() {
+    return hints.join();
   }
 
   private ReplicaHost openHost(

@@ -73,7 +73,8 @@ final class MessengerServices {
     this.reactions =
         new ReactionReads(shared.stores, shared.versions, shared.forwarding, shared.gate::self);
     this.indexes =
-        new UserIndexes(shared.stores, shared.forwarding, shared.repairs, shared.metaBatches);
+        new UserIndexes(
+            shared.stores, shared.forwarding, shared.repairs, shared.metaBatches, node.hints());
     this.waits =
         new DeliveryWaits(
             node.catalog(),

@@ -15,6 +15,7 @@ import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.cluster.ReplicaWrites;
 import io.tideline.server.controller.Controller;
 import io.tideline.server.courier.Courier;
+import io.tideline.server.courier.hint.HeldHints;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.event.EventLog;
 import io.tideline.server.health.FailingWork;
@@ -72,6 +73,7 @@ public record NodeParts(
     InstantSource clock,
     Eraser eraser,
     Courier courier,
+    HeldHints hints,
     int messageBytesMax,
     ToIntFunction<String> storeBytesMax,
     int callsPerConnection,

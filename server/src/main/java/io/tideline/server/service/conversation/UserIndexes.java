@@ -17,6 +17,7 @@ import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.command.delivery.UserIndex;
 import io.tideline.server.command.format.TaggedKeys;
+import io.tideline.server.courier.hint.HeldHints;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -35,7 +36,11 @@ import java.util.List;
  * Holds no state.
  */
 public record UserIndexes(
-    Stores stores, Forwarding forwarding, RepairStatus repairs, MetaBatches metas) {
+    Stores stores,
+    Forwarding forwarding,
+    RepairStatus repairs,
+    MetaBatches metas,
+    HeldHints hints) {
   static final int LIMIT_MAX = 10_000;
 
   /** NodeInboxService.ReadUserIndex. */
@@ -55,7 +60,11 @@ public record UserIndexes(
       throws Exception {
     return read(
         all.inboxes(),
-        asked.setStore(all.inboxes().name()).setUser(ByteString.copyFrom(user)).build(),
+        asked
+            .setStore(all.inboxes().name())
+            .setUser(ByteString.copyFrom(user))
+            .setHintStamp(HeldHints.stampOf(all.conversations(), all.inboxes()))
+            .build(),
         context);
   }
 
@@ -80,7 +89,9 @@ public record UserIndexes(
             case NEWEST -> index.newest(view, request.getLimit());
             case UNREAD -> index.unread(view, request.getLimit());
             case CHANGES_AFTER, KIND_NOT_SET ->
-                index.changes(view, Math.max(0, request.getChangesAfter()), request.getLimit());
+                index
+                    .changes(view, Math.max(0, request.getChangesAfter()), request.getLimit())
+                    .addAllHints(hints.of(request.getHintStamp(), user, view));
           };
       UserIndexPage.Builder outdated = UserIndexPage.newBuilder();
       for (ByteString name : undelivered.conversations()) {

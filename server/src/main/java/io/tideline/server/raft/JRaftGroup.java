@@ -250,6 +250,15 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
   }
 
   @Override
+  public boolean isCurrentByShortLease() {
+    Incarnation now = running;
+    MemberNode node = now.node();
+    boolean isCurrent = node.unlessLocked(() -> node.isCurrentByShortLease(state.ledTerm()), false);
+    now.barrier().shortLeaseWanted(isCurrent);
+    return isCurrent;
+  }
+
+  @Override
   public long behindMillisAtOnce() {
     return running.node().unlessLocked(this::behindMillis, Long.MAX_VALUE);
   }

@@ -33,6 +33,7 @@ import io.tideline.server.raft.election.MemberProcessors;
 import io.tideline.server.raft.election.OrderedAppendProcessor;
 import io.tideline.server.raft.election.Rejoin;
 import io.tideline.server.raft.election.SharedHeartbeats;
+import io.tideline.server.raft.election.ShortLease;
 import io.tideline.server.raft.jraft.AnswerExecutors;
 import io.tideline.server.raft.jraft.JRaftProcess;
 import io.tideline.server.raft.jraft.NodeFacts;
@@ -220,7 +221,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     SharedHeartbeats heartbeats =
         new SharedHeartbeats(nodeId, electionTimeout.toMillis() / HEARTBEATS, monotonic);
     SharedClient client = new SharedClient(monotonic);
-    ReadBarriers barriers = new ReadBarriers(nodeId, client, Scheduler.REAL);
+    ReadBarriers barriers = new ReadBarriers(nodeId, client, Scheduler.REAL, monotonic);
     OrderedAppendProcessor append =
         new OrderedAppendProcessor(JRaftProcess.executor(), open::turnsAway, open::awaitStart);
     RaftPort port =
@@ -521,6 +522,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             member,
             new LeaderContact(monotonic, electionTimeout.toMillis()),
             leaseReads ? new LeaderLease(monotonic, electionTimeout.toMillis()) : null,
+            new ShortLease(monotonic, hasPast),
             monotonic,
             monotonic.millis() + (hasPast ? electionTimeout.toMillis() : 0),
             index -> {

@@ -28,6 +28,9 @@
  * have the same settings, as they must. {@code MemberNode} and {@code LeaderLease} close the gaps
  * in JRaft's own leases.
  *
+ * <p>Every group also has a {@link io.tideline.server.raft.election.ShortLease}, which only reads
+ * of delivered data trust.
+ *
  * <h2>Reads that wait</h2>
  *
  * <p>A session token holds a log index for each of up to 1,000 partitions; partitions that did not

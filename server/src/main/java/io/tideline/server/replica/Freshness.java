@@ -9,6 +9,12 @@ public sealed interface Freshness {
   /** As linearizable while clocks run at nearly the same rate. */
   Freshness LEASE = new Lease();
 
+  /** The same by default, for data that may lag anyway. Not before cluster version 0.8. */
+  Freshness SHORT_LEASE = new ShortLease();
+
+  /** What the replica has, if that is recent enough for a session. */
+  Freshness AS_APPLIED = new Applied(0);
+
   /**
    * The leader is asked, which makes sure that it still leads.
    *
@@ -18,6 +24,9 @@ public sealed interface Freshness {
 
   /** The leader trusts its clock, if the node is configured for it; else as linearizable. */
   record Lease() implements Freshness {}
+
+  /** A leader trusts its short lease while it has one; else as linearizable. */
+  record ShortLease() implements Freshness {}
 
   /**
    * What a session has seen, from a replica that is known to be no older than a bound.

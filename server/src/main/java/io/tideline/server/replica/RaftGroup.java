@@ -55,6 +55,12 @@ public interface RaftGroup extends AutoCloseable {
    */
   boolean isCurrentAtOnce(boolean byLease);
 
+  /**
+   * As {@link #isCurrentAtOnce}, by the short lease that every group has. The group renews that for
+   * as long as this is asked often.
+   */
+  boolean isCurrentByShortLease();
+
   /** As {@link #behindMillis}, but {@link Long#MAX_VALUE} if it would have to wait for a lock. */
   long behindMillisAtOnce();
 

@@ -93,6 +93,10 @@ final class ReplicaReads {
     return switch (freshness) {
       case Freshness.Linearizable(long index) -> readIndexed(linearizable, index);
       case Freshness.Lease _ -> readIndexed(leased, 0);
+      case Freshness.ShortLease _ ->
+          established.getAsBoolean() && group.isCurrentByShortLease()
+              ? CompletableFuture.completedFuture(view(0))
+              : readIndexed(linearizable, 0);
       case Freshness.Applied(long index) -> readApplied(index);
     };
   }
@@ -108,6 +112,8 @@ final class ReplicaReads {
           case Freshness.Linearizable(long index) ->
               established.getAsBoolean() && engineIndex() >= index && group.isCurrentAtOnce(false);
           case Freshness.Lease _ -> established.getAsBoolean() && group.isCurrentAtOnce(true);
+          case Freshness.ShortLease _ ->
+              established.getAsBoolean() && group.isCurrentByShortLease();
           case Freshness.Applied(long index) ->
               engineIndex() >= index && group.behindMillisAtOnce() <= stalenessMillisMax;
         };

@@ -64,6 +64,9 @@ final class RaftHosts implements AutoCloseable {
     final JRaftGroups transport;
     private boolean closed;
 
+    /** That of its groups; JRaft's timers have their own. */
+    volatile MonotonicClock clock = MonotonicClock.SYSTEM;
+
     /** How much longer this host's disk takes for each force. */
     volatile int forceMillis;
 
@@ -111,7 +114,7 @@ final class RaftHosts implements AutoCloseable {
               security,
               electionTimeout,
               leaseReads,
-              MonotonicClock.SYSTEM);
+              MonotonicClock.ofNanos(() -> clock.nanos()));
     }
 
     void open(long group, List<String> members) throws IOException {

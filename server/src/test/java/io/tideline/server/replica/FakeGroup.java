@@ -60,6 +60,11 @@ public final class FakeGroup implements RaftGroup {
   }
 
   @Override
+  public boolean isCurrentByShortLease() {
+    return false;
+  }
+
+  @Override
   public long behindMillisAtOnce() {
     return behindMillis();
   }

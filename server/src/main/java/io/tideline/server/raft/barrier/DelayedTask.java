@@ -23,7 +23,7 @@ final class DelayedTask {
   }
 
   void request() {
-    if (isDue.compareAndSet(false, true)) {
+    if (!isDue.get() && isDue.compareAndSet(false, true)) {
       JRaftProcess.executor().execute(this::runLater);
     }
   }

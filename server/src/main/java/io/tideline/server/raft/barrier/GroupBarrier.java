@@ -36,6 +36,9 @@ public final class GroupBarrier {
   /** Two voters are a majority of at most so many. */
   private static final int VOTERS_MAX = 3;
 
+  /** A short lease is renewed so often after a read, so that rare reads of a group find it too. */
+  private static final int RENEWALS = 10;
+
   /** This member's view under the node's lock, while the membership is committed and stable. */
   private record View(long term, PeerId leader, Configuration members, long committedIndex) {}
 
@@ -56,6 +59,9 @@ public final class GroupBarrier {
   private final Set<Read> reads = ConcurrentHashMap.newKeySet();
 
   private volatile boolean isClosed;
+
+  /** A race only changes when a lease is renewed. */
+  private final AtomicInteger renewalsLeft = new AtomicInteger();
 
   /** Only for {@link SeededBug#BARRIER_REUSED}. */
   private volatile boolean isReusable;
@@ -113,6 +119,34 @@ public final class GroupBarrier {
       barriers.askOthersSoon();
     }
     barriers.peer(first).ask(question(view, first), read.of(first, asked));
+  }
+
+  /**
+   * A read has looked for the short lease. One that has not found it takes a barrier, which renews
+   * it. So only further reads set off renewals, and a lone one costs no more than that barrier.
+   */
+  public void shortLeaseWanted(boolean wasHeld) {
+    if (renewalsLeft.get() != RENEWALS) {
+      renewalsLeft.set(RENEWALS);
+    }
+    if (wasHeld && isShared) {
+      barriers.renewLeasesSoon();
+    }
+  }
+
+  /** Whether reads want the short lease, and it would be over after so long. Once a round. */
+  boolean takesRenewal(long millis) {
+    return renewalsLeft.get() > 0
+        && renewalsLeft.decrementAndGet() >= 0
+        && node.unlessLocked(() -> node.needsShortLeaseRenewed(millis), false);
+  }
+
+  /** A member has confirmed a question of this leader. */
+  void confirmed(Endpoint member, Question question, long sentMillis) {
+    node.barrierAccepted(
+        new PeerId(member, Math.toIntExact(question.receiverIncarnation())),
+        question.term(),
+        sentMillis);
   }
 
   /** The log has got entries up to here, durably. */
@@ -173,18 +207,13 @@ public final class GroupBarrier {
     if (question.receiverIncarnation() != self.getIdx() || withholdsVotes.getAsBoolean()) {
       return BarrierFormat.NONE;
     }
-    boolean isOfLeader = question.committedIndex() != BarrierFormat.NONE;
-    if (isOfLeader) {
+    if (question.committedIndex() != BarrierFormat.NONE) {
       progress.commit(notices.told(question.term(), question.committedIndex()));
+      return node.unlessLocked(() -> confirmLeader(senderId, question), BarrierFormat.NONE);
     }
     View view = view();
     if (view == null || view.term != question.term()) {
       return BarrierFormat.NONE;
-    }
-    if (isOfLeader) {
-      return isSender(view.leader, senderId, question)
-          ? question.committedIndex()
-          : BarrierFormat.NONE;
     }
     if (leads(view) && view.members.size() <= VOTERS_MAX) {
       for (PeerId voter : view.members) {
@@ -195,6 +224,18 @@ public final class GroupBarrier {
       }
     }
     return BarrierFormat.NONE;
+  }
+
+  /** Under the lock, so that no vote comes between the check and the promise. */
+  private long confirmLeader(String senderId, Question question) {
+    View view = viewUnderLock();
+    if (view == null
+        || view.term != question.term()
+        || !isSender(view.leader, senderId, question)) {
+      return BarrierFormat.NONE;
+    }
+    node.acceptBarrier();
+    return question.committedIndex();
   }
 
   private static boolean isSender(PeerId member, String senderId, Question question) {

@@ -7,6 +7,7 @@ import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.util.Endpoint;
+import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.command.format.FormatException;
 import io.tideline.server.raft.barrier.BarrierFormat.Question;
@@ -33,11 +34,14 @@ import org.jspecify.annotations.Nullable;
  * <p>A leader notes its commit index, and asks another voter whether it is still in its term. It
  * asks the third within 20 ms. A follower asks its leader for the commit index. Either way, two of
  * at most three voters were in that term after the read arrived. So no later leader had committed
- * anything by then. No clock is involved, and no lease is renewed.
+ * anything by then. No clock is involved.
  *
  * <p>The same messages tell followers of commits, which JRaft does only with the next entry or
  * heartbeat. That lets their tails keep up in a quiet group. Each answer says whether the follower
  * has any. If none has, the notices of that group wait for other messages.
+ *
+ * <p>Each answer to a leader renews its {@link io.tideline.server.raft.election.ShortLease}. While
+ * reads use such leases, those quiet notices also go out for the groups whose lease would end.
  *
  * <p>Threading: safe for many threads.
  */
@@ -55,12 +59,16 @@ public final class ReadBarriers {
   /** How long a commit notice waits that no follower awaits. */
   private static final long QUIET_FLUSH_MILLIS = 200;
 
+  /** A short lease is renewed unless it outlasts the next quiet notice and its round trip. */
+  private static final long RENEW_AHEAD_MILLIS = QUIET_FLUSH_MILLIS + 50;
+
   /** Then JRaft's read index takes over, which has a timeout of its own. */
   private static final long TIMEOUT_MILLIS = 1_000;
 
   private final String nodeId;
   private final SharedClient client;
   private final Scheduler scheduler;
+  private final MonotonicClock clock;
   private final Map<String, GroupBarrier> groups = new ConcurrentHashMap<>();
   private final Map<Endpoint, PeerBarrier> peers = new ConcurrentHashMap<>();
 
@@ -78,11 +86,16 @@ public final class ReadBarriers {
   private final LongAdder messages = new LongAdder();
   private final LongAdder fallbacks = new LongAdder();
 
-  public ReadBarriers(String nodeId, SharedClient client, Scheduler scheduler) {
+  /**
+   * @param clock that of the groups' leases
+   */
+  public ReadBarriers(
+      String nodeId, SharedClient client, Scheduler scheduler, MonotonicClock clock) {
+    this.clock = clock;
     this.nodeId = nodeId;
     this.client = client;
     this.scheduler = scheduler;
-    this.quietFlush = new DelayedTask(QUIET_FLUSH_MILLIS, scheduler, this::flush);
+    this.quietFlush = new DelayedTask(QUIET_FLUSH_MILLIS, scheduler, this::flushQuietly);
     this.secondVoters =
         new DelayedTask(
             SECOND_VOTER_MILLIS, scheduler, () -> peers.values().forEach(PeerBarrier::flush));
@@ -161,6 +174,11 @@ public final class ReadBarriers {
     quietFlush.request();
   }
 
+  /** A read has used a short lease. */
+  void renewLeasesSoon() {
+    quietFlush.request();
+  }
+
   /** Sends the questions to second voters, unless the first has answered by then. */
   void askOthersSoon() {
     secondVoters.request();
@@ -196,6 +214,15 @@ public final class ReadBarriers {
     }
   }
 
+  private void flushQuietly() {
+    for (GroupBarrier group : groups.values()) {
+      if (group.takesRenewal(RENEW_AHEAD_MILLIS)) {
+        committed.add(group);
+      }
+    }
+    flush();
+  }
+
   private void flush() {
     for (GroupBarrier group : List.copyOf(committed)) {
       committed.remove(group);
@@ -224,12 +251,32 @@ public final class ReadBarriers {
 
   private void send(Endpoint node, List<Question> questions, Consumer<long[]> answer) {
     messages.increment();
-    Answer callback = new Answer(answer);
+    long sentMillis = clock.millis();
+    Answer callback =
+        new Answer(
+            indexes -> {
+              if (indexes.length == questions.size()) {
+                renewLeases(node, questions, indexes, sentMillis);
+              }
+              answer.accept(indexes);
+            });
     try {
       client.invokeAsync(
           node, BarrierFormat.request(nodeId, questions), null, callback, TIMEOUT_MILLIS);
     } catch (RemotingException e) {
       callback.complete(null, e);
+    }
+  }
+
+  private void renewLeases(Endpoint node, List<Question> asked, long[] indexes, long sentMillis) {
+    for (int i = 0; i < indexes.length; i++) {
+      Question question = asked.get(i);
+      GroupBarrier group = groups.get(question.groupId());
+      if (group != null
+          && question.committedIndex() != BarrierFormat.NONE
+          && indexes[i] != BarrierFormat.NONE) {
+        group.confirmed(node, question, sentMillis);
+      }
     }
   }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * For how long a leader may trust that nobody else leads: a member that has taken a message from it
- * gives no vote for an election timeout, so while a majority has taken one that was <em>sent</em> a
+ * gives no vote for a promised time, so while a majority has taken one that was <em>sent</em> a
  * somewhat shorter time ago, there is no other leader.
  *
  * <p>JRaft's own lease is not enough: it also counts members that it has just begun to replicate to
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderLease {
 
   /**
-   * Percent of the election timeout. The rest bears clocks that run at different rates: up to a
-   * fifth slower here than at the members.
+   * Percent of the promised time. The rest bears clocks that run at different rates: up to a fifth
+   * slower here than at the members.
    */
   static final int PERCENT = 80;
 
@@ -36,9 +36,9 @@ public final class LeaderLease {
   private final long leaseMillis;
   private final Map<String, Taken> taken = new ConcurrentHashMap<>();
 
-  public LeaderLease(MonotonicClock clock, long electionTimeoutMillis) {
+  public LeaderLease(MonotonicClock clock, long promisedMillis) {
     this.clock = clock;
-    this.leaseMillis = electionTimeoutMillis * PERCENT / 100;
+    this.leaseMillis = promisedMillis * PERCENT / 100;
   }
 
   /** The callback of a message that is about to be sent, which then also counts here. */
@@ -80,7 +80,12 @@ public final class LeaderLease {
    * @param voters of the group, {@code self} among them
    */
   boolean isHeld(long term, Collection<PeerId> voters, PeerId self) {
-    long now = clock.millis();
+    return isHeldIn(0, term, voters, self);
+  }
+
+  /** Whether it will still be after so many milliseconds, without another message. */
+  boolean isHeldIn(long millis, long term, Collection<PeerId> voters, PeerId self) {
+    long now = clock.millis() + millis;
     long holding = voters.stream().filter(v -> v.equals(self) || promises(v, term, now)).count();
     return holding >= voters.size() / 2 + 1;
   }

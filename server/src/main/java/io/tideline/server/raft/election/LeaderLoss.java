@@ -31,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * timers may fire: two that stand at once split the votes, and that costs a round of some seconds.
  * When there is a leader the timeout is the configured one again.
  *
+ * <p>After a loss it all begins only so late that every promise of the {@link ShortLease} is over
+ * when the first asks.
+ *
  * <p>Only the pace changes. An election still needs the pre-votes and the votes of a majority, so a
  * member that is mistaken about the leader is refused by those that hear it.
  *
@@ -41,7 +44,10 @@ public final class LeaderLoss implements SharedClient.LossWatch {
   /** Time for every member to learn of the loss before the first asks for pre-votes. */
   static final int HURRIED_MILLIS = 150;
 
-  /** Random part of it. */
+  /** From a loss until the timeout is shortened. */
+  static final long LEASE_WAIT_MILLIS = ShortLease.PROMISE_MILLIS - HURRIED_MILLIS;
+
+  /** Random part of {@link #HURRIED_MILLIS}. */
   private static final int HURRIED_SPREAD_MILLIS = 30;
 
   /** An election takes some tens of milliseconds; after this long the next in line tries. */
@@ -181,11 +187,12 @@ public final class LeaderLoss implements SharedClient.LossWatch {
       pace = place > 0 ? Pace.WAITING : Pace.STANDING;
       loss = ++losses;
     }
-    delays.after(0, () -> begin(loss, gone));
+    long waitMillis = gone == null ? 0 : LEASE_WAIT_MILLIS;
+    delays.after(waitMillis, () -> begin(loss, gone));
     if (place > 0) {
-      delays.after(STAGGER_MILLIS * place, () -> stand(loss, gone));
+      delays.after(waitMillis + STAGGER_MILLIS * place, () -> stand(loss, gone));
     } else {
-      delays.after(LEADS_MILLIS, () -> watchElection(loss));
+      delays.after(waitMillis + LEADS_MILLIS, () -> watchElection(loss));
     }
     delays.after(GIVE_UP_MILLIS, () -> calm(loss));
   }

@@ -47,6 +47,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +73,8 @@ import org.jspecify.annotations.Nullable;
  *       it asked a member to take over. Votes that are asked for then carry a mark.
  * </ol>
  *
- * <p>The groups' members need to agree on whether there are leases.
+ * <p>The groups' members need to agree on whether there are leases. The same three rules always
+ * hold for the {@link ShortLease}, with its time in place of the election timeout.
  */
 public final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
@@ -117,6 +119,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
   private final LeaderContact contact;
   private final @Nullable LeaderLease lease;
+  private final ShortLease shortLease;
   private final MonotonicClock clock;
   private final LongUnaryOperator termOf;
 
@@ -162,6 +165,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
       PeerId self,
       LeaderContact contact,
       @Nullable LeaderLease lease,
+      ShortLease shortLease,
       MonotonicClock clock,
       long votesFromMillis,
       LongUnaryOperator termOf,
@@ -173,6 +177,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     super(groupId, self);
     this.contact = contact;
     this.lease = lease;
+    this.shortLease = shortLease;
     this.clock = clock;
     this.votesFromMillis = votesFromMillis;
     this.termOf = termOf;
@@ -305,6 +310,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     // Before it is answered, by whatever thread: the answer may be the promise of a lease. One
     // that is refused after all promised too much, which only delays an election.
     long arrived = contact.arrived();
+    shortLease.promise();
     Message answer = super.handleAppendEntriesRequest(request, done);
     // Entries that JRaft takes are answered later.
     if (request.getEntriesCount() > 0 && answer != null) {
@@ -344,6 +350,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
       return false;
     }
     contact.heard(contact.arrived(), heartbeat.term(), index, index, termOf);
+    shortLease.promise();
     Liveness.leaderHeard(this);
     return true;
   }
@@ -353,6 +360,17 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     if (lease != null) {
       lease.note(member.toString(), term, sentMillis);
     }
+    barrierAccepted(member, term, sentMillis);
+  }
+
+  /** Under the lock, as this member confirms its leader in a barrier. */
+  public void acceptBarrier() {
+    shortLease.promise();
+  }
+
+  /** A member has confirmed this leader in a barrier. That promises only the short lease. */
+  public void barrierAccepted(PeerId member, long term, long sentMillis) {
+    shortLease.asLeader().note(member.toString(), term, sentMillis);
   }
 
   /**
@@ -434,15 +452,38 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
    *     that the lease is still of this term and these members when the indexes are compared
    */
   public boolean isCurrent(long ledTerm, boolean byLease) {
-    return leadsUnopposed(ledTerm, byLease, /* needsCommitted= */ true);
+    return leadsUnopposed(ledTerm, now -> byLease && holdsLease(now), /* needsCommitted= */ true);
   }
 
   /** As {@link io.tideline.server.replica.RaftGroup#isCurrentAtOnce}. Under the lock. */
   public boolean showsAllAnswered(long ledTerm, boolean byLease) {
-    return leadsUnopposed(ledTerm, byLease, /* needsCommitted= */ false);
+    return leadsUnopposed(ledTerm, now -> byLease && holdsLease(now), /* needsCommitted= */ false);
   }
 
-  private boolean leadsUnopposed(long ledTerm, boolean byLease, boolean needsCommitted) {
+  /** As {@link io.tideline.server.replica.RaftGroup#isCurrentByShortLease}. Under the lock. */
+  public boolean isCurrentByShortLease(long ledTerm) {
+    return leadsUnopposed(ledTerm, now -> holdsShortLeaseIn(0, now), /* needsCommitted= */ false);
+  }
+
+  /**
+   * Whether it leads, and needs a message to have its short lease after so long. Under the lock.
+   */
+  public boolean needsShortLeaseRenewed(long millis) {
+    NodeFacts now = NodeFacts.of(this);
+    return getNodeState() == State.STATE_LEADER
+        && handedOverTerm != now.term()
+        && !holdsShortLeaseIn(millis, now);
+  }
+
+  private boolean holdsShortLeaseIn(long millis, NodeFacts facts) {
+    return handedOverTerm != facts.term()
+        && shortLease
+            .asLeader()
+            .isHeldIn(millis, facts.term(), facts.membership().getConf().getPeers(), getServerId());
+  }
+
+  private boolean leadsUnopposed(
+      long ledTerm, Predicate<NodeFacts> isLeased, boolean needsCommitted) {
     if (getNodeState() != State.STATE_LEADER) {
       return false;
     }
@@ -451,7 +492,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     try {
       return now.term() == ledTerm
           && now.membership().isStable()
-          && (voters.size() == 1 || (byLease && holdsLease(now)))
+          && (voters.size() == 1 || isLeased.test(now))
           && voters.contains(getServerId())
           && (NodeFacts.committedIndex(this) <= getLastAppliedLogIndex()
               || (!needsCommitted && hasAppliedAllThatOthersHave(now.membership())));
@@ -714,9 +755,10 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
   }
 
   private boolean isPromised(RequestVoteRequest request) {
-    return lease != null
-        && !request.getUnknownFields().hasField(HANDED_OVER_FIELD)
-        && (clock.millis() < votesFromMillis || contact.isRecent());
+    return shortLease.forbids(request)
+        || (lease != null
+            && !request.getUnknownFields().hasField(HANDED_OVER_FIELD)
+            && (clock.millis() < votesFromMillis || contact.isRecent()));
   }
 
   private RequestVoteResponse refused() {
@@ -732,21 +774,22 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     if (request.getPreVote() && clock.millis() < yieldsUntilMillis) {
       throw new RemotingException("this member has just given its vote to another one");
     }
-    if (lease == null || request.getPreVote()) {
-      return request;
+    if (!request.getPreVote() && request.getTerm() == takeOverTerm) {
+      return lease == null ? request : request.toBuilder().mergeUnknownFields(HANDED_OVER).build();
     }
-    if (request.getTerm() == takeOverTerm) {
-      return request.toBuilder().mergeUnknownFields(HANDED_OVER).build();
-    }
-    if (contact.isRecent()) {
+    RequestVoteRequest bound = ShortLease.marked(request);
+    if (shortLease.forbids(bound)
+        || (lease != null && !request.getPreVote() && contact.isRecent())) {
       throw new RemotingException("this member has a leader and is no longer a candidate");
     }
-    return request;
+    return bound;
   }
 
   @Override
   public InvokeCallback append(AppendEntriesRequest request, InvokeCallback callback) {
-    return lease == null ? callback : lease.noting(request, callback);
+    return shortLease
+        .asLeader()
+        .noting(request, lease == null ? callback : lease.noting(request, callback));
   }
 
   @Override

@@ -140,6 +140,8 @@ public final class CallContext {
   /** Set before another thread knows of the call. */
   private boolean mayUseLeases;
 
+  private DefaultFreshness freshness = DefaultFreshness.LINEARIZABLE;
+
   private volatile boolean isHeavy;
   private volatile boolean isLong;
   private volatile boolean isEnded;
@@ -307,6 +309,15 @@ public final class CallContext {
     mayUseLeases = true;
   }
 
+  /** Also for the parts that it begins from now on. By the call's thread, between its reads. */
+  public void readWith(DefaultFreshness wanted) {
+    freshness = wanted;
+  }
+
+  public DefaultFreshness freshness() {
+    return freshness;
+  }
+
   public boolean mayUseLeases() {
     return mayUseLeases;
   }
@@ -328,6 +339,7 @@ public final class CallContext {
     part.whole = whole == null ? this : whole;
     part.claim = claim;
     part.mayUseLeases = mayUseLeases;
+    part.freshness = freshness;
     part.watch = watch;
     part.ofRequest = ofRequest;
     part.connection = connection;

@@ -41,8 +41,8 @@ public final class SharedReadIndex {
     known = new Freshness.Applied(index);
   }
 
-  /** What a linearizable read of a partition has to ask for. */
-  public Freshness linearizable(Partition partition) {
-    return known != null && partition.partitionId() == partitionId ? known : Freshness.LINEARIZABLE;
+  /** What a read of a partition has to ask for that wants at most a linearizable view. */
+  public Freshness orElse(Partition partition, Freshness wanted) {
+    return known != null && partition.partitionId() == partitionId ? known : wanted;
   }
 }

@@ -70,6 +70,7 @@ public final class Reads {
         case ReadOutcome.Ready(ReadView view) -> {
           note(partition.partitionId(), view.state().position().index());
           context.saw(partition.partitionId(), view.state().position().index());
+          context.freshness().viewed(partition);
           yield view;
         }
         case ReadOutcome.Refused refused ->
@@ -84,11 +85,11 @@ public final class Reads {
   /** The caller waits for the view, or has it {@linkplain #closeWhenReady closed}. */
   public CompletableFuture<ReadOutcome> ask(Partition partition) {
     Freshness freshness = freshness(partition);
-    if (!(freshness instanceof Freshness.Linearizable(long index)) || index != 0) {
+    if (!freshness.equals(Freshness.LINEARIZABLE) && !freshness.equals(Freshness.SHORT_LEASE)) {
       return partition.read(freshness);
     }
     try {
-      return partition.read(context.readIndex().linearizable(partition));
+      return partition.read(context.readIndex().orElse(partition, freshness));
     } catch (MemoryOnly.Miss wouldWait) {
       context.missedReadIndex(partition);
       throw wouldWait;
@@ -125,7 +126,7 @@ public final class Reads {
               : given.due(partition.partitionId());
       case READ_CONSISTENCY_LEASE -> Freshness.LEASE;
       case READ_CONSISTENCY_UNSPECIFIED ->
-          context.mayUseLeases() ? Freshness.LEASE : Freshness.LINEARIZABLE;
+          context.mayUseLeases() ? Freshness.LEASE : context.freshness().of(partition);
       case READ_CONSISTENCY_LINEARIZABLE, UNRECOGNIZED -> Freshness.LINEARIZABLE;
     };
   }

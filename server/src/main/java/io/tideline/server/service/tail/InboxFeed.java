@@ -7,6 +7,7 @@ import com.google.protobuf.Message;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.ItemError;
+import io.tideline.proto.v1.ReadConsistency;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
@@ -14,6 +15,7 @@ import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.OpenStream;
 import io.tideline.server.service.call.Outbound;
+import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.validate.UserValidator;
 import java.util.ArrayList;
@@ -34,9 +36,15 @@ public final class InboxFeed implements Feed {
   public interface Source {
     /**
      * @param isInboxQuiet whether the last pull was complete, and the inbox has had no news since
+     * @param isWokenHere whether this node's replica of the inbox wakes the tail with all that it
+     *     applies. What it lacks then comes with a later pull, so this one need not wait for that.
      */
     Pulled pull(
-        SyncInboxRequest request, GroupChoice groups, boolean isInboxQuiet, CallContext context)
+        SyncInboxRequest request,
+        GroupChoice groups,
+        boolean isInboxQuiet,
+        boolean isWokenHere,
+        CallContext context)
         throws Exception;
   }
 
@@ -143,9 +151,10 @@ public final class InboxFeed implements Feed {
   public Read next(List<Integer> places, ReadOptions options) {
     SyncInboxRequest asked = request;
     boolean isInboxQuiet = !inboxHasNews.getAndSet(false) && isComplete;
+    boolean isWokenHere = options.getConsistency() == ReadConsistency.READ_CONSISTENCY_SESSION;
     isComplete = false;
     return context -> {
-      Pulled pulled = source.pull(asked, groups().beginRead(), isInboxQuiet, context);
+      Pulled pulled = source.pull(asked, groups().beginRead(), isInboxQuiet, isWokenHere, context);
       long bytes =
           pulled.reply().getPosition().size() * (pulled.groups().isEmpty() ? 1 : PARSED_GROWTH);
       if (bytes > heldBytes) {
@@ -165,9 +174,10 @@ public final class InboxFeed implements Feed {
       this.hasMore = hasMore;
     }
 
+    /** Without a log index, because the device's position keeps a read from going back. */
     @Override
     public ByteString sessionToken() {
-      return ByteString.EMPTY;
+      return SessionToken.of(stores.inboxes().partitionOf(user).partitionId(), 0);
     }
 
     @Override

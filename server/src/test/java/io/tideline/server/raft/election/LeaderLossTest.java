@@ -45,10 +45,12 @@ final class LeaderLossTest {
   }
 
   @Test
-  void theFirstInLineStandsAtOnce() {
+  void theFirstInLineStandsWhenThePromisesOfTheShortLeaseAreOver() {
     LeaderLoss loss = lossOf(A);
     loss.memberGone(C.getEndpoint());
-    pass(0);
+    pass(ShortLease.PROMISE_MILLIS - HURRIED - 1);
+    assertThat(timers).isEmpty();
+    pass(1);
     assertThat(timers).containsExactly(HURRIED);
     assertThat(loss.isOthersTurn()).isFalse();
   }
@@ -56,7 +58,7 @@ final class LeaderLossTest {
   @Test
   void theNextInLineGrantsButAsksForNothingUntilItsTurn() {
     LeaderLoss loss = lossOf(B);
-    loss.memberGone(C.getEndpoint());
+    loseLeader(loss);
     pass(0);
     assertThat(options.getElectionTimeoutMs()).isEqualTo(HURRIED);
     assertThat(timers).as("its own timer is left alone").isEmpty();
@@ -69,7 +71,7 @@ final class LeaderLossTest {
   @Test
   void theNextInLineStaysQuietIfTheFirstWasElected() {
     LeaderLoss loss = lossOf(B);
-    loss.memberGone(C.getEndpoint());
+    loseLeader(loss);
     pass(100);
     leader = A;
     loss.leaderKnown();
@@ -81,7 +83,7 @@ final class LeaderLossTest {
   @Test
   void oneThatIsElectedIsCalmBeforeItHasCommittedAnything() {
     LeaderLoss loss = lossOf(A);
-    loss.memberGone(C.getEndpoint());
+    loseLeader(loss);
     pass(50);
     leads = true;
     pass(200);
@@ -91,7 +93,7 @@ final class LeaderLossTest {
   @Test
   void oneThatIsDeposedBeforeItHasCommittedAnythingStandsAgain() {
     LeaderLoss loss = lossOf(A);
-    loss.memberGone(C.getEndpoint());
+    loseLeader(loss);
     leads = true;
     pass(200);
     leads = false;
@@ -106,7 +108,7 @@ final class LeaderLossTest {
   @Test
   void oneThatIsDeposedAfterItsFirstCommitWaitsForTheUsualTimeout() {
     LeaderLoss loss = lossOf(A);
-    loss.memberGone(C.getEndpoint());
+    loseLeader(loss);
     leads = true;
     pass(200);
     loss.leaderKnown();
@@ -121,7 +123,7 @@ final class LeaderLossTest {
   @Test
   void whoIsNotLedAfterLongGoesBackToTheUsualTimeout() {
     LeaderLoss loss = lossOf(A);
-    loss.memberGone(C.getEndpoint());
+    loseLeader(loss);
     pass(20_000);
     assertThat(timers).containsExactly(HURRIED, USUAL);
   }
@@ -129,14 +131,14 @@ final class LeaderLossTest {
   @Test
   void aLossWhileItCalmsDownIsNotForgotten() {
     LeaderLoss loss = lossOf(A);
-    loss.memberGone(C.getEndpoint());
+    loseLeader(loss);
     pass(0);
     leader = B;
     atTimer = () -> loss.memberGone(B.getEndpoint());
     loss.leaderKnown();
-    pass(0);
+    pass(LeaderLoss.LEASE_WAIT_MILLIS);
     assertThat(options.getElectionTimeoutMs()).as("the usual one was set first").isEqualTo(HURRIED);
-    pass(600);
+    pass(LeaderLoss.LEASE_WAIT_MILLIS + 600);
     assertThat(timers).containsExactly(HURRIED, USUAL, HURRIED);
   }
 
@@ -153,7 +155,7 @@ final class LeaderLossTest {
   void whoHasNoVoteStandsNot() {
     hasVote = false;
     LeaderLoss loss = lossOf(A);
-    loss.memberGone(C.getEndpoint());
+    loseLeader(loss);
     pass(1_000);
     assertThat(timers).isEmpty();
     assertThat(options.getElectionTimeoutMs()).isEqualTo(USUAL);
@@ -180,6 +182,11 @@ final class LeaderLossTest {
     leader = A;
     pass(20_000);
     assertThat(timers).isEmpty();
+  }
+
+  private void loseLeader(LeaderLoss loss) {
+    loss.memberGone(C.getEndpoint());
+    pass(LeaderLoss.LEASE_WAIT_MILLIS);
   }
 
   private LeaderLoss lossOf(PeerId self) {

@@ -13,6 +13,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.google.protobuf.Message;
 import io.tideline.lsm.LogPosition;
 import io.tideline.server.clock.MonotonicClock;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,29 @@ final class MemberNodeTest {
 
   private final LeaderContact contact = new LeaderContact(() -> NOW, ELECTION_TIMEOUT_MILLIS);
   private boolean isFull;
+  private boolean hasPast;
+  private long shortLeaseMillis;
+
+  @Test
+  void aBarrierOrAStartHoldsBackAVoteUntilTheShortPromiseIsOver() {
+    MemberNode confirming = node(() -> NOW, term -> true);
+    confirming.acceptBarrier();
+    hasPast = true;
+    List<MemberNode> voters = List.of(confirming, node(() -> NOW, term -> true));
+    RequestVoteRequest bound = ShortLease.marked(CANDIDACY);
+
+    shortLeaseMillis = ShortLease.PROMISE_MILLIS - 1;
+    for (MemberNode voter : voters) {
+      assertThat(voter.handleRequestVoteRequest(bound))
+          .isInstanceOfSatisfying(
+              RequestVoteResponse.class, refused -> assertThat(refused.getGranted()).isFalse());
+      assertThat(voter.handleRequestVoteRequest(CANDIDACY))
+          .as("a hand-over gets JRaft's answer")
+          .isInstanceOf(ErrorResponse.class);
+    }
+    shortLeaseMillis++;
+    assertThat(voters).allMatch(it -> it.handleRequestVoteRequest(bound) instanceof ErrorResponse);
+  }
 
   @Test
   void aPromiseMadeWhileARequestForVotesIsHandledIsKept() {
@@ -103,6 +127,7 @@ final class MemberNodeTest {
         SELF,
         contact,
         new LeaderLease(clock, ELECTION_TIMEOUT_MILLIS),
+        new ShortLease(() -> shortLeaseMillis, hasPast),
         clock,
         NOW,
         index -> 0,

@@ -18,7 +18,9 @@ import io.tideline.proto.v1.SyncResponse;
 import io.tideline.proto.v1.SyncResult;
 import io.tideline.server.command.format.WireFields;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.replica.Freshness;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.DefaultFreshness;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.conversation.UserIndexes;
@@ -59,10 +61,24 @@ final class ClusterSources implements Sources, AutoCloseable {
   private final CallContext context;
   private final List<CallContext.Part> parts = new ArrayList<>();
 
-  ClusterSources(Readers readers, Device device, CallContext context) {
+  private boolean mayLag = true;
+
+  /**
+   * @param ofInbox until {@link #endLag}
+   */
+  ClusterSources(Readers readers, Device device, Freshness ofInbox, CallContext context) {
     this.readers = readers;
     this.device = device;
     this.context = context;
+    context.readWith(device.stores().inboxAs(ofInbox));
+  }
+
+  @Override
+  public boolean endLag() {
+    boolean mayHaveLagged = mayLag;
+    mayLag = false;
+    context.readWith(DefaultFreshness.LINEARIZABLE);
+    return mayHaveLagged;
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.server.fields.FilterEvaluator;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.replica.Freshness;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
@@ -72,7 +73,8 @@ public final class InboxCalls {
   public Reply sync(SyncInboxRequest request, CallContext context) throws Exception {
     Room room = new Room(limitOf(request), Limits.PAGE_BYTES_DEFAULT);
     Device device = admit(request, context);
-    try (ClusterSources sources = new ClusterSources(readers, device, context)) {
+    try (ClusterSources sources =
+        new ClusterSources(readers, device, device.stores().delivered(), context)) {
       PullReply pulled = next(begin(request, device, sources), request, device, sources, room);
       if (request.getPositionPatches()) {
         pulled =
@@ -99,7 +101,8 @@ public final class InboxCalls {
     }
     Device device = admit(request, context);
     kept.setUser(IdentifierCodec.decode(device.user()).getFirst());
-    try (ClusterSources sources = new ClusterSources(readers, device, context)) {
+    try (ClusterSources sources =
+        new ClusterSources(readers, device, device.stores().delivered(), context)) {
       kept.setPosition(begin(request, device, sources).position().encode());
     }
     long inboxStoreId = device.stores().inboxes().storeId();
@@ -108,8 +111,8 @@ public final class InboxCalls {
             kept.build(),
             device.stores(),
             device.user(),
-            (next, groups, isInboxQuiet, step) ->
-                readOn(next, groups, isInboxQuiet, parsed, inboxStoreId, step),
+            (next, groups, isInboxQuiet, isWokenHere, step) ->
+                readOn(next, groups, isInboxQuiet, isWokenHere, parsed, inboxStoreId, step),
             request.getPositionPatches()
                 ? PositionPatch.stream(request.getPosition())
                 : (reply, sink) -> sink.accept(reply))
@@ -120,13 +123,15 @@ public final class InboxCalls {
       SyncInboxRequest request,
       InboxFeed.GroupChoice groups,
       boolean isInboxQuiet,
+      boolean isWokenHere,
       AtomicReference<Position.@Nullable Parsed> parsed,
       long inboxStoreId,
       CallContext context)
       throws Exception {
     Device device = admit(request, context);
     var _ = SyncReads.requireSame(device.stores().inboxes(), inboxStoreId);
-    try (ClusterSources sources = new ClusterSources(readers, device, context)) {
+    Freshness ofInbox = isWokenHere ? Freshness.AS_APPLIED : device.stores().delivered();
+    try (ClusterSources sources = new ClusterSources(readers, device, ofInbox, context)) {
       Pull pull = Pull.resume(device, sources, request.getPosition(), parsed.get(), groups);
       tellRemovals(pull, request);
       if (isInboxQuiet) {

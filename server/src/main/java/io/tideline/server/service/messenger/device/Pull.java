@@ -196,6 +196,7 @@ final class Pull {
 
   Coverage restart() throws Exception {
     skipsInbox = false;
+    var _ = sources.endLag();
     Coverage inbox = sources.inbox(0, 1, 1).coverage();
     position.restart(device, inbox);
     return inbox;
@@ -252,6 +253,9 @@ final class Pull {
     int rowsMax = position.doubts(after + 1) ? Limits.PAGE_ENTRIES_MAX : room.events();
     InboxPage inbox = sources.inbox(after, rowsMax, room.bytes());
     if (!position.isContinuedBy(inbox.coverage())) {
+      if (sources.endLag()) {
+        return readNews(page);
+      }
       position.restart(device, inbox.coverage());
       return false;
     }

@@ -61,6 +61,10 @@ final class RemovalPull {
                 .setLimit(BATCH));
     isRepaired = !stored.getIsAdopted() || sources.isRepaired();
     long stamp = ListStamp.of(device, sources, read, new byte[isRepaired ? 0 : 1]);
+    if (stamp != stored.getStamp() && sources.endLag()) {
+      look();
+      return;
+    }
     changes = read;
     if (stamp != stored.getStamp()) {
       long erasures =

@@ -11,8 +11,19 @@ import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import java.util.List;
 
-/** What a pull reads for one user. Every read is linearizable. */
+/**
+ * What a pull reads for one user. Inbox and index may lag, even behind the device's position, until
+ * {@link #endLag}. All other reads are linearizable.
+ */
 interface Sources {
+  /**
+   * Makes all further reads linearizable. A pull calls it before it moves a position back, or
+   * begins anew.
+   *
+   * @return whether earlier reads may have lagged, so that they have to be repeated
+   */
+  boolean endLag();
+
   /** The inbox's rows after an id. */
   InboxPage inbox(long after, int limit, int bytesMax) throws Exception;
 

@@ -111,9 +111,15 @@ final class StatePull {
             sources,
             changes,
             state.messageFilter == null ? new byte[0] : state.messageFilter.toByteArray());
-    if (stamp != state.stored.getStamp()
-        || (state.stored.getListing() == StatePosition.Listing.PROVISIONAL
-            && sources.isRepaired())) {
+    boolean listsAnew =
+        stamp != state.stored.getStamp()
+            || (state.stored.getListing() == StatePosition.Listing.PROVISIONAL
+                && sources.isRepaired());
+    if ((listsAnew || changes.getLastNumber() < state.stored.getChangesAfter())
+        && sources.endLag()) {
+      return readNews();
+    }
+    if (listsAnew) {
       startListing(stamp, changes.getLastNumber());
       return false;
     }
@@ -183,6 +189,7 @@ final class StatePull {
       state.stored.setBacklogAfter(through); // The fall-back has brought all else.
       return;
     }
+    var _ = sources.endLag(); // Rows that a lagging replica lacks would count as read.
     InboxPage inbox =
         sources.inbox(
             state.stored.getBacklogAfter(), Limits.PAGE_ENTRIES_MAX, Limits.PAGE_BYTES_DEFAULT);

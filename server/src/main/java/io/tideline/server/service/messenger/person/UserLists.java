@@ -56,10 +56,12 @@ public record UserLists(
       list.setLimit(request.getLimit());
     }
     List<OwnIds> own = encode(request.getOwnWritesList(), all);
-    return request.getAsDelivered() || request.getFromInbox()
-        ? conversations.listDelivered(
-            list.build(), all, indexes, request.getFromInbox(), own, context)
-        : conversations.listMemberships(list.build(), all.memberships(), context);
+    if (!request.getAsDelivered() && !request.getFromInbox()) {
+      return conversations.listMemberships(list.build(), all.memberships(), context);
+    }
+    context.readWith(all.asDelivered());
+    return conversations.listDelivered(
+        list.build(), all, indexes, request.getFromInbox(), own, context);
   }
 
   public Reply totalUnread(TotalUnreadRequest request, CallContext context) throws Exception {
@@ -76,6 +78,9 @@ public record UserLists(
     if (request.hasMembershipFilter()) {
       list.getMembershipsBuilder().setFilter(request.getMembershipFilter());
     }
+    if (request.getAsDelivered()) {
+      context.readWith(all.asDelivered());
+    }
     return Reply.of(
         walks.totalUnread(
             all,
@@ -90,6 +95,7 @@ public record UserLists(
     DeliveryStores all = stores.requireDelivery(request.getStore(), context);
     versions.require(ClusterVersion.V0_6, "ReadFeed");
     IdentifierValue user = gate.self(all.conversations(), request.getUser(), context);
+    context.readWith(all.asDelivered());
     return feeds.read(
         request.toBuilder().setUser(user).build(),
         all,

@@ -43,6 +43,10 @@ public final class Chat {
   private final String store;
 
   public Chat(TestNode node, String store, int fanOutMembersMax) {
+    this(node, store, fanOutMembersMax, 1);
+  }
+
+  Chat(TestNode node, String store, int fanOutMembersMax, int inboxReplicas) {
     this.node = node;
     this.store = store;
     StoreOptions options =
@@ -50,7 +54,7 @@ public final class Chat {
             .setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE)
             .setReplicas(1)
             .build();
-    node.createStore(inboxes(), options);
+    node.createStore(inboxes(), options.toBuilder().setReplicas(inboxReplicas).build());
     IdentifierType text = IdentifierType.IDENTIFIER_TYPE_STRING;
     var _ =
         node.stores()

@@ -44,6 +44,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -77,6 +78,22 @@ final class PullTest {
 
     assertThat(pull(10))
         .containsExactly("a 1 MESSAGE copy", "a 2 MESSAGE copy", "a 3 MESSAGE copy");
+    assertThat(hasMore).isFalse();
+  }
+
+  @Test
+  void aDeviceThatIsAheadOfALaggingInboxGoesOnWithoutFallingBack() throws Exception {
+    sources.memberships.add(key("a"));
+    sources.away.add(key("a"));
+    deliver(ORIGIN_KIND_COPY, "a", 1);
+    deliver(ORIGIN_KIND_COPY, "a", 2);
+    assertThat(pull(10)).hasSize(2);
+    deliver(ORIGIN_KIND_COPY, "a", 3);
+
+    sources.laggingRows = 2;
+    assertThat(pull(10)).as("only lags").isEmpty();
+    sources.laggingRows = 1;
+    assertThat(pull(10)).containsExactly("a 3 MESSAGE copy");
     assertThat(hasMore).isFalse();
   }
 
@@ -300,6 +317,16 @@ final class PullTest {
 
   /** Each conversation has some messages, whose times are their ids. */
   private static final class FakeSources implements Sources {
+    /** How many of the rows a read sees until {@link #endLag}; null for all. */
+    @Nullable Integer laggingRows;
+
+    @Override
+    public boolean endLag() {
+      boolean hasLagged = laggingRows != null;
+      laggingRows = null;
+      return hasLagged;
+    }
+
     @Override
     public UserIndexPage index(ReadUserIndexRequest.Builder asked) {
       return UserIndexPage.newBuilder().setErasedNumber(erasedNumber).build();
@@ -336,10 +363,11 @@ final class PullTest {
 
     @Override
     public InboxPage inbox(long after, int limit, int bytesMax) throws IOException {
+      List<Entry> rows = laggingRows == null ? this.rows : this.rows.subList(0, laggingRows);
       int end = Math.min(rows.size(), (int) after + limit);
       SyncResult result =
           SyncResult.newBuilder()
-              .addAllEntries(rows.subList((int) after, end))
+              .addAllEntries(rows.subList(Math.min((int) after, end), end))
               .setCoverage(
                   Coverage.newBuilder()
                       .setFirstRetainedSequenceId(1)

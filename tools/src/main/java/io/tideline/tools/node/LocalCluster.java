@@ -328,6 +328,10 @@ public final class LocalCluster implements AutoCloseable {
     return process;
   }
 
+  public boolean isAlive(int node) {
+    return processes[node] != null && running(node).isAlive();
+  }
+
   /** Nodes that were started, and whose process has ended. */
   public List<Integer> dead() {
     return IntStream.range(0, size())

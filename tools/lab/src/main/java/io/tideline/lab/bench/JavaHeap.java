@@ -1,7 +1,5 @@
 package io.tideline.lab.bench;
 
-import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -24,13 +22,13 @@ public final class JavaHeap {
 
   /** The bytes of reachable objects. They are counted in one pause, so the process may be busy. */
   public static long liveBytes(long pid) throws IOException, InterruptedException {
-    String total = jcmd(pid, "GC.class_histogram").strip().lines().toList().getLast();
+    String total = Shell.jcmd(pid, "GC.class_histogram").strip().lines().toList().getLast();
     return Long.parseLong(total.substring(total.lastIndexOf(' ') + 1));
   }
 
   /** Returns after a full collection. */
   static void collectGarbage(long pid) throws IOException, InterruptedException {
-    var _ = jcmd(pid, "GC.run");
+    var _ = Shell.jcmd(pid, "GC.run");
   }
 
   /**
@@ -42,7 +40,7 @@ public final class JavaHeap {
   public static long residentBytesOutside(long pid) throws IOException, InterruptedException {
     Path smaps = ProcessSample.PROCESSES.resolve(Long.toString(pid)).resolve("smaps");
     return residentBytesOutside(
-        jcmd(pid, "GC.heap_info"), Files.readAllLines(smaps, StandardCharsets.ISO_8859_1));
+        Shell.jcmd(pid, "GC.heap_info"), Files.readAllLines(smaps, StandardCharsets.ISO_8859_1));
   }
 
   /** As above, from what {@code GC.heap_info} prints and the lines of {@code /proc/PID/smaps}. */
@@ -69,17 +67,5 @@ public final class JavaHeap {
       }
     }
     return bytes;
-  }
-
-  /** What a diagnostic command prints. */
-  private static String jcmd(long pid, String command) throws IOException, InterruptedException {
-    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
-    if (!Files.isExecutable(jcmd)) {
-      throw new ToolException(
-          ExitCode.CONFIG,
-          "there is no " + jcmd + " to measure the nodes' heaps with",
-          "Run this with a JDK.");
-    }
-    return Shell.run(jcmd.toString(), Long.toString(pid), command);
   }
 }

@@ -1,7 +1,11 @@
 package io.tideline.lab.bench;
 
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -66,6 +70,18 @@ public final class Shell {
       Thread.currentThread().interrupt();
       return false;
     }
+  }
+
+  /** What a Java process prints for a diagnostic command. */
+  public static String jcmd(long pid, String command) throws IOException, InterruptedException {
+    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+    if (!Files.isExecutable(jcmd)) {
+      throw new ToolException(
+          ExitCode.CONFIG,
+          "there is no " + jcmd + " to look into the nodes",
+          "Run this with a JDK.");
+    }
+    return run(jcmd.toString(), Long.toString(pid), command);
   }
 
   /** Sends a signal to a process, by the shell: a minimal system has no program {@code kill}. */

@@ -486,9 +486,16 @@ final class TortureCluster implements AutoCloseable {
   }
 
   /**
-   * Ends the nodes and copies their data beside their logs, from disks that {@link #close} ends.
+   * Saves the stacks of the nodes, ends them, and copies their data beside their logs, from disks
+   * that {@link #close} ends.
    */
   void keepData() throws IOException, InterruptedException {
+    for (int node = 0; node < machines(); node++) {
+      if (processes.isAlive(node)) {
+        ThreadDumps.save(
+            processes.pid(node), processes.log(node).resolveSibling(LocalCluster.nodeId(node)));
+      }
+    }
     processes.close();
     for (int i : ownDisks ? members : List.<Integer>of()) {
       Path kept = processes.log(i).resolveSibling(LocalCluster.nodeId(i) + ".data");

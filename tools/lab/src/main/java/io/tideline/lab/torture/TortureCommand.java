@@ -282,7 +282,7 @@ public final class TortureCommand extends LabCommand {
       Runtime.getRuntime().addShutdownHook(onSignal);
       try {
         result = run(cluster, faults, where);
-      } catch (RuntimeException unexplained) {
+      } catch (IOException | RuntimeException unexplained) {
         // An answer that no fault explains is a finding too.
         keepData(cluster);
         context.err().println("Data and logs are kept in " + where + ".");

@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
-import java.util.stream.Stream;
 import jdk.management.VirtualThreadSchedulerMXBean;
 
 /**
@@ -16,9 +15,16 @@ import jdk.management.VirtualThreadSchedulerMXBean;
  * announces that it will block. So a thread that does nothing else makes that announcement.
  */
 final class Carriers {
+  static final long NONE_WAITS = -1;
+
   private static final String CARRIER_CLASS = "jdk.internal.misc.CarrierThread";
   private static final VirtualThreadSchedulerMXBean SCHEDULER =
       ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
+
+  static {
+    // The starter is loaded early: when it is needed, a stuck thread may hold the lock of a jar.
+    var _ = Starter.class;
+  }
 
   private Carriers() {}
 
@@ -32,22 +38,22 @@ final class Carriers {
   }
 
   /**
-   * Whether virtual threads wait for a carrier while all carriers wait for monitors. A virtual
-   * thread that loads a class keeps its carrier at a monitor. If the monitor's owner waits for a
-   * virtual thread in the queue, only a further carrier ends the deadlock.
+   * How many virtual threads the carriers have taken from the shared queues so far, or {@link
+   * #NONE_WAITS}.
    */
-  static boolean areAllBlocked() {
-    return SCHEDULER.getQueuedVirtualThreadCount() > 0
-        && carriers().filter(carrier -> carrier.getState() == Thread.State.BLOCKED).count()
-            >= SCHEDULER.getParallelism();
+  static long takenIfAnyWaits() {
+    return SCHEDULER.getQueuedVirtualThreadCount() == 0
+        ? NONE_WAITS
+        : pool().map(ForkJoinPool::getStealCount).orElse(NONE_WAITS);
+  }
+
+  /** The carriers that run a virtual thread, or are held by one. */
+  static int busy() {
+    return SCHEDULER.getMountedVirtualThreadCount();
   }
 
   /** Empty if there is no carrier, and so none is stuck. */
   private static Optional<ForkJoinPool> pool() {
-    return carriers().findAny().map(ForkJoinWorkerThread::getPool);
-  }
-
-  private static Stream<ForkJoinWorkerThread> carriers() {
     ThreadGroup root = Thread.currentThread().getThreadGroup();
     while (root.getParent() != null) {
       root = root.getParent();
@@ -55,7 +61,8 @@ final class Carriers {
     Thread[] threads = new Thread[2 * root.activeCount()];
     return Arrays.stream(threads, 0, root.enumerate(threads))
         .filter(thread -> thread.getClass().getName().equals(CARRIER_CLASS))
-        .map(ForkJoinWorkerThread.class::cast);
+        .findAny()
+        .map(carrier -> ((ForkJoinWorkerThread) carrier).getPool());
   }
 
   /** Never joins the pool, takes no task, and does not really block. */

@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Times the calls to a node's data disks. A call cannot be cancelled, so a thread that is stuck in
- * one is replaced until it returns: in its pool, or as a carrier of virtual threads. Carriers that
- * all wait for monitors get spare ones too.
+ * one is replaced until it returns: in its pool, or as a carrier of virtual threads. The watch also
+ * runs a {@link CarrierWatch}, for carriers that are stuck in anything else.
  *
  * <p>Time is counted in ticks, so a pause of the whole process is not taken for a hang.
  *
@@ -31,20 +31,16 @@ public final class DiskWatch implements AutoCloseable {
   /** Stuck carriers are replaced after two ticks, well within an election timeout. */
   public static final long TICK_MILLIS = 200;
 
-  private static final int MAX_SPARES_FOR_MONITORS = 256;
-
   private static final Logger log = LoggerFactory.getLogger(DiskWatch.class);
 
   private final List<WatchedDisk> disks;
+  private final CarrierWatch carrierWatch = new CarrierWatch();
   private final ScheduledExecutorService ticker =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("tideline-disk-watch").factory());
 
   /** Guarded by this. */
   private int spareCarriers;
-
-  /** The ticks in a row that found all carriers blocked. Guarded by this. */
-  private int blockedTicks;
 
   private DiskWatch(List<WatchedDisk> disks) {
     this.disks = List.copyOf(disks);
@@ -101,6 +97,7 @@ public final class DiskWatch implements AutoCloseable {
 
   private void tickOrLog() {
     try {
+      carrierWatch.tick();
       tick();
     } catch (RuntimeException e) {
       log.error("cannot check the disks; trying again", e);
@@ -119,9 +116,7 @@ public final class DiskWatch implements AutoCloseable {
         changed.add(disk);
       }
     }
-    blockedTicks = Carriers.areAllBlocked() ? blockedTicks + 1 : 0;
-    // The first tick may be chance. Each later one adds a carrier, for a spare may block too.
-    setSpareCarriers(carriers + Math.clamp(blockedTicks - 1, 0, MAX_SPARES_FOR_MONITORS));
+    setSpareCarriers(carriers);
     // A task may wait for the disk unseen, behind a lock. So a new hang replaces all that run.
     boolean isNewHang = changed.stream().anyMatch(WatchedDisk::hangs);
     for (WatchedDisk disk : disks) {
@@ -146,6 +141,7 @@ public final class DiskWatch implements AutoCloseable {
   @Override
   public void close() {
     ticker.close();
+    carrierWatch.close();
     setSpareCarriers(0);
   }
 }

@@ -174,7 +174,8 @@ final class MessengerServices {
             .on(NodeInboxServiceGrpc.getReadUserIndexMethod(), indexes::readForNode)
             .onRead(
                 NodeInboxServiceGrpc.getReadPreviewsMethod(),
-                new Previews(shared.stores, shared.forwarding, node.clock())::readForNode)
+                new Previews(shared.stores, shared.forwarding, node.hints(), node.clock())
+                    ::readForNode)
             .build(),
         new ServiceTable(NodeRepairServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeRepairServiceGrpc.getInspectMethod(), shared.inspections::inspect)

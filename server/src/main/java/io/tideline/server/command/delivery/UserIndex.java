@@ -97,7 +97,7 @@ public final class UserIndex {
         : List.of(byTime);
   }
 
-  static boolean mayHaveUnread(IndexEntry entry) {
+  public static boolean mayHaveUnread(IndexEntry entry) {
     return !entry.getForgotten() && entry.getUnreadThrough() > entry.getReadThrough();
   }
 

@@ -53,7 +53,6 @@ public final class ConversationCalls {
   private final Stores stores;
   private final Forwarding forwarding;
   private final Summaries summaries;
-  private final Previews previews;
   private final VersionGate versions;
   private final InstantSource clock;
 
@@ -66,7 +65,6 @@ public final class ConversationCalls {
     this.stores = stores;
     this.forwarding = forwarding;
     this.summaries = summaries;
-    this.previews = new Previews(stores, forwarding, clock);
     this.versions = versions;
     this.clock = clock;
   }
@@ -142,7 +140,10 @@ public final class ConversationCalls {
                     .setNewest(true)
                     .setLimit(limit + 1)
                     .addAllOwn(own)),
-        takesPreviews ? new InboxSummaries(previews, all, own, summaries::read) : summaries::read,
+        takesPreviews
+            ? new InboxSummaries(
+                new Previews(stores, forwarding, indexes.hints(), clock), all, own, summaries::read)
+            : summaries::read,
         context);
   }
 

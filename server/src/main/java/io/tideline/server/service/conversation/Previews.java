@@ -10,6 +10,7 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.InboxMark;
 import io.tideline.proto.internal.v1.IndexEntry;
 import io.tideline.proto.internal.v1.NodeInboxServiceGrpc;
@@ -29,6 +30,7 @@ import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.UserIndex;
 import io.tideline.server.command.format.TaggedKeys;
 import io.tideline.server.command.format.WireEntry;
+import io.tideline.server.courier.hint.HeldHints;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -44,16 +46,17 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Makes rows of a user's list from their inbox, so that a list reads one partition instead of one
  * for each row. A row needs the {@link Preview} in the user's index, and the copy of its last
- * message.
+ * message. Both may be {@link Undelivered}.
  *
  * <p>Holds no state.
  */
-public record Previews(Stores stores, Forwarding forwarding, InstantSource clock) {
+public record Previews(Stores stores, Forwarding forwarding, HeldHints hints, InstantSource clock) {
   /** Of all rows of a call. Further ones come from their conversations. */
   private static final int BYTES_MAX = Limits.PAGE_BYTES_DEFAULT;
 
@@ -105,10 +108,12 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
       Forwarding.requireCount(conversations.size(), there.size());
       return there;
     }
-    Undelivered undelivered = new Undelivered(own);
     try (ReadView view =
         new Reads(ReadOptions.getDefaultInstance(), context)
             .view(stores.route(all.inboxes(), user))) {
+      List<Hint> held = hints.of(HeldHints.stampOf(all.conversations(), all.inboxes()), user, view);
+      Map<ByteString, Undelivered> undelivered =
+          Undelivered.of(UnsafeByteOperations.unsafeWrap(user), held, own);
       Inbox inbox = new Inbox(all, user, view, undelivered, clock.millis());
       SmallReservations memory = new SmallReservations(context);
       List<TimelineSummary> summaries = new ArrayList<>(conversations.size());
@@ -126,11 +131,12 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
   private static final class Inbox {
     private final byte[] user;
     private final ReadView view;
-    private final Undelivered undelivered;
+    private final Map<ByteString, Undelivered> undelivered;
     private final UserIndex index;
     private final long deliveryId;
     private final InboxRows rows;
     private final byte[][] addedFields;
+    private final long nowMillis;
 
     /**
      * The store's TTL, or an earlier one, may have removed older messages without a notice. The TTL
@@ -138,7 +144,12 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
      */
     private final long retainedFromMillis;
 
-    Inbox(DeliveryStores all, byte[] user, ReadView view, Undelivered undelivered, long nowMillis) {
+    Inbox(
+        DeliveryStores all,
+        byte[] user,
+        ReadView view,
+        Map<ByteString, Undelivered> undelivered,
+        long nowMillis) {
       StoreDescriptor conversations = all.conversations();
       long ttlMillis = all.inboxes().options().getTtlMs();
       this.user = user;
@@ -148,6 +159,7 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
       this.deliveryId = conversations.options().getDeliveryId();
       this.rows = new InboxRows(Lists.transform(conversations.schema(), IdentifierField::getName));
       this.addedFields = rows.addedFields();
+      this.nowMillis = nowMillis;
       this.retainedFromMillis =
           Math.max(
               view.state().expireBeforeMillis(),
@@ -156,23 +168,26 @@ public record Previews(Stores stores, Forwarding forwarding, InstantSource clock
 
     TimelineSummary summary(byte[] conversation) throws IOException {
       HashCode hash = TaggedKeys.hash(deliveryId, conversation);
+      ByteString name = UnsafeByteOperations.unsafeWrap(conversation);
+      Undelivered lacking = undelivered.get(name);
       InboxMark mark = index.mark(view, hash);
+      if (lacking != null) {
+        mark = lacking.advance(mark).orElse(InboxMark.getDefaultInstance());
+      }
       IndexEntry entry = mark.getIndex();
       Preview preview = entry.getPreview();
-      ByteString name = UnsafeByteOperations.unsafeWrap(conversation);
-      if (preview.getMessageId() == 0
-          || preview.getOldestTimeMs() <= retainedFromMillis
-          || !undelivered.isShownBy(
-              name, preview, Math.max(preview.getThrough(), mark.getThrough()))) {
+      if (preview.getMessageId() == 0 || preview.getOldestTimeMs() <= retainedFromMillis) {
         return NONE;
       }
-      byte[] row = row(entry.getLastRow());
+      ByteString heldRow = lacking == null ? null : lacking.lastRow();
+      byte[] row = heldRow == null ? row(entry.getLastRow()) : heldRow.toByteArray();
       Origin origin = row == null ? null : rows.originOf(row).orElse(null);
       byte[] meta = entry.getMetaHash() == 0 ? null : index.meta(view, hash).orElse(null);
       if (row == null
           || origin == null
           || origin.getKind() != OriginKind.ORIGIN_KIND_COPY
           || origin.getSequenceId() != preview.getMessageId()
+          || (origin.getExpireTimeMs() != 0 && origin.getExpireTimeMs() <= nowMillis)
           || !origin.getConversation().equals(name)
           || (meta == null && entry.getMetaHash() != 0)) {
         return NONE;

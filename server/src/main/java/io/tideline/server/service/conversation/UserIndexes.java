@@ -8,6 +8,9 @@ import io.tideline.lsm.ReadView;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.Hint;
+import io.tideline.proto.internal.v1.InboxMark;
+import io.tideline.proto.internal.v1.IndexEntry;
 import io.tideline.proto.internal.v1.NodeInboxServiceGrpc;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
 import io.tideline.proto.internal.v1.UserIndexPage;
@@ -29,7 +32,10 @@ import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
+import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiPredicate;
 
 /**
  * Reads the {@link UserIndex} and the membership records of a user, linearizably and from any node.
@@ -80,34 +86,51 @@ public record UserIndexes(
           UserIndexPage.parser(),
           context);
     }
-    Undelivered undelivered = new Undelivered(request.getOwnList());
     try (ReadView view =
         new Reads(ReadOptions.getDefaultInstance(), context).view(stores.route(inboxes, user))) {
       UserIndex index = new UserIndex(user);
+      List<Hint> held = hints.of(request.getHintStamp(), user, view);
       UserIndexPage.Builder found =
           switch (request.getKindCase()) {
-            case NEWEST -> index.newest(view, request.getLimit());
-            case UNREAD -> index.unread(view, request.getLimit());
+            case NEWEST ->
+                outdated(request, held, index, view, (_, lacking) -> lacking.lastRow() != null)
+                    .mergeFrom(index.newest(view, request.getLimit()).build());
+            case UNREAD ->
+                outdated(request, held, index, view, (entry, _) -> UserIndex.mayHaveUnread(entry))
+                    .mergeFrom(index.unread(view, request.getLimit()).build());
             case CHANGES_AFTER, KIND_NOT_SET ->
                 index
                     .changes(view, Math.max(0, request.getChangesAfter()), request.getLimit())
-                    .addAllHints(hints.of(request.getHintStamp(), user, view));
+                    .addAllHints(held);
           };
-      UserIndexPage.Builder outdated = UserIndexPage.newBuilder();
-      for (ByteString name : undelivered.conversations()) {
-        HashCode hash = TaggedKeys.hash(request.getDeliveryId(), name.toByteArray());
-        if (undelivered.outdates(name, index.mark(view, hash))) {
-          outdated.addConversations(name).addNumbers(Position.FIRST.timeMillis());
-        }
-      }
-      UserIndexPage answer =
-          outdated
-              .mergeFrom(found.build())
-              .setInboxErasure(ErasureMarks.erasedThrough(view, user))
-              .build();
+      UserIndexPage answer = found.setInboxErasure(ErasureMarks.erasedThrough(view, user)).build();
       context.reserve(answer.getSerializedSize());
       return answer;
     }
+  }
+
+  /**
+   * The conversations that delivery may yet bring into the answer.
+   *
+   * @param matters gets an entry as it will be after that delivery
+   */
+  private static UserIndexPage.Builder outdated(
+      ReadUserIndexRequest request,
+      List<Hint> held,
+      UserIndex index,
+      ReadView view,
+      BiPredicate<IndexEntry, Undelivered> matters)
+      throws IOException {
+    UserIndexPage.Builder page = UserIndexPage.newBuilder();
+    for (Map.Entry<ByteString, Undelivered> one :
+        Undelivered.of(request.getUser(), held, request.getOwnList()).entrySet()) {
+      HashCode hash = TaggedKeys.hash(request.getDeliveryId(), one.getKey().toByteArray());
+      InboxMark later = one.getValue().advance(index.mark(view, hash)).orElse(null);
+      if (later == null || matters.test(later.getIndex(), one.getValue())) {
+        page.addConversations(one.getKey()).addNumbers(Position.FIRST.timeMillis());
+      }
+    }
+    return page;
   }
 
   /** Whether indexes and membership records lack nothing but what is still being delivered. */

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.proto.internal.v1.HintBatch;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.Conversation;
 import io.tideline.proto.v1.FeedItem;
+import io.tideline.proto.v1.HideMessagesRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListUserConversationsRequest;
 import io.tideline.proto.v1.OwnWrite;
@@ -22,9 +24,12 @@ import io.tideline.server.simulation.Transcript;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,6 +45,11 @@ final class UndeliveredListsTest {
   private TestNode node;
   private Chat chat;
 
+  /** What the conversations have sent. It arrives only through {@code holder}. */
+  private final Deque<HintBatch> hints = new ConcurrentLinkedDeque<>();
+
+  private Consumer<HintBatch> holder;
+
   /** She has read the one message of each conversation. That of "a" is the oldest. */
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
@@ -50,6 +60,7 @@ final class UndeliveredListsTest {
                 () -> Instant.ofEpochMilli(millis.get()), millis::get, new RealFileSystem()),
             real ->
                 courier = new SimulatedCourier(real, new SplittableRandom(1), new Transcript()));
+    holder = node.server().hints().divert(hints::add);
     chat = new Chat(node, "chat", 10);
     await().until(courier::leadsAll);
     for (String conversation : List.of("a", "b", "c", "d")) {
@@ -57,6 +68,7 @@ final class UndeliveredListsTest {
       chat.markRead(conversation, "ana", send(conversation, "bob"));
     }
     courier.drain();
+    hints.clear();
   }
 
   @AfterEach
@@ -72,6 +84,71 @@ final class UndeliveredListsTest {
 
     chat.markRead("a", "ana", 2);
     assertExact(own("a", 3, 2));
+  }
+
+  @Test
+  void hintsShowWhatIsNotDeliveredAndCountOnce() {
+    send("a", "bob");
+    send("a", "ana");
+    send("a", "bob");
+    assertThat(firstRow(List.of()).getTimeline()).isEqualTo(TestNode.timeline("d"));
+    hints.reversed().forEach(holder.andThen(holder));
+    assertExact();
+    assertThat(firstRow(List.of()).getUnreadCount()).isEqualTo(2);
+
+    for (long cursor : List.of(3L, 4L)) {
+      chat.markRead("a", "ana", cursor);
+      hints.forEach(holder);
+      assertExact();
+    }
+    send("a", "bob");
+    hints.forEach(holder);
+    courier.drain();
+    hints.forEach(holder);
+    assertExact();
+
+    send("a", "bob");
+    courier.drain();
+    chat.markRead("a", "ana", 5);
+    hints.forEach(holder);
+    assertExact();
+  }
+
+  @Test
+  void aRowComesFromItsHintsUnlessOneIsLost() {
+    chat.markRead("a", "ana", send("a", "bob"));
+    send("a", "ana");
+    hints.forEach(holder);
+    Conversation hinted = list(ListUserConversationsRequest.newBuilder()).getFirst();
+    send("a", "bob");
+    hints.clear();
+    assertThat(firstRow(List.of(own("a", 3, 2)))).isEqualTo(hinted);
+
+    send("a", "bob");
+    hints.forEach(holder);
+    assertExact();
+  }
+
+  @Test
+  void aLateHintShowsNoRemovedText() {
+    long recalled = send("a", "bob");
+    chat.recall("a", recalled);
+    long hidden = send("b", "bob");
+    var _ =
+        users()
+            .hideMessages(
+                HideMessagesRequest.newBuilder()
+                    .setStore("chat")
+                    .setUser(ANA)
+                    .setTimeline(TestNode.timeline("b"))
+                    .addSequenceIds(hidden)
+                    .build());
+    courier.drain();
+    hints.forEach(holder);
+
+    assertExact();
+    assertThat(list(fromInbox(List.of())))
+        .allMatch(row -> row.getLastMessage().getSequenceId() == 1);
   }
 
   @Test

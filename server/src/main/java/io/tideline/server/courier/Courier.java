@@ -135,7 +135,10 @@ public class Courier implements AutoCloseable {
     return source == null ? "" : source.problem();
   }
 
-  /** Counts what waits in a view of a partition, on the caller's thread. */
+  /**
+   * Counts what waits in a view of a partition, on the caller's thread. It ends the window, because
+   * the caller may be waiting for an empty backlog.
+   */
   public PartitionBacklog.Builder backlog(long partitionId, ReadView view) throws IOException {
     Source source = dispatcher.sources().get(partitionId);
     Backlog backlog = new Backlog();
@@ -156,6 +159,9 @@ public class Courier implements AutoCloseable {
         }
       }
       from = page.next();
+    }
+    if (backlog.conversations() > 0) {
+      dispatcher.released(partitionId);
     }
     return backlog.toProto().setPartitionId(partitionId).setProblem(problem(partitionId));
   }

@@ -103,7 +103,7 @@ final class Dispatcher implements ChangeListener {
     }
   }
 
-  /** A new leader of inboxes holds no hints, so it asks for the copies. */
+  /** A new leader of inboxes may lack hints, so it asks for the copies. */
   @Override
   public void elected(long partitionId, long term) {
     mailbox.post(

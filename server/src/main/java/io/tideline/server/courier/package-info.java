@@ -78,8 +78,8 @@
  *   <li>everything in a store with a cap, or before cluster version 0.8.
  * </ul>
  *
- * <p>Nothing waits on a quiet node, in a conversation that a caller awaits, or when an inbox
- * partition has a new leader.
+ * <p>Nothing waits on a quiet node, or in a conversation that a caller awaits. A window ends early
+ * when an inbox partition has a new leader, or a call asks for the backlog.
  *
  * <h2>Other work</h2>
  *

@@ -116,6 +116,19 @@ final class WindowTest {
   }
 
   @Test
+  void askingForTheBacklogEndsTheWindow() throws IOException {
+    try (Chat chat = joined(ClusterVersion.V0_8)) {
+      makeBusy(chat);
+      chat.send("pair", "hi");
+      chat.run();
+      assertThat(chat.backlog().getEntries()).isEqualTo(1);
+
+      chat.run();
+      assertThat(chat.backlog().getEntries()).isZero();
+    }
+  }
+
+  @Test
   void aNewLeaderOfInboxesEndsTheWindow() throws IOException {
     try (Chat chat = joined(ClusterVersion.V0_8)) {
       makeBusy(chat);

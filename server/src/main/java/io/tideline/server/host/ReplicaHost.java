@@ -7,6 +7,7 @@ import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
+import io.tideline.proto.internal.v1.HintBatch;
 import io.tideline.server.backup.restore.RestoreParts;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogParts;
@@ -81,6 +82,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -578,6 +580,11 @@ public final class ReplicaHost implements AutoCloseable {
   /** Who waits for news in timelines of this node's replicas. */
   public TimelineWatchers watchers() {
     return watchers;
+  }
+
+  /** As {@link JRaftGroups#exchangeHints}. */
+  public BiConsumer<String, HintBatch> exchangeHints(Consumer<HintBatch> receiver) {
+    return groups.exchangeHints(receiver);
   }
 
   /** From now on the listener hears of what this node's replicas apply. */

@@ -574,16 +574,8 @@ public final class TidelineServer implements AutoCloseable {
     HeldHints held = new HeldHints(host.watchers(), expiryTimer);
     opened("hints", held.sweep(monotonic));
     held.bindTo(metrics);
-    String self = host.members().self().nodeId();
     host.addListener(
-        new HintSender(
-            host.catalog(),
-            host.localReplicas(),
-            (node, batch) -> {
-              if (node.equals(self)) {
-                held.receive(batch);
-              }
-            }));
+        new HintSender(host.catalog(), host.localReplicas(), host.exchangeHints(held::receive)));
     return held;
   }
 

@@ -14,6 +14,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.rpc.impl.AbstractClientService;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.LogPosition;
+import io.tideline.proto.internal.v1.HintBatch;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Periodic;
 import io.tideline.server.clock.Scheduler;
@@ -65,6 +66,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -405,6 +407,25 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
    */
   public void expectOldMembers(BooleanSupplier whether) {
     port.expectOldMembers(whether);
+  }
+
+  /**
+   * Lets the links carry hints, which may be lost.
+   *
+   * @param receiver gets those for this node, mostly on a network thread; it must not block
+   * @return sends to the node with an id, which may be this one, and does not block
+   */
+  public BiConsumer<String, HintBatch> exchangeHints(Consumer<HintBatch> receiver) {
+    port.receiveHints(receiver);
+    String sender = self.toString();
+    return (nodeId, hints) -> {
+      if (nodeId.equals(self.getIp())) {
+        receiver.accept(hints);
+      } else {
+        links.hint(
+            Membership.first(nodeId).getEndpoint(), hints.toBuilder().setSender(sender).build());
+      }
+    };
   }
 
   private int preference(PeerId member) {

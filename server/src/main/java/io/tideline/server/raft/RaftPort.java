@@ -18,6 +18,7 @@ import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
 import com.alipay.sofa.jraft.rpc.impl.core.ReadIndexRequestProcessor;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.common.util.concurrent.MoreExecutors;
+import io.tideline.proto.internal.v1.HintBatch;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.raft.barrier.ReadBarriers;
@@ -37,6 +38,7 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +56,9 @@ final class RaftPort implements AutoCloseable {
 
   /** True until the catalog is open and can tell. */
   private volatile BooleanSupplier hasOldMembers = () -> true;
+
+  /** Drops them until the node can hold any. */
+  private volatile Consumer<HintBatch> hintReceiver = _ -> {};
 
   /**
    * @throws IOException if the port is in use
@@ -144,7 +149,27 @@ final class RaftPort implements AutoCloseable {
           } else {
             threads.execute(() -> pings.handleRequest(call, ping));
           }
-        });
+        },
+        security.guarded(hints(), HintBatch::getSender)::handleRequest);
+  }
+
+  private RpcProcessor<HintBatch> hints() {
+    return new RpcProcessor<>() {
+      @Override
+      public void handleRequest(RpcContext call, HintBatch hints) {
+        hintReceiver.accept(hints);
+      }
+
+      @Override
+      public String interest() {
+        return HintBatch.class.getName();
+      }
+    };
+  }
+
+  /** As {@link JRaftGroups#exchangeHints}. */
+  void receiveHints(Consumer<HintBatch> receiver) {
+    hintReceiver = receiver;
   }
 
   /**

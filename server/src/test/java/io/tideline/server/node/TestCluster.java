@@ -11,6 +11,7 @@ import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.courier.Courier;
 import io.tideline.server.tls.TestCertificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +61,7 @@ public final class TestCluster implements AutoCloseable {
 
   private final IntFunction<Machine> machines;
   private final boolean isOnThisMachine;
+  private UnaryOperator<Courier> couriers = UnaryOperator.identity();
 
   private TestCluster(
       Path directory, int size, @Nullable IntFunction<Machine> machines, String... settings)
@@ -127,7 +130,19 @@ public final class TestCluster implements AutoCloseable {
   public static TestCluster startSecure(
       Path directory, int size, TestCertificates certificates, String... settings)
       throws Exception {
+    return startSecure(directory, size, certificates, UnaryOperator.identity(), settings);
+  }
+
+  /** As above, with what a test makes of each node's courier. */
+  public static TestCluster startSecure(
+      Path directory,
+      int size,
+      TestCertificates certificates,
+      UnaryOperator<Courier> couriers,
+      String... settings)
+      throws Exception {
     TestCluster cluster = new TestCluster(directory, size, null, settings);
+    cluster.couriers = couriers;
     for (int i = 0; i < size; i++) {
       cluster.configs.set(
           i, cluster.config(i).with("tls.directory=" + certificates.node("n" + (i + 1))));
@@ -237,7 +252,7 @@ public final class TestCluster implements AutoCloseable {
   public Future<TestNode> beginStart(int i, Recovery recovery) {
     return threads.submit(
         () -> {
-          TestNode node = TestNode.start(configs.get(i), machines.apply(i), recovery);
+          TestNode node = TestNode.start(configs.get(i), machines.apply(i), recovery, couriers);
           nodes.put(i, node);
           return node;
         });

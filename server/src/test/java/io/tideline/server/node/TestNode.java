@@ -87,20 +87,26 @@ public final class TestNode implements AutoCloseable {
 
   static TestNode start(NodeConfig config, TestCluster.Machine machine, Recovery recovery)
       throws Exception {
+    return start(config, machine, recovery, UnaryOperator.identity());
+  }
+
+  static TestNode start(
+      NodeConfig config,
+      TestCluster.Machine machine,
+      Recovery recovery,
+      UnaryOperator<Courier> couriers)
+      throws Exception {
     return new TestNode(
         config,
         TidelineServer.start(
-            config, machine.clock(), machine.monotonic(), machine.disk(), recovery));
+            config, machine.clock(), machine.monotonic(), machine.disk(), recovery, couriers));
   }
 
   /** With what a simulation makes of its courier. */
   public static TestNode start(
       NodeConfig config, TestCluster.Machine machine, UnaryOperator<Courier> couriers)
       throws Exception {
-    return new TestNode(
-        config,
-        TidelineServer.start(
-            config, machine.clock(), machine.monotonic(), machine.disk(), Recovery.NONE, couriers));
+    return start(config, machine, Recovery.NONE, couriers);
   }
 
   /** Ports chosen by the machine, little memory, small files. */

@@ -244,6 +244,11 @@ final class Device {
     }
   }
 
+  boolean has(ConversationModel conversation, MessageModel message) {
+    DeviceChat chat = chats.get(conversation.name);
+    return chat != null && chat.messages.containsKey(message.id);
+  }
+
   /** A restored inbox sends them again. */
   void forgetDirectEntries() {
     directEntries.clear();

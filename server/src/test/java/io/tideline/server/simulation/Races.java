@@ -62,6 +62,29 @@ final class Races {
     message.receivers.forEach(user -> run.check(user, Check.INBOX));
   }
 
+  /** One device pulls a message ahead of its delivery. Then it goes, and its hint comes again. */
+  static void removeBehindAHint(Simulation run) {
+    ConversationModel conversation = run.anyConversation();
+    String user = run.likelyMember(conversation);
+    run.awaitDelivery(conversation);
+    run.devicesOf(user).forEach(device -> device.pullAll(run));
+    MessageModel message = MessageSteps.send(run, conversation).orElse(null);
+    if (message == null || !message.receivers.contains(user)) {
+      return;
+    }
+    Device early = run.any(run.devicesOf(user));
+    early.pullAll(run);
+    run.transcript.reached(
+        Rare.HINTED_MESSAGE, !conversation.isLarge && early.has(conversation, message));
+    List<MessageSteps.OnMessage> removals =
+        List.of(MessageSteps::recall, MessageSteps::edit, MessageSteps::delete, HidingSteps::hide);
+    run.any(removals).take(run, conversation, message);
+    run.conversations.values().forEach(run::awaitDelivery);
+    run.restIfNeeded();
+    run.hints.deliverSome();
+    run.devicesOf(user).forEach(device -> device.check(run));
+  }
+
   /** Sends and pulls go on while the membership records are not written yet. */
   static void sendDuringMemberChanges(Simulation run) {
     ConversationModel conversation = run.anyConversation();

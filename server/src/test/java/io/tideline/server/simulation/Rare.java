@@ -8,6 +8,8 @@ public enum Rare {
   INBOX_BEHIND,
   /** A write that the courier had given up has added rows. */
   LATE_APPEND,
+  /** A device has got a message that was not yet delivered. */
+  HINTED_MESSAGE,
   LARGE_GROUP,
   REJOIN,
   HISTORY_FOR_A_MEMBER,

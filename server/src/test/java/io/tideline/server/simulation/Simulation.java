@@ -55,6 +55,7 @@ final class Simulation {
   final SimulatedNode node;
   final TestNode application;
   final SimulatedCourier courier;
+  final SimulatedHints hints;
   final RandomGenerator random;
   final Transcript transcript;
 
@@ -92,6 +93,7 @@ final class Simulation {
     this.node = node;
     this.application = node.application();
     this.courier = node.courier();
+    this.hints = new SimulatedHints(application.server().hints(), new SplittableRandom(~seed));
     this.random = random;
     this.transcript = transcript;
     this.own = new OwnActions(this, seed);
@@ -188,6 +190,7 @@ final class Simulation {
   void take(Step step) {
     if (!WITHOUT.contains(step.name())) {
       advance(2L * random.nextInt(1, 50));
+      hints.deliverSome();
       step.take(this);
     }
   }
@@ -239,6 +242,7 @@ final class Simulation {
     if (oneIn(2)) {
       courier.applyLateWrites();
     }
+    hints.deliverSome();
     transcript.add("check", users);
     for (String user : users) {
       check(user);

@@ -60,6 +60,7 @@ enum Step {
   DUMP_AND_LOAD(1, Dumps::dumpAndLoad),
 
   RECALL_ACROSS_LEADERS(8, Races::recallAcrossLeaders),
+  REMOVE_BEHIND_A_HINT(5, Races::removeBehindAHint),
   SEND_DURING_MEMBER_CHANGES(3, Races::sendDuringMemberChanges),
   EDIT_AROUND_AN_ABSENCE(3, Races::editAroundAnAbsence),
   CHANGE_WHILE_ONLINE(2, Races::changeWhileOnline),

@@ -19,6 +19,7 @@
  *       members and meta;
  *   <li>direct writes to the inbox and membership stores;
  *   <li>lost, repeated and late writes of the courier, and new leaders;
+ *   <li>lost, repeated, late and reordered hints;
  *   <li>splits, expired inboxes, erasures, a load and a restore.
  * </ul>
  *

@@ -268,6 +268,10 @@ public final class HeldHints {
     return bytes;
   }
 
+  int userCount() {
+    return byUser.size();
+  }
+
   public void bindTo(NodeMetrics metrics) {
     metrics.counter(
         "tideline.delivery.hints",

@@ -9,6 +9,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.netty.buffer.ByteBuf;
+import io.tideline.proto.internal.v1.HintBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -18,7 +19,8 @@ import java.util.zip.CRC32C;
  *
  * <pre>
  *  0 u8  0x54, which is no protocol of Bolt
- *  1 u8  kind: 1 AppendEntriesRequest, 2 PingRequest, 3 AppendEntriesResponse, 4 ErrorResponse
+ *  1 u8  kind: 1 AppendEntriesRequest, 2 PingRequest, 3 AppendEntriesResponse, 4 ErrorResponse,
+ *              5 HintBatch, which has no answer
  *  2 u32 id, which the answer repeats
  *  6 u32 length of the message
  * 10     the message, in protobuf
@@ -28,6 +30,7 @@ import java.util.zip.CRC32C;
  * All numbers are big-endian.
  *
  * <p>Compatibility: only a node that {@linkplain FrameCalls#isOfferedIn offers} frames is sent any.
+ * Kind 5 is sent from cluster version 0.8.
  */
 record Frame(int id, Message message) {
   static final byte MAGIC = 0x54;
@@ -61,6 +64,7 @@ record Frame(int id, Message message) {
       case PingRequest _ -> 2;
       case AppendEntriesResponse _ -> 3;
       case ErrorResponse _ -> 4;
+      case HintBatch _ -> 5;
       default -> throw new IOException("no frame carries a " + message.getClass().getName());
     };
   }
@@ -97,6 +101,7 @@ record Frame(int id, Message message) {
           case 2 -> PingRequest.parseFrom(content);
           case 3 -> AppendEntriesResponse.parseFrom(content);
           case 4 -> ErrorResponse.parseFrom(content);
+          case 5 -> HintBatch.parseFrom(content);
           default -> throw new IOException("a frame has the unknown kind " + bytes[KIND_AT]);
         });
   }

@@ -10,6 +10,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
 import io.netty.channel.Channel;
 import io.netty.util.Timeout;
+import io.tideline.proto.internal.v1.HintBatch;
 import io.tideline.server.raft.jraft.JRaftProcess;
 import java.util.Map;
 import java.util.Objects;
@@ -98,6 +99,11 @@ public final class FrameCalls {
     if (isClosed) {
       close();
     }
+  }
+
+  /** Sends hints, which have no answer. */
+  public void tell(HintBatch hints) {
+    writer.add(new Frame(0, hints), null);
   }
 
   /** Fails all calls, also later ones. */

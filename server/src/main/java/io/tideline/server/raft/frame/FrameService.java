@@ -8,6 +8,7 @@ import com.google.protobuf.Message;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
+import io.tideline.proto.internal.v1.HintBatch;
 import java.util.function.BiConsumer;
 
 /**
@@ -15,10 +16,12 @@ import java.util.function.BiConsumer;
  *
  * @param appends hands a request to its group, without blocking
  * @param pings as above
+ * @param hints must not block, and sends no answer
  */
 public record FrameService(
     BiConsumer<RpcContext, AppendEntriesRequest> appends,
-    BiConsumer<RpcContext, PingRequest> pings) {
+    BiConsumer<RpcContext, PingRequest> pings,
+    BiConsumer<RpcContext, HintBatch> hints) {
 
   /** A handler for the end of an accepted connection's pipeline. */
   public ChannelHandler installer() {
@@ -36,6 +39,7 @@ public record FrameService(
     switch (request) {
       case AppendEntriesRequest append -> appends.accept(call, append);
       case PingRequest ping -> pings.accept(call, ping);
+      case HintBatch batch -> hints.accept(call, batch);
       default ->
           throw new IllegalArgumentException(
               "a " + request.getClass().getSimpleName() + " is no request");

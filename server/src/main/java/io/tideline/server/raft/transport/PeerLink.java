@@ -387,6 +387,12 @@ final class PeerLink {
         : 2 * Math.min(current.control().roundTripMillis(), PING_TIMEOUT_MILLIS);
   }
 
+  /** The connection for entries; null while the link is down. */
+  @Nullable Connection bulk() {
+    Session current = session;
+    return current == null ? null : current.bulk().connection();
+  }
+
   /** As {@link EntryQueue#isCarrying}. */
   boolean isCarrying(String groupId, String peerId) {
     Session current = session;

@@ -16,6 +16,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.util.AttributeKey;
+import io.tideline.proto.internal.v1.HintBatch;
 import io.tideline.proto.net.HostNames;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.raft.frame.FrameCalls;
@@ -193,6 +194,18 @@ public final class PeerLinks implements AutoCloseable {
       longest = Math.max(longest, link.delayMillis());
     }
     return longest;
+  }
+
+  /**
+   * Sends hints, in one write with the entries that wait. Drops them while the link is down or its
+   * socket is full. Does not block.
+   */
+  public void hint(Endpoint member, HintBatch hints) {
+    Connection bulk = link(member).bulk();
+    FrameCalls frames = bulk == null ? null : bulk.getChannel().attr(FRAMES).get();
+    if (bulk != null && frames != null && bulk.getChannel().isWritable()) {
+      frames.tell(hints);
+    }
   }
 
   /** How many requests all links have sent. */

@@ -22,6 +22,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.tideline.proto.internal.v1.HintBatch;
 import io.tideline.server.raft.jraft.JRaftProcess;
 import java.io.ByteArrayOutputStream;
 import java.lang.invoke.MethodHandles;
@@ -97,6 +98,19 @@ final class FramesTest {
     var _ = send(huge);
     feed(server, sent(caller), 1 << 20);
     assertThat(requests.equals(List.of(huge))).isTrue();
+  }
+
+  @Test
+  void hintsShareTheWriteOfRequests() {
+    Message append = request(10);
+    HintBatch hints = HintBatch.newBuilder().setStamp(7).build();
+    calls.tell(hints);
+    var _ = send(append);
+    calls.tell(hints);
+    feed(server, sent(caller), 1_000);
+
+    assertThat(writes.sum()).isOne();
+    assertThat(requests).containsExactly(hints, append, hints);
   }
 
   @Test
@@ -185,7 +199,9 @@ final class FramesTest {
 
   private EmbeddedChannel accepted() {
     EmbeddedChannel channel = connected();
-    channel.pipeline().addLast(new FrameService(this::arrived, this::arrived).installer());
+    channel
+        .pipeline()
+        .addLast(new FrameService(this::arrived, this::arrived, this::arrived).installer());
     return channel;
   }
 

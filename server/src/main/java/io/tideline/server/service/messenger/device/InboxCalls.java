@@ -1,6 +1,7 @@
 package io.tideline.server.service.messenger.device;
 
 import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.Need;
@@ -29,7 +30,10 @@ import io.tideline.server.service.user.UserGate;
 import io.tideline.server.service.validate.UserValidator;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -107,12 +111,21 @@ public final class InboxCalls {
     }
     long inboxStoreId = device.stores().inboxes().storeId();
     AtomicReference<Position.@Nullable Parsed> parsed = new AtomicReference<>();
+    Set<Hint> toldCursors = Collections.synchronizedSet(new HashSet<>());
     return new InboxFeed(
             kept.build(),
             device.stores(),
             device.user(),
             (next, groups, isInboxQuiet, isWokenHere, step) ->
-                readOn(next, groups, isInboxQuiet, isWokenHere, parsed, inboxStoreId, step),
+                readOn(
+                    next,
+                    groups,
+                    isInboxQuiet,
+                    isWokenHere,
+                    parsed,
+                    toldCursors,
+                    inboxStoreId,
+                    step),
             request.getPositionPatches()
                 ? PositionPatch.stream(request.getPosition())
                 : (reply, sink) -> sink.accept(reply))
@@ -125,6 +138,7 @@ public final class InboxCalls {
       boolean isInboxQuiet,
       boolean isWokenHere,
       AtomicReference<Position.@Nullable Parsed> parsed,
+      Set<Hint> toldCursors,
       long inboxStoreId,
       CallContext context)
       throws Exception {
@@ -134,6 +148,7 @@ public final class InboxCalls {
     try (ClusterSources sources = new ClusterSources(readers, device, ofInbox, context)) {
       Pull pull = Pull.resume(device, sources, request.getPosition(), parsed.get(), groups);
       tellRemovals(pull, request);
+      pull.tellCursors(toldCursors);
       if (isInboxQuiet) {
         pull.skipInboxOnce();
       }

@@ -5,11 +5,13 @@ import static io.tideline.proto.v1.OriginKind.ORIGIN_KIND_COPY;
 import static io.tideline.proto.v1.OriginKind.ORIGIN_KIND_FOLLOW;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.Origin;
 import io.tideline.server.command.delivery.InboxRows;
+import io.tideline.server.command.format.WireFields;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * far to read there. With the device at 7, a copy of 8 needs no other read; a copy of 10, a
  * reference to 10 and changes through 10 all read (7, 10]. So a row that the inbox lacks leaves no
  * gap in the device.
+ *
+ * <p>A hint is taken like the row that delivery will bring, but has no place in the inbox. The
+ * device's id of the conversation then drops that row.
  */
 final class InboxWalk {
   /** A conversation that rows of the page name. */
@@ -79,11 +84,9 @@ final class InboxWalk {
   boolean take(List<InboxRow> inbox) throws Exception {
     List<Row> rows = new ArrayList<>(inbox.size());
     for (InboxRow stored : inbox) {
-      Row row = rowOf(stored);
-      plan(row);
-      rows.add(row);
+      rows.add(rowOf(stored, position.doubts(stored.sequenceId())));
     }
-    readConversations();
+    readConversations(rows);
     for (Row row : rows) {
       Conversation conversation = row.conversation();
       if (!(conversation == null ? takeDirect(row.stored()) : take(row, conversation))) {
@@ -94,13 +97,30 @@ final class InboxWalk {
     return true;
   }
 
+  /** Whether the device then has all messages among the hints. */
+  boolean takeHinted(List<Hint> hints) throws Exception {
+    List<Row> rows = new ArrayList<>(hints.size());
+    for (Hint hint : hints) {
+      byte[] entry = hint.getMessage().getEntry().toByteArray();
+      rows.add(rowOf(InboxRow.of(new WireFields(entry)), false));
+    }
+    readConversations(rows);
+    for (Row row : rows) {
+      Conversation conversation = row.conversation();
+      if (conversation != null && !take(row, conversation)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /**
    * For a backlog: queues the conversations of which the device lacks anything. Whether all rows
    * were taken.
    */
   boolean queue(List<InboxRow> inbox, DeviceState state) throws IOException {
     for (InboxRow stored : inbox) {
-      Row row = rowOf(stored);
+      Row row = rowOf(stored, position.doubts(stored.sequenceId()));
       Conversation conversation = row.conversation();
       boolean isTaken =
           conversation == null
@@ -121,7 +141,7 @@ final class InboxWalk {
         : origin.getSequenceId() > position.idOf(key);
   }
 
-  private Row rowOf(InboxRow stored) throws IOException {
+  private Row rowOf(InboxRow stored, boolean isDoubted) throws IOException {
     Origin origin = stored.origin();
     if (origin == null) {
       origin = format.originOf(stored.parse()).orElse(Origin.getDefaultInstance());
@@ -129,7 +149,7 @@ final class InboxWalk {
     // The original of an expired copy may live on: its TTL may have been raised since.
     boolean isTrustedCopy =
         origin.getKind() == ORIGIN_KIND_COPY
-            && !position.doubts(stored.sequenceId())
+            && !isDoubted
             && !hasExpired(origin)
             && position.takesCopy(origin.getConversation(), origin.getSequenceId());
     Conversation conversation = named.get(origin.getConversation());
@@ -167,7 +187,8 @@ final class InboxWalk {
     }
   }
 
-  private void readConversations() throws Exception {
+  private void readConversations(List<Row> rows) throws Exception {
+    rows.forEach(this::plan);
     List<MemberRead> reads = new ArrayList<>(needed.size());
     for (Conversation conversation : needed) {
       reads.add(

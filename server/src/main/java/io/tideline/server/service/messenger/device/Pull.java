@@ -1,6 +1,7 @@
 package io.tideline.server.service.messenger.device;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.v1.Coverage;
@@ -13,8 +14,10 @@ import io.tideline.server.service.tail.InboxFeed;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +52,9 @@ final class Pull {
   private @Nullable RemovalPull removals;
 
   private boolean skipsInbox;
+
+  /** Null unless it is a tail's. */
+  private @Nullable Set<Hint> toldCursors;
 
   /**
    * @param given the device's position; empty for a new one
@@ -107,6 +113,16 @@ final class Pull {
     if (isActive || position.hasRemovals()) {
       removals = new RemovalPull(device, sources, position);
     }
+  }
+
+  /**
+   * Has a tail with state told of its user's read marks before their delivery. A sync is not: its
+   * position does not say which hints it has had.
+   *
+   * @param told the hints that the tail has had; the pull updates them
+   */
+  void tellCursors(Set<Hint> told) {
+    toldCursors = told;
   }
 
   boolean skipsInbox() {
@@ -172,6 +188,7 @@ final class Pull {
       } else {
         isComplete = readNews(page);
         if (asked != null && !position.isFallingBack()) {
+          isComplete = isComplete && takeHints(asked.hints(), page);
           isComplete &= asked.read(page);
         }
       }
@@ -280,6 +297,35 @@ final class Pull {
     }
     position.passInbox(inbox.coverage().getNextSequenceId() - 1);
     return !inbox.coverage().getHasMore() && hasAllGroups && position.followed().size() == groups;
+  }
+
+  /**
+   * After the inbox is read to its end. Whether the device then has all that is hinted.
+   *
+   * @param hints were found before that read, so none is missed while its copy arrives
+   */
+  boolean takeHints(List<Hint> hints, EventPage page) throws Exception {
+    DeviceState state = position.state();
+    Set<Hint> cursors = new HashSet<>();
+    List<Hint> lacking = new ArrayList<>();
+    for (Hint hint : hints) {
+      if (hint.hasMessage()) {
+        if (hint.getMessage().getSequenceId() > position.idOf(hint.getConversation())) {
+          lacking.add(hint);
+        }
+      } else if (state != null && toldCursors != null) {
+        cursors.add(hint);
+        if (toldCursors.add(hint)) {
+          state.outdate(hint.getConversation());
+        }
+      }
+    }
+    if (toldCursors != null) {
+      toldCursors.retainAll(cursors);
+    }
+    return lacking.isEmpty()
+        || (!page.room().isFull()
+            && new InboxWalk(device, sources, position, page).takeHinted(lacking));
   }
 
   /** Half of the room, and what the inbox does not need. */

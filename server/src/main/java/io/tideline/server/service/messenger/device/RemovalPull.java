@@ -2,6 +2,7 @@ package io.tideline.server.service.messenger.device;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
 import io.tideline.proto.internal.v1.RemovalPosition;
@@ -83,6 +84,11 @@ final class RemovalPull {
       changes = UserIndexPage.newBuilder().setLastNumber(read.getLastNumber()).build();
       position.fallBackFor(0);
     }
+  }
+
+  /** Those of the last look. */
+  List<Hint> hints() {
+    return changes == null ? List.of() : changes.getHintsList();
   }
 
   /** Whether {@link #finish} will take the conversations without a name for gone. */

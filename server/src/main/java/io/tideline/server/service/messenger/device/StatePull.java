@@ -135,7 +135,11 @@ final class StatePull {
     if (!hadBacklog && state.hasBacklog()) {
       queueFirstScreen();
     }
-    return isComplete && !changes.getHasMore();
+    // A device that catches up reads each conversation to its end, and skips what it does not want.
+    boolean isLive = !state.hasBacklog() && !position.isFallingBack();
+    return isComplete
+        && (!isLive || pull.takeHints(changes.getHintsList(), page))
+        && !changes.getHasMore();
   }
 
   private void startListing(long stamp, long lastChange) throws Exception {

@@ -2,31 +2,27 @@ package io.tideline.server.service.conversation;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import io.tideline.proto.internal.v1.OwnIds;
 import io.tideline.proto.internal.v1.Post;
 import io.tideline.proto.internal.v1.PostList;
 import io.tideline.proto.internal.v1.PostScope;
 import io.tideline.proto.internal.v1.ReadPostsRequest;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
-import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.ReadFeedRequest;
 import io.tideline.proto.v1.ReadFeedResponse;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.UserMemberships;
-import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ReusedMemory;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
-import io.tideline.server.service.read.RowDecoder;
-import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.PageTokens;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.validate.Identifiers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -42,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
 
-  /** A round to the index costs more than reading so many conversations. */
+  /** Names from the index cost little, and large groups take the first places there. */
   private static final int FIRST_CONVERSATIONS_MIN = 128;
 
   /** Posts of one batch of conversations, of which all but a page are dropped. */
@@ -68,7 +64,7 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
             request, all, user, FeedPlace.decode(tokens.start(request.getPageToken())), context);
     merge.select(own);
     merge.fetchRows();
-    return Reply.of(merge.toReply(tokens), context);
+    return merge.toReply(tokens);
   }
 
   /**
@@ -149,7 +145,9 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
                   .addAllOwn(own)
                   .setLimit(
                       Math.clamp(limit + 1, FIRST_CONVERSATIONS_MIN, Limits.PAGE_ENTRIES_MAX)));
-      return request.hasMembershipFilter() ? indexed : indexed.withoutRecords();
+      return request.hasMembershipFilter()
+          ? indexed
+          : indexed.withoutRecords(start.conversation(), limit + 1);
     }
 
     /**
@@ -249,31 +247,29 @@ public record Feeds(Stores stores, Forwarding forwarding, UserIndexes indexes) {
       memory.fit(bytes);
     }
 
-    ReadFeedResponse toReply(PageTokens tokens) throws IOException {
+    Reply toReply(PageTokens tokens) throws IOException {
       ReadFeedResponse.Builder reply = ReadFeedResponse.newBuilder();
-      for (Item item : items) {
-        byte[] row = item.post().getRow().toByteArray();
-        long id = item.place().sequenceId();
-        context.reserve(RowDecoder.ENTRY.measure(row, row.length));
-        Entry stored = StoredEntry.decode(row, id);
-        reply
-            .addItemsBuilder()
-            .setConversation(Identifiers.decode(item.place().conversation().key()))
-            .setEntry(
-                stored.toBuilder()
-                    .clearReactions()
-                    .addAllReactions(
-                        ReactionCounts.withOwn(
-                            stored.getReactionsList(), item.post().getOwnKindsList()))
-                    .setSequenceId(id)
-                    .setAppendTimeMs(item.post().getTimeMs()));
-      }
       if (next != null) {
         // An author who is followed meanwhile may have posts between the last one and the next.
         FeedPlace goOn = isAtFrontier || items.isEmpty() ? next : items.getLast().place().behind();
         reply.setNextPageToken(tokens.of(goOn.encode()));
       }
-      return reply.build();
+      ReadFeedResponse rest = reply.build();
+      int size = rest.getSerializedSize();
+      List<EncodedFeedItem> encoded = new ArrayList<>(items.size());
+      for (Item item : items) {
+        encoded.add(EncodedFeedItem.of(item.place().conversation().key(), item.post()));
+        size += encoded.getLast().fieldSize();
+      }
+      context.reserve(size);
+      byte[] bytes = new byte[size];
+      CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+      for (EncodedFeedItem item : encoded) {
+        item.writeTo(out);
+      }
+      rest.writeTo(out);
+      out.checkNoSpaceLeft();
+      return new Reply(bytes, size);
     }
   }
 }

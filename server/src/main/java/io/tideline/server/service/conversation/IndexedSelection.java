@@ -1,7 +1,9 @@
 package io.tideline.server.service.conversation;
 
+import com.google.common.collect.Lists;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
 import io.tideline.proto.internal.v1.UserIndexPage;
 import io.tideline.proto.v1.Meta;
@@ -36,9 +38,14 @@ final class IndexedSelection implements Selection {
   private final byte[] user;
   private final ReadUserIndexRequest.Builder asked;
   private final Set<ByteString> seen = new HashSet<>();
-  private final List<ByteString> waiting = new ArrayList<>();
+  private final List<Position> waiting = new ArrayList<>();
 
   private boolean readsRecords = true;
+
+  /** Without records: the first part ends so many conversations behind {@code pageStart}. */
+  private int firstCount;
+
+  private Position pageStart = Position.FIRST;
 
   /** The index has named all through this position. */
   private Position bound = Position.FIRST;
@@ -63,15 +70,24 @@ final class IndexedSelection implements Selection {
     this.asked = asked.setDeliveryId(all.conversations().options().getDeliveryId());
   }
 
-  /** For a caller who filters no memberships, and takes what the user sees from the rosters. */
-  IndexedSelection withoutRecords() {
+  /**
+   * For a caller who filters no memberships, and takes what the user sees from the rosters.
+   *
+   * @param count so many conversations with a bound behind {@code start} usually decide the page
+   */
+  IndexedSelection withoutRecords(Position start, int count) {
     readsRecords = false;
+    pageStart = start;
+    firstCount = count;
     return this;
   }
 
   @Override
   public boolean hasOfferedAllBefore(Position position) {
-    return walkToken == null && waiting.isEmpty() && position.compareTo(bound) <= 0;
+    return walkToken == null
+        && (waiting.isEmpty()
+            ? position.compareTo(bound) <= 0
+            : position.compareTo(waiting.getFirst()) < 0);
   }
 
   @Override
@@ -97,26 +113,30 @@ final class IndexedSelection implements Selection {
           part.sessionToken());
     }
     if (!readsRecords) {
+      List<Position> offered = token.isEmpty() ? likelyOnPage() : waiting;
       List<Candidate> named =
-          waiting.stream()
-              .map(name -> new Candidate(name.toByteArray(), null, Sight.NONE, null))
-              .toList();
-      waiting.clear();
+          offered.stream().map(one -> new Candidate(one.key(), null, Sight.NONE, null)).toList();
+      offered.clear();
       return new Part(
           named,
           List.of(),
           named.size(),
-          hasMore ? MORE : ByteString.EMPTY,
+          hasMore || !waiting.isEmpty() ? MORE : ByteString.EMPTY,
           read.getSessionToken());
     }
 
-    List<Meta> records = indexes.memberships(all, user, waiting, context);
+    List<Meta> records =
+        indexes.memberships(
+            all,
+            user,
+            Lists.transform(waiting, one -> UnsafeByteOperations.unsafeWrap(one.key())),
+            context);
     List<MembershipSelection.Membership> found = new ArrayList<>(records.size());
     for (int i = 0; i < records.size(); i++) {
       if (records.get(i).getRevision() != 0) {
         found.add(
             new MembershipSelection.Membership(
-                Bytes.concat(user, waiting.get(i).toByteArray()),
+                Bytes.concat(user, waiting.get(i).key()),
                 records.get(i).getFields().toByteArray()));
       }
     }
@@ -125,6 +145,17 @@ final class IndexedSelection implements Selection {
         new Listing.Page<>(
             found, hasMore || !waiting.isEmpty() ? MORE : ByteString.EMPTY, read.getSessionToken()),
         context);
+  }
+
+  /** A view of the first that wait. Large groups have no bound, so they do not count. */
+  private List<Position> likelyOnPage() {
+    int end = 0;
+    for (int left = firstCount; left > 0 && end < waiting.size(); end++) {
+      if (waiting.get(end).timeMillis() < pageStart.timeMillis()) {
+        left--;
+      }
+    }
+    return waiting.subList(0, end);
   }
 
   /** False if it does not serve. */
@@ -141,7 +172,7 @@ final class IndexedSelection implements Selection {
       ByteString name = index.getConversations(i);
       bound = new Position(index.getNumbers(i), name.toByteArray());
       if (IdentifierCodec.isOf(bound.key(), all.conversations().schema()) && seen.add(name)) {
-        waiting.add(name);
+        waiting.add(bound);
       }
     }
     hasMore = index.getHasMore();

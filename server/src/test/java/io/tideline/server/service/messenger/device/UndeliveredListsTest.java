@@ -152,6 +152,16 @@ final class UndeliveredListsTest {
   }
 
   @Test
+  void aFeedReadsOnlyTheConversationsThatItsPageNeeds() {
+    send("a", "bob");
+    assertThat(feed(List.of()).getConversation()).isEqualTo(TestNode.timeline("d"));
+
+    // Their bounds are now too high, so the page needs more than the first two.
+    List.of("c", "d").forEach(conversation -> chat.recall(conversation, 1));
+    assertThat(feed(List.of()).getConversation()).isEqualTo(TestNode.timeline("a"));
+  }
+
+  @Test
   void aWrongOwnWriteChangesNoAnswerAndABadOneIsRefused() {
     chat.join("secret", "bob");
     send("secret", "bob");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.FeedItem;
+import io.tideline.proto.v1.OwnWrite;
 import io.tideline.proto.v1.ReadFeedRequest;
 import io.tideline.proto.v1.ReadFeedResponse;
 import io.tideline.proto.v1.UserServiceGrpc;
@@ -25,7 +26,12 @@ final class FeedChecks {
   private FeedChecks() {}
 
   static void check(Simulation run, String user) {
-    assertThat(rest(run, user, ByteString.EMPTY)).containsExactlyElementsOf(expected(run, user));
+    check(run, user, List.of());
+  }
+
+  static void check(Simulation run, String user, List<OwnWrite> own) {
+    assertThat(rest(run, user, ByteString.EMPTY, own))
+        .containsExactlyElementsOf(expected(run, user));
   }
 
   /**
@@ -34,7 +40,7 @@ final class FeedChecks {
   static void pageDuringChanges(Simulation run) {
     String user = run.anyUser();
     run.conversations.values().forEach(run::awaitDelivery);
-    ReadFeedResponse first = page(run, user, ByteString.EMPTY, run.random.nextInt(1, 6));
+    ReadFeedResponse first = page(run, user, ByteString.EMPTY, run.random.nextInt(1, 6), List.of());
     run.transcript.add("read the first page of", user);
     if (first.getNextPageToken().isEmpty()) {
       return;
@@ -46,7 +52,7 @@ final class FeedChecks {
     List.of(Step.SEND, Step.RECALL, Step.STAR, Step.SEND).forEach(run::take);
     run.conversations.values().forEach(run::awaitDelivery);
 
-    assertThat(rest(run, user, first.getNextPageToken()))
+    assertThat(rest(run, user, first.getNextPageToken(), List.of()))
         .as("the feed of %s behind %s", user, last)
         .containsExactlyElementsOf(
             expected(run, user).stream()
@@ -54,12 +60,13 @@ final class FeedChecks {
                 .toList());
   }
 
-  private static List<Post> rest(Simulation run, String user, ByteString start) {
+  private static List<Post> rest(
+      Simulation run, String user, ByteString start, List<OwnWrite> own) {
     int limit = run.pageSize() + 2;
     List<Post> posts = new ArrayList<>();
     ByteString token = start;
     do {
-      ReadFeedResponse page = page(run, user, token, limit);
+      ReadFeedResponse page = page(run, user, token, limit, own);
       posts.addAll(posts(run, user, page));
       token = page.getNextPageToken();
     } while (!token.isEmpty());
@@ -67,13 +74,15 @@ final class FeedChecks {
     return posts;
   }
 
-  private static ReadFeedResponse page(Simulation run, String user, ByteString token, int limit) {
+  private static ReadFeedResponse page(
+      Simulation run, String user, ByteString token, int limit, List<OwnWrite> own) {
     return UserServiceGrpc.newBlockingStub(run.node.as(user))
         .readFeed(
             ReadFeedRequest.newBuilder()
                 .setStore(CONVERSATIONS)
                 .setLimit(limit)
                 .setPageToken(token)
+                .addAllOwnWrites(own)
                 .build());
   }
 

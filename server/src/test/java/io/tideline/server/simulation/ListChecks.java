@@ -9,6 +9,7 @@ import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.ListUserConversationsRequest;
+import io.tideline.proto.v1.OwnWrite;
 import io.tideline.proto.v1.TotalUnreadRequest;
 import io.tideline.proto.v1.TotalUnreadResponse;
 import io.tideline.proto.v1.UserServiceGrpc;
@@ -76,10 +77,15 @@ final class ListChecks {
   private ListChecks() {}
 
   static void list(Simulation run, String user, boolean asDelivered) {
+    list(run, user, asDelivered, List.of());
+  }
+
+  static void list(Simulation run, String user, boolean asDelivered, List<OwnWrite> own) {
     ListUserConversationsRequest.Builder request =
         ListUserConversationsRequest.newBuilder()
             .setStore(CONVERSATIONS)
             .setAsDelivered(asDelivered)
+            .addAllOwnWrites(own)
             .setLimit(asDelivered ? run.random.nextInt(1, 3) : run.pageSize());
     Selection selection = Selection.draw(run);
     selection.filter().ifPresent(request::setMembershipFilter);
@@ -134,8 +140,15 @@ final class ListChecks {
   }
 
   static void badge(Simulation run, String user, boolean asDelivered) {
+    badge(run, user, asDelivered, List.of());
+  }
+
+  static void badge(Simulation run, String user, boolean asDelivered, List<OwnWrite> own) {
     TotalUnreadRequest.Builder request =
-        TotalUnreadRequest.newBuilder().setStore(CONVERSATIONS).setAsDelivered(asDelivered);
+        TotalUnreadRequest.newBuilder()
+            .setStore(CONVERSATIONS)
+            .setAsDelivered(asDelivered)
+            .addAllOwnWrites(own);
     Selection selection = Selection.draw(run);
     selection.filter().ifPresent(request::setMembershipFilter);
     List<Row> counted =

@@ -19,6 +19,12 @@
  * <p><b>A home feed</b> merges a user's conversations backward. The user's index offers them by
  * their newest message, so the merge stops once no further one can reach the page.
  *
+ * <h2>Before delivery</h2>
+ *
+ * <p>The index lacks what is {@code Undelivered}. So its answer begins with the conversations that
+ * hints or the caller's own writes may bring onto the page, or give something unread. A feed and a
+ * badge read those conversations as they read all others.
+ *
  * <h2>Lists from the inbox</h2>
  *
  * <p>A list {@code fromInbox} takes its rows from the user's own partition. It still reads a
@@ -27,6 +33,8 @@
  * <ul>
  *   <li><b>Always:</b> for large groups, conversations with a TTL, meta above 2 KiB, and lists with
  *       a filter on messages or with counts.
+ *   <li><b>Until delivery:</b> after a lost hint, or a read mark that leaves delivered messages
+ *       unread.
  *   <li><b>Until the next message:</b> after an edit or a reaction.
  *   <li><b>Until the user next marks it as read:</b> for unread messages that have no sender, or
  *       are older than the inbox's TTL or than cluster version 0.7. The same holds after a repair,

@@ -21,7 +21,6 @@ import org.apache.lucene.search.LeafCollector;
 import org.apache.lucene.search.Query;
 import org.apache.lucene.search.Scorable;
 import org.apache.lucene.search.Scorer;
-import org.apache.lucene.search.ScorerSupplier;
 import org.apache.lucene.search.TwoPhaseIterator;
 import org.apache.lucene.search.Weight;
 import org.apache.lucene.util.Bits;
@@ -33,9 +32,12 @@ import org.jspecify.annotations.Nullable;
  * Finds the newest matching messages of some timelines. That is the order within segments, so each
  * ends at its first match that is too old for the page. Older segments are not searched at all.
  *
- * <p>Looking up a timeline in a segment costs as much as hundreds of doc values. So where the words
- * have few matches, it checks the {@link Fields#TIMELINE_HASH} of each. Elsewhere it intersects
- * them with the timelines' postings. Both ways, the scope bounds the work in a segment.
+ * <p>In a segment it intersects the words' postings with the timelines', and each skips ahead to
+ * the other's next document. So the scope bounds the work, whatever other timelines hold.
+ *
+ * <p>A few small timelines are looked up before the words, because most segments have none of them.
+ * Otherwise it first checks the {@link Fields#TIMELINE_HASH} of the words' matches. It looks the
+ * timelines up only when those checks have cost as much, and the segment is still not done.
  *
  * <p>Threading: confined. Lifetime: one page of one partition.
  */
@@ -44,8 +46,14 @@ final class NewestHits {
   /** With more, over 1% of other timelines would have one of their hashes. */
   static final int TIMELINES_MAX = 512;
 
+  /** Looking up so many timelines in a segment costs about as much as opening a word's postings. */
+  private static final int FEW_TIMELINES = 3;
+
+  /** Timelines with more documents in one segment are likely to be in the next one too. */
+  private static final int FEW_DOCUMENTS = 8;
+
   /** Checking so many hashes costs about as much as finding and reading a timeline's postings. */
-  private static final int CHECKS_PER_TIMELINE = 256;
+  private static final int CHECKS_PER_TIMELINE = 64;
 
   /** Ordered as {@link Fields#order} has it for messages. */
   private record Hit(long timeMillis, BytesRef timeline, long id) implements Comparable<Hit> {
@@ -64,10 +72,15 @@ final class NewestHits {
   private final int count;
   private final @Nullable Hit after;
   private final long fromMillis;
-  private final FixedBitSet hashes = new FixedBitSet(Fields.TIMELINE_HASHES);
+
+  /** The hashes of the timelines; null until they are needed. */
+  private @Nullable FixedBitSet hashes;
+
+  /** Whether the timelines are few, and were small in the last segment that looked them up. */
+  private boolean isScopeSmall;
 
   // Both in order.
-  private final List<BytesRef> timelines = new ArrayList<>();
+  private final List<BytesRef> timelines;
   private final List<Hit> hits = new ArrayList<>();
 
   /**
@@ -87,11 +100,8 @@ final class NewestHits {
     this.sights = sights;
     this.count = count;
     this.after = after == null ? null : hit(after.fields);
-    for (byte[] timeline : scope) {
-      timelines.add(new BytesRef(timeline));
-      hashes.set(Fields.timelineHash(timeline));
-    }
-    Collections.sort(timelines);
+    this.timelines = scope.stream().map(BytesRef::new).sorted().distinct().toList();
+    this.isScopeSmall = timelines.size() <= FEW_TIMELINES;
   }
 
   private static Hit hit(Object[] values) {
@@ -104,17 +114,21 @@ final class NewestHits {
    * @param scoped the query with its scope
    */
   FieldDoc[] find(@Nullable Query words, Supplier<Query> scoped) throws IOException {
-    Weight anywhere = words == null ? null : searcher.weight(words);
-    Weight inScope = null;
+    Weight weight = null;
     for (LeafReaderContext leaf : searcher.segments()) {
       searcher.requireTime();
       if (oldestWantedMillis() != Long.MIN_VALUE && isTooOld(leaf.reader())) {
         continue;
       }
       Segment segment = new Segment(leaf);
-      if (segment.first < segment.end && (anywhere == null || !segment.checkHashes(anywhere))) {
-        inScope = inScope == null ? searcher.weight(scoped.get()) : inScope;
-        searcher.search(leaf, segment.first, segment.end, inScope, segment);
+      if (segment.first >= segment.end) {
+        continue;
+      }
+      weight = weight != null ? weight : searcher.weight(words == null ? scoped.get() : words);
+      if (words == null) {
+        searcher.search(leaf, segment.first, segment.end, weight, segment);
+      } else {
+        segment.search(weight);
       }
     }
     searcher.requireTime();
@@ -124,6 +138,16 @@ final class NewestHits {
       found[i] = new FieldDoc(i, Float.NaN, new Object[] {hit.timeMillis, hit.timeline, hit.id});
     }
     return found;
+  }
+
+  private FixedBitSet hashes() {
+    if (hashes == null) {
+      hashes = new FixedBitSet(Fields.TIMELINE_HASHES);
+      for (BytesRef timeline : timelines) {
+        hashes.set(Fields.timelineHash(timeline.bytes));
+      }
+    }
+    return hashes;
   }
 
   private boolean isTooOld(LeafReader segment) throws IOException {
@@ -172,35 +196,55 @@ final class NewestHits {
       this.end = searcher.unexpired(leaf);
     }
 
-    /** Returns false, with nothing done, if there are too many matches or hashes are missing. */
-    boolean checkHashes(Weight words) throws IOException {
-      ScorerSupplier matches = words.scorerSupplier(leaf);
-
-      if (matches == null) {
-        return true;
+    void search(Weight words) throws IOException {
+      TimelinePostings own = isScopeSmall ? lookUpTimelines() : null;
+      Scorer scorer = own != null && own.cost() == 0 ? null : words.scorer(leaf);
+      if (scorer == null) {
+        return;
       }
-      if (matches.cost() > (long) CHECKS_PER_TIMELINE * timelines.size()) {
-        return false;
+      Matches matches = new Matches(scorer, leaf.reader().getLiveDocs());
+      int from = own == null ? checkHashes(matches) : first;
+      if (from < end) {
+        intersect(matches, own == null ? lookUpTimelines() : own, from);
       }
-      NumericDocValues values = leaf.reader().getNumericDocValues(Fields.TIMELINE_HASH);
-      if (values == null || values.cost() < leaf.reader().maxDoc()) {
-        return false;
-      }
-      check(matches.get(Long.MAX_VALUE), values);
-      return true;
     }
 
-    private void check(Scorer matches, NumericDocValues values) throws IOException {
-      TwoPhaseIterator exact = matches.twoPhaseIterator();
-      DocIdSetIterator documents = exact == null ? matches.iterator() : exact.approximation();
-      Bits live = leaf.reader().getLiveDocs();
-      for (int at = documents.advance(first); at < end; at = documents.nextDoc()) {
-        if ((!values.advanceExact(at) || hashes.get((int) values.longValue()))
-            && (live == null || live.get(at))
-            && (exact == null || exact.matches())
-            && !offer(at)) {
+    private TimelinePostings lookUpTimelines() throws IOException {
+      TimelinePostings own = new TimelinePostings(leaf.reader(), timelines);
+      isScopeSmall = timelines.size() <= FEW_TIMELINES && own.cost() <= FEW_DOCUMENTS;
+      return own;
+    }
+
+    /** Returns the document from which the segment is still to be searched. */
+    private int checkHashes(Matches matches) throws IOException {
+      NumericDocValues values = leaf.reader().getNumericDocValues(Fields.TIMELINE_HASH);
+      if (values == null) {
+        return first;
+      }
+      FixedBitSet wanted = hashes();
+      int at = matches.documents.advance(first);
+      for (int left = CHECKS_PER_TIMELINE * timelines.size(); at < end && left > 0; left--) {
+        if ((!values.advanceExact(at) || wanted.get((int) values.longValue()))
+            && matches.confirms(at)
+            && !candidates().offer(at)) {
+          return end;
+        }
+        at = matches.documents.nextDoc();
+      }
+      return at;
+    }
+
+    private void intersect(Matches matches, TimelinePostings own, int from) throws IOException {
+      DocIdSetIterator words = matches.documents;
+      for (int at = own.advance(from), steps = 1; at < end; steps++) {
+        if (steps % TimedSearcher.STEP_DOCUMENTS_MIN == 0) {
+          searcher.requireTime();
+        }
+        int match = words.docID() < at ? words.advance(at) : words.docID();
+        if (match == at && matches.confirms(at) && !candidates().offer(at, own.place())) {
           return;
         }
+        at = match >= end ? end : own.advance(Math.max(match, at + 1));
       }
     }
 
@@ -209,16 +253,34 @@ final class NewestHits {
 
     @Override
     public void collect(int document) throws IOException {
-      if (!offer(document)) {
+      if (!candidates().offer(document)) {
         throw new CollectionTerminatedException();
       }
     }
 
-    private boolean offer(int document) throws IOException {
+    private Candidates candidates() throws IOException {
       if (candidates == null) {
         candidates = new Candidates(leaf.reader());
       }
-      return candidates.offer(document);
+      return candidates;
+    }
+  }
+
+  /** The documents of a segment that may match the words. */
+  private static final class Matches {
+    private final DocIdSetIterator documents;
+    private final @Nullable TwoPhaseIterator exact;
+    private final @Nullable Bits live;
+
+    Matches(Scorer scorer, @Nullable Bits live) {
+      this.exact = scorer.twoPhaseIterator();
+      this.documents = exact == null ? scorer.iterator() : exact.approximation();
+      this.live = live;
+    }
+
+    /** Whether the current document is a match. */
+    boolean confirms(int document) throws IOException {
+      return (live == null || live.get(document)) && (exact == null || exact.matches());
     }
   }
 
@@ -227,7 +289,10 @@ final class NewestHits {
     private final NumericDocValues times;
     private final NumericDocValues ids;
     private final NumericDocValues editIds;
-    private final SortedDocValues names;
+    private final LeafReader segment;
+
+    /** Null until it is needed: the timelines' postings tell the place without it. */
+    private @Nullable SortedDocValues names;
 
     /** By ordinal, the place in {@link #timelines}; negative for others. Names are compressed. */
     private final Map<Integer, Integer> places = new HashMap<>();
@@ -236,16 +301,20 @@ final class NewestHits {
       this.times = DocValues.getNumeric(segment, Fields.TIME);
       this.ids = DocValues.getNumeric(segment, Fields.ID);
       this.editIds = DocValues.getNumeric(segment, Fields.EDIT_ID);
-      this.names = DocValues.getSorted(segment, Fields.TIMELINE);
+      this.segment = segment;
     }
 
     /** Returns false if the rest of the segment is too old. */
     boolean offer(int document) throws IOException {
+      return offer(document, place(document));
+    }
+
+    /** The same for a document whose place in {@link #timelines} is known. */
+    boolean offer(int document, int place) throws IOException {
       long timeMillis = number(times, document);
       if (timeMillis < oldestWantedMillis()) {
         return false;
       }
-      int place = place(document);
       if (place < 0) {
         return true;
       }
@@ -260,6 +329,9 @@ final class NewestHits {
     }
 
     private int place(int document) throws IOException {
+      if (names == null) {
+        names = DocValues.getSorted(segment, Fields.TIMELINE);
+      }
       if (!names.advanceExact(document)) {
         throw new CorruptIndexException("a document without a timeline", "segment");
       }

@@ -48,7 +48,7 @@ final class TimedSearcher {
   static final int STEP_DOCUMENTS_MAX = 4_096;
 
   /** With fewer, beginning a step would be much of its work. */
-  private static final int STEP_DOCUMENTS_MIN = 256;
+  static final int STEP_DOCUMENTS_MIN = 256;
 
   /** Documents times clauses of a step, within those bounds: a fraction of a millisecond. */
   private static final int STEP_WORK = 8 * STEP_DOCUMENTS_MAX;

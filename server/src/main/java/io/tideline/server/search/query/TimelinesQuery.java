@@ -2,16 +2,13 @@ package io.tideline.server.search.query;
 
 import io.tideline.server.search.index.Fields;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.apache.lucene.index.DocValues;
 import org.apache.lucene.index.LeafReader;
 import org.apache.lucene.index.LeafReaderContext;
-import org.apache.lucene.index.PostingsEnum;
 import org.apache.lucene.index.SortedDocValues;
 import org.apache.lucene.index.Terms;
-import org.apache.lucene.index.TermsEnum;
 import org.apache.lucene.search.ConstantScoreScorer;
 import org.apache.lucene.search.ConstantScoreWeight;
 import org.apache.lucene.search.DocIdSetIterator;
@@ -24,7 +21,6 @@ import org.apache.lucene.search.ScorerSupplier;
 import org.apache.lucene.search.TwoPhaseIterator;
 import org.apache.lucene.search.Weight;
 import org.apache.lucene.util.BytesRef;
-import org.apache.lucene.util.DocIdSetBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,11 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TimelinesQuery extends Query {
 
-  /** Each may become a part of a {@link Union}. */
+  /** Each step of {@link TimelinePostings} may look at all of them. */
   static final int TIMELINES_MAX = 64;
-
-  /** Postings up to this length are read at once: they have no block that could be skipped. */
-  private static final int SHORT_DOCUMENTS_MAX = 128;
 
   /** Finding the timeline of a document costs as much as finding so many timelines' postings. */
   private static final int CHECK_COST = 2;
@@ -65,8 +58,7 @@ final class TimelinesQuery extends Query {
           public Scorer get(long leadCost) throws IOException {
             return leadCost <= timelines.size() / CHECK_COST
                 ? new ConstantScoreScorer(score(), mode, checking(segment))
-                : new ConstantScoreScorer(
-                    score(), mode, documents(terms.iterator(), segment.maxDoc()));
+                : new ConstantScoreScorer(score(), mode, new TimelinePostings(segment, timelines));
           }
 
           @Override
@@ -98,25 +90,6 @@ final class TimelinesQuery extends Query {
         return timelines.size();
       }
     };
-  }
-
-  private DocIdSetIterator documents(TermsEnum terms, int segmentDocuments) throws IOException {
-    List<DocIdSetIterator> parts = new ArrayList<>();
-    DocIdSetBuilder ofShort = new DocIdSetBuilder(segmentDocuments);
-    PostingsEnum reused = null;
-    for (BytesRef timeline : timelines) {
-      if (!terms.seekExact(timeline)) {
-        continue;
-      }
-      if (terms.docFreq() > SHORT_DOCUMENTS_MAX) {
-        parts.add(terms.postings(null, PostingsEnum.NONE));
-      } else {
-        reused = terms.postings(reused, PostingsEnum.NONE);
-        ofShort.add(reused);
-      }
-    }
-    parts.add(ofShort.build().iterator());
-    return new Union(parts);
   }
 
   @Override

@@ -25,10 +25,10 @@ import java.util.function.BooleanSupplier;
  * The threads that search indexes. They are few, so that searches leave processors to reads and
  * writes; and they are platform threads, which are preempted and keep their analyzers.
  *
- * <p>A search that looks short is tried on its caller's thread, which saves two changes of threads.
- * Others begin in the quick lane. One that turns out to be long is given up there and begins again
- * in the slow lane, so that short searches never wait for all of it. In both it respects the {@link
- * RightOfWay} of short calls.
+ * <p>A search that looks short runs on its caller's thread, which saves two changes of threads. It
+ * yields that thread's carrier after each time slice. Others begin in the quick lane. One that
+ * turns out to be long is given up and begins again in the next lane, so that short searches never
+ * wait for all of it. In both lanes it respects the {@link RightOfWay} of short calls.
  *
  * <p>A search that needs an HDD stops before it reads it, and begins again in a second pair of
  * lanes.
@@ -46,8 +46,13 @@ final class SearchThreads implements AutoCloseable {
   /** The same for one that waits for an SSD. */
   private static final long QUICK_MILLIS = 1_000;
 
-  /** For so long a search may keep its caller's virtual thread, which nothing preempts. */
-  private static final long DIRECT_MILLIS = 5;
+  /** For so long a search may keep the carrier of a virtual thread, which nothing preempts. */
+  private static final long SLICE_MILLIS = 5;
+
+  /**
+   * Time slices that make a search long. A pause of the thread uses up one, whatever its length.
+   */
+  private static final long SLICES_MAX = QUICK_CPU_MILLIS / SLICE_MILLIS;
 
   /** They mostly wait. An HDD gains little from a longer queue. */
   static final int HDD_THREADS = 8;
@@ -103,8 +108,8 @@ final class SearchThreads implements AutoCloseable {
     }
     CompletableFuture<T> result = new CompletableFuture<>();
     try {
-      long millis = Math.min(DIRECT_MILLIS, context.millisLeft());
-      result.complete(search.run(monotonic.after(millis, TimeUnit.MILLISECONDS)::isExpired, false));
+      TimeSlices slices = new TimeSlices();
+      result.complete(search.run(() -> slices.areUsedUp() || context.isOver(), false));
     } catch (NeedsHddException e) {
       begin(hdd, search, context, left, result);
     } catch (TimeoutException isLonger) {
@@ -115,6 +120,22 @@ final class SearchThreads implements AutoCloseable {
       direct.release();
     }
     return result;
+  }
+
+  /** The time slices of a search on its caller's thread. Confined to that thread. */
+  private final class TimeSlices {
+    private Timeout end = monotonic.after(SLICE_MILLIS, TimeUnit.MILLISECONDS);
+    private int used;
+
+    /** Yields to other virtual threads if the present slice has ended. */
+    @SuppressWarnings("ThreadPriorityCheck") // Yielding is how a virtual thread frees its carrier.
+    boolean areUsedUp() {
+      if (end.isExpired() && ++used < SLICES_MAX) {
+        Thread.yield();
+        end = monotonic.after(SLICE_MILLIS, TimeUnit.MILLISECONDS);
+      }
+      return used >= SLICES_MAX;
+    }
   }
 
   /**

@@ -34,20 +34,32 @@ final class SearchThreadsTest {
   }
 
   @Test
-  void aShortSearchThatTakesLongerBeginsAgainInALane() throws Exception {
+  void aShortSearchWhoseThreadIsPausedGoesOnThere() throws Exception {
+    assertThat(threadsOfASearch(3, 1_000)).containsExactly(Thread.currentThread());
+  }
+
+  @Test
+  void aShortSearchThatTurnsOutLongBeginsAgainInALane() throws Exception {
+    assertThat(threadsOfASearch(20, 6))
+        .map(Thread::getName)
+        .containsExactly(Thread.currentThread().getName(), "search-0");
+  }
+
+  /** Returns the thread of each attempt. Only the first attempt takes time. */
+  private List<Thread> threadsOfASearch(int steps, long stepMillis) throws Exception {
     List<Thread> tried = new CopyOnWriteArrayList<>();
-    SearchThreads.Search<String> search =
+    SearchThreads.Search<List<Thread>> search =
         (isOver, _) -> {
           tried.add(Thread.currentThread());
-          millis.addAndGet(6);
-          if (isOver.getAsBoolean()) {
-            throw new TimeoutException();
+          for (int i = 0; i < steps && tried.size() == 1; i++) {
+            millis.addAndGet(stepMillis);
+            if (isOver.getAsBoolean()) {
+              throw new TimeoutException();
+            }
           }
-          return Thread.currentThread().getName();
+          return tried;
         };
-
-    assertThat(threads.runShort(search, call(), never).get()).isEqualTo("search-0");
-    assertThat(tried).hasSize(2).startsWith(Thread.currentThread());
+    return threads.runShort(search, call(), never).get();
   }
 
   @Test

@@ -51,6 +51,11 @@ public final class Shelf {
     }
   }
 
+  /** Whether the block has ever been in the cache. Always false without places. */
+  public synchronized boolean wasLoaded(int number) {
+    return loaded.get(number);
+  }
+
   /** Whether this is the block's second load. Without places it keeps no track, and each counts. */
   synchronized boolean noteLoad(int number, long bytes) {
     if (number < places.length()) {

@@ -6,12 +6,12 @@ import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
 
 /**
- * Checks a decoded block once, when it is loaded, so that walks over it need not: every fragment
+ * Checks a decoded block when it is first loaded, so that walks over it need not: every fragment
  * lies in its place, every column and value in its fragment. The checksum says that the bytes are
  * those that were written; this says that they were written by no madman.
  *
- * <p>It looks at each row's end of value, some nanoseconds a row, where decompressing took
- * microseconds.
+ * <p>It looks at each fragment and each row's end of value. With small fragments that is a third of
+ * a cache miss, so a block that has been in the cache before is not checked again.
  */
 final class BlockCheck {
 

@@ -209,14 +209,15 @@ public final class TableReader implements AutoCloseable {
       // Not a direct buffer of its own: only a collection would free that.
       MemorySegment large = cache.memory().allocate(length);
       try {
-        return readThrough(large.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN), offset, length);
+        return readThrough(
+            large.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN), number, offset, length);
       } finally {
         cache.memory().free(large);
       }
     }
     ByteBuffer stored = cache.takeBuffer(length);
     try {
-      return readThrough(stored, offset, length);
+      return readThrough(stored, number, offset, length);
     } finally {
       cache.giveBack(stored);
     }
@@ -227,12 +228,13 @@ public final class TableReader implements AutoCloseable {
     long offset = blockOffset(number);
     int length = checkedLength(number);
     ByteBuffer stored = window.read(this, offset, length, backward);
-    return stored == null ? load(number) : decode(stored, offset, length);
+    return stored == null ? load(number) : decode(stored, number, offset, length);
   }
 
-  private PinnedBlock readThrough(ByteBuffer stored, long offset, int length) throws IOException {
+  private PinnedBlock readThrough(ByteBuffer stored, int number, long offset, int length)
+      throws IOException {
     readStored(stored, offset);
-    return decode(stored.flip(), offset, length);
+    return decode(stored.flip(), number, offset, length);
   }
 
   private int checkedLength(int number) throws IOException {
@@ -246,7 +248,8 @@ public final class TableReader implements AutoCloseable {
     return length;
   }
 
-  private PinnedBlock decode(ByteBuffer stored, long offset, int length) throws IOException {
+  private PinnedBlock decode(ByteBuffer stored, int number, long offset, int length)
+      throws IOException {
     if (stored.limit() < length) {
       throw new CorruptionException(path, offset, length + " bytes", "a truncated file");
     }
@@ -255,7 +258,11 @@ public final class TableReader implements AutoCloseable {
     PinnedBlock block = new PinnedBlock(cache.memory(), raw);
     try {
       BlockCodec.decode(stored, block.data(), path, offset);
-      BlockCheck.check(block.data(), path, offset);
+      // The checksum vouches that a block which is loaded again has the bytes that were checked.
+      Shelf shelf = sections.shelfIfLoaded();
+      if (shelf == null || !shelf.wasLoaded(number)) {
+        BlockCheck.check(block.data(), path, offset);
+      }
       return block;
     } catch (Throwable e) {
       block.release();

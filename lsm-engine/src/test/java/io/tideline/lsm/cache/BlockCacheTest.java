@@ -42,6 +42,20 @@ class BlockCacheTest {
     }
   }
 
+  @Test
+  void aShelfRemembersWhichBlocksWereLoadedAfterTheyHaveLeft() {
+    try (BlockCache cache = new BlockCache(100L * BLOCK_BYTES)) {
+      Shelf shelf = new Shelf(3, true);
+      read(cache, shelf, 1);
+      cache.invalidate(shelf);
+
+      assertThat(cache.getIfPresent(shelf, 0)).isNull();
+      assertThat(cache.getIfPresent(shelf, 1)).isNull();
+      assertThat(shelf.wasLoaded(0)).isFalse();
+      assertThat(shelf.wasLoaded(1)).isTrue();
+    }
+  }
+
   private static void readAll(BlockCache cache, Shelf shelf) {
     for (int number = 0; number < BLOCKS; number++) {
       read(cache, shelf, number);

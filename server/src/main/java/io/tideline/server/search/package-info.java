@@ -18,6 +18,8 @@
  *   <li>One index per node or store would be rewritten by every split, move and repair.
  *   <li>If only the leader indexed, followers could not answer for acknowledged writes.
  *   <li>Postings in the LSM engine would need phrases, scoring and segment merging reimplemented.
+ *   <li>Terms that begin with their timeline would make nearly every posting a term of its own.
+ *   <li>Segments that are sorted by timeline could not stop at a time, as pages and expiry do.
  *   <li>Paging from a pinned reader holds files and dies with its node. Sort values in the page
  *       token do not.
  * </ul>

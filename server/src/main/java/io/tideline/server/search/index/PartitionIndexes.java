@@ -125,7 +125,12 @@ public final class PartitionIndexes implements Follower {
   }
 
   private Optional<PartitionIndex> find(IndexKind kind) {
-    return indexes.stream().filter(index -> index.kind() == kind).findAny();
+    for (PartitionIndex index : indexes) {
+      if (index.kind() == kind) {
+        return Optional.of(index);
+      }
+    }
+    return Optional.empty();
   }
 
   @Override

@@ -33,6 +33,9 @@ public final class HitPage {
 
   public void add(PartitionResult result) {
     total += result.getTotal();
+    if (result.getHitsCount() == 0) {
+      return;
+    }
     hits.addAll(result.getHitsList());
     hits.sort(Comparator.comparing(PartitionHit::getSortList, order));
     if (result.getMore()) {

@@ -120,7 +120,15 @@ public final class ScatterSearch {
     BitSet answered =
         new LocalSearches(ways.here(), store, search, shares, this::horizon, this::add)
             .run(ways.replicas()::beginsHere, context);
-    searchByNode(answered);
+    if (answered.cardinality() < shares.size()) {
+      searchByNode(answered);
+    }
+    if (answered.cardinality() < shares.size()) {
+      searchOneByOne(answered);
+    }
+  }
+
+  private void searchOneByOne(BitSet answered) throws InterruptedException {
     Semaphore places = new Semaphore(PARALLEL);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = answered.nextClearBit(0);

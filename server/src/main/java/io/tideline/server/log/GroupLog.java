@@ -418,6 +418,11 @@ public final class GroupLog implements Closeable {
     return request.done();
   }
 
+  /** Null if the queue is full. */
+  @Nullable CompletableFuture<Void> trySubmit(LogRequest request) {
+    return queue.submit(request, /* mayWait= */ false) ? request.done() : null;
+  }
+
   long bytesFrom(long location) {
     return segments.bytesFrom(location);
   }

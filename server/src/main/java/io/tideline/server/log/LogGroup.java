@@ -102,9 +102,17 @@ public final class LogGroup {
    * All of them become durable or none is acknowledged.
    */
   public CompletableFuture<Void> append(long firstIndex, List<LogEntry> entries) {
-    if (entries.isEmpty()) {
-      return CompletableFuture.completedFuture(null);
-    }
+    return entries.isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : log.submit(appending(firstIndex, entries));
+  }
+
+  /** As {@link #append} of at least one entry, but null where that would wait for the queue. */
+  public @Nullable CompletableFuture<Void> tryAppend(long firstIndex, List<LogEntry> entries) {
+    return log.trySubmit(appending(firstIndex, entries));
+  }
+
+  private LogRequest appending(long firstIndex, List<LogEntry> entries) {
     long bytes = 0;
     for (LogEntry entry : entries) {
       bytes += LogFormat.recordBytes(entry.payload().length);
@@ -120,8 +128,7 @@ public final class LogGroup {
               + "; split it");
     }
     CompletableFuture<Void> done = new CompletableFuture<>();
-    return log.submit(
-        new LogRequest.Append(this, firstIndex, List.copyOf(entries), (int) bytes, done));
+    return new LogRequest.Append(this, firstIndex, List.copyOf(entries), (int) bytes, done);
   }
 
   /**

@@ -31,10 +31,18 @@ final class RequestQueue {
 
   /** Adds a request, or fails its future if the log has been closed or has failed. */
   void submit(LogRequest request) {
+    var _ = submit(request, /* mayWait= */ true);
+  }
+
+  /** As {@link #submit(LogRequest)}; false if the queue is full and the caller may not wait. */
+  boolean submit(LogRequest request, boolean mayWait) {
     Throwable refusal;
     lock.lock();
     try {
       while (bytes > bytesMax && !closed && !(request instanceof LogRequest.SaveMeta)) {
+        if (!mayWait) {
+          return false;
+        }
         drained.awaitUninterruptibly();
       }
       refusal = refusal();
@@ -42,12 +50,13 @@ final class RequestQueue {
         waiting.add(request);
         bytes += request.bytes();
         arrived.signal();
-        return;
+        return true;
       }
     } finally {
       lock.unlock();
     }
     request.done().completeExceptionally(refusal);
+    return true;
   }
 
   /**

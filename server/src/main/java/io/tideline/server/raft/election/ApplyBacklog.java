@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
  * this node's disk takes the log but not the flushes: applying waits for memory then, and the
  * leaders send on.
  *
- * <p>Threading: safe for many threads. A group's lock comes before that of its JRaft node.
+ * <p>Threading: safe for many threads. No other lock is taken under a group's.
  */
 public final class ApplyBacklog {
 

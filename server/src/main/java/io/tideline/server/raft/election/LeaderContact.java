@@ -105,7 +105,8 @@ public final class LeaderContact {
     }
   }
 
-  private synchronized boolean knowsCommitsOf(long term) {
+  /** Whether {@link #heard} no longer asks the log in a term. */
+  synchronized boolean knowsCommitsOf(long term) {
     return knowingTerm == term;
   }
 

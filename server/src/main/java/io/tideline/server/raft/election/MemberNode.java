@@ -278,6 +278,14 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     }
   }
 
+  /** Only where {@link #handleAppendEntriesRequest} reads no old entry, and so cannot wait. */
+  @Override
+  public boolean runIfExtendsLog(AppendEntriesRequest request, Runnable handling) {
+    return contact.knowsCommitsOf(request.getTerm())
+        && durable.get().index() <= request.getPrevLogIndex()
+        && super.runIfExtendsLog(request, handling);
+  }
+
   @Override
   public Message handleAppendEntriesRequest(AppendEntriesRequest sent, RpcRequestClosure done) {
     AppendEntriesRequest request = after(durable.get(), sent);

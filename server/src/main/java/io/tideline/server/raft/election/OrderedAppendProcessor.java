@@ -1,6 +1,8 @@
 package io.tideline.server.raft.election;
 
+import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
+import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RaftServerService;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
@@ -13,6 +15,7 @@ import io.tideline.server.raft.jraft.OrderedExecutors;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * JRaft's handling of AppendEntries, in order for each pair of group and sender, as its pipeline
@@ -53,9 +56,14 @@ public final class OrderedAppendProcessor extends AppendEntriesRequestProcessor 
     };
   }
 
-  /** Where a request is to be handled. */
+  /** Where a request is to be handled: on the caller's thread if that cannot wait. */
   public Executor executorOf(AppendEntriesRequest request) {
-    return executorOf(new Lane(request.getGroupId(), request.getPeerId(), request.getServerId()));
+    Lane lane = new Lane(request.getGroupId(), request.getPeerId(), request.getServerId());
+    return handling -> {
+      if (!(receiverOf(lane) instanceof NodeImpl node && node.runIfExtendsLog(request, handling))) {
+        executorOf(lane).execute(handling);
+      }
+    };
   }
 
   @Override
@@ -95,10 +103,13 @@ public final class OrderedAppendProcessor extends AppendEntriesRequestProcessor 
     if (known != null) {
       return known;
     }
+    return receiverOf(lane) != null ? lanes.of(lane) : unordered;
+  }
+
+  private static @Nullable Node receiverOf(Lane lane) {
     PeerId receiver = new PeerId();
     return receiver.parse(lane.receiver)
-            && NodeManager.getInstance().get(lane.groupId, receiver) != null
-        ? lanes.of(lane)
-        : unordered;
+        ? NodeManager.getInstance().get(lane.groupId, receiver)
+        : null;
   }
 }

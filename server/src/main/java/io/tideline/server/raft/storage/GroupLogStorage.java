@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * <p>A data entry is stored as its bytes alone, index and term being the log's own; a configuration
  * entry as an encoded {@link Membership} under {@link #TAG_CONFIGURATION}.
  *
- * <p>Threading: writes come from the group's one log thread, reads from many.
+ * <p>Threading: JRaft makes one write at a time; reads come from many threads.
  *
  * <p>Contract with JRaft: {@link #appendEntries} returns when the entries are durable; any other
  * result than their number stops the replica for good.
@@ -89,7 +89,10 @@ public final class GroupLogStorage implements LogStorage {
     }
   }
 
-  /** Tells of the last entry and the size of each append, on the log thread, once it is durable. */
+  /**
+   * Tells of the last entry and the size of each append once it is durable. The listener must not
+   * wait: it may run on the writer thread of all groups.
+   */
   public void onStored(ObjIntConsumer<LogPosition> listener) {
     onStored = listener;
   }
@@ -158,12 +161,8 @@ public final class GroupLogStorage implements LogStorage {
     if (entries.isEmpty()) {
       return 0;
     }
-    List<io.tideline.server.log.LogEntry> stored = new ArrayList<>(entries.size());
-    boolean isJoint = false;
-    for (LogEntry entry : entries) {
-      stored.add(toStored(entry));
-      isJoint |= entry.getOldPeers() != null;
-    }
+    List<io.tideline.server.log.LogEntry> stored = toStored(entries);
+    boolean isJoint = entries.stream().anyMatch(entry -> entry.getOldPeers() != null);
     long first = entries.get(0).getId().getIndex();
     try {
       // Without them the node ends, which is what it is about to do.
@@ -172,14 +171,27 @@ public final class GroupLogStorage implements LogStorage {
         Failpoint.MOVE_JOINT.pass();
       }
       if (isStored) {
-        onStored.accept(
-            new LogPosition(first + stored.size() - 1, stored.getLast().term()), stored.size());
+        tellStored(first, stored);
       }
       return isStored ? entries.size() : 0;
     } catch (IOException e) {
       failed.accept(e);
       return 0;
     }
+  }
+
+  @Override
+  @SuppressWarnings("NullAway") // Null has JRaft take the way that may wait.
+  public CompletableFuture<Void> tryAppendEntries(List<LogEntry> entries) {
+    long first = entries.getFirst().getId().getIndex();
+    List<io.tideline.server.log.LogEntry> stored = toStored(entries);
+    CompletableFuture<Void> write = group.tryAppend(first, stored);
+    return write == null ? null : write.thenRun(() -> tellStored(first, stored));
+  }
+
+  private void tellStored(long first, List<io.tideline.server.log.LogEntry> stored) {
+    onStored.accept(
+        new LogPosition(first + stored.size() - 1, stored.getLast().term()), stored.size());
   }
 
   /**
@@ -287,6 +299,14 @@ public final class GroupLogStorage implements LogStorage {
       failed.accept(e);
       return false;
     }
+  }
+
+  private List<io.tideline.server.log.LogEntry> toStored(List<LogEntry> entries) {
+    List<io.tideline.server.log.LogEntry> stored = new ArrayList<>(entries.size());
+    for (LogEntry entry : entries) {
+      stored.add(toStored(entry));
+    }
+    return stored;
   }
 
   private io.tideline.server.log.LogEntry toStored(LogEntry entry) {

@@ -130,7 +130,12 @@ public final class GroupMetaStorage implements RaftMetaStorage {
   }
 
   /** Whether a term is durable; tries again to save the one JRaft is in. */
-  public synchronized boolean isSaved(long ofTerm) {
+  public boolean isSaved(long ofTerm) {
+    // Without the monitor, whose holder waits for the disk: the network thread asks this.
+    return ofTerm <= group.meta().term() || saveAgain(ofTerm);
+  }
+
+  private synchronized boolean saveAgain(long ofTerm) {
     return ofTerm <= group.meta().term() || (ofTerm == term && save(term, ""));
   }
 

@@ -157,8 +157,9 @@ final class EntryQueue {
   }
 
   /**
-   * Sends until nothing is due or another thread is at it. Never on a network thread: its writes
-   * would pass those that other threads have queued for it.
+   * Sends until nothing is due or another thread is at it. A network thread calls this only for a
+   * follower that has caught up. Frames keep their order then. Bolt's own writes may pass those
+   * that other threads have queued, and the leader sends again.
    */
   private void sendDue() {
     synchronized (this) {

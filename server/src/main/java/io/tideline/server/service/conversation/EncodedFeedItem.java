@@ -6,11 +6,13 @@ import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.tideline.proto.internal.v1.Post;
 import io.tideline.proto.v1.FeedItem;
+import io.tideline.proto.v1.ReactionCount;
 import io.tideline.proto.v1.ReadFeedResponse;
 import io.tideline.server.command.format.WireEntry;
 import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.io.IOException;
+import java.util.List;
 
 /**
  * A {@link FeedItem} of the reply. Its message stays in wire format.
@@ -23,14 +25,13 @@ record EncodedFeedItem(byte[] conversation, Post post, ByteString value) {
   private static final int FIELD_NUMBER = ReadFeedResponse.ITEMS_FIELD_NUMBER;
 
   static EncodedFeedItem of(byte[] conversationKey, Post post) throws IOException {
-    ByteString value = post.getRow();
-    if (post.getOwnKindsCount() > 0) {
-      WireEntry entry = WireEntry.of(value.toByteArray());
-      value =
-          UnsafeByteOperations.unsafeWrap(
-              entry.withReactions(
-                  ReactionCounts.withOwn(entry.reactions(), post.getOwnKindsList())));
-    }
+    WireEntry entry = WireEntry.of(post.getRow().toByteArray());
+    List<ReactionCount> counts = entry.reactions();
+    ByteString value =
+        counts.isEmpty()
+            ? post.getRow()
+            : UnsafeByteOperations.unsafeWrap(
+                entry.withReactions(ReactionCounts.withOwn(counts, post.getOwnKindsList())));
     return new EncodedFeedItem(IdentifierCodec.toWire(conversationKey), post, value);
   }
 

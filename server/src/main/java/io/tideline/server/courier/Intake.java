@@ -10,7 +10,8 @@ import java.util.List;
  * an inbox's leader together, and share an entry there. Clocks that differ only lose that gain.
  */
 final class Intake {
-  static final long WINDOW_MILLIS = 120;
+  /** Hints bridge it, so it must stay well below the time for which they are held. */
+  static final long WINDOW_MILLIS = 1_000;
 
   /** Too short for a user to notice, and a stream of edits still shares log entries. */
   static final long SHORT_WINDOW_MILLIS = 40;

@@ -98,6 +98,7 @@
     <lucene.version>10.6.1</lucene.version>
     <lz4.version>1.17.1</lz4.version>
     <micrometer.version>1.18.1</micrometer.version>
+    <mongodb-driver.version>5.17.0</mongodb-driver.version>
     <!-- Shared by gRPC and Bolt, JRaft's transport. -->
     <netty.version>4.2.22.Final</netty.version>
     <pcollections.version>5.0.0</pcollections.version>
@@ -551,6 +552,13 @@
             <artifactId>reactive-streams</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.mongodb</groupId>
+        <artifactId>mongodb-driver-bom</artifactId>
+        <version>${mongodb-driver.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>org.postgresql</groupId>

@@ -46,6 +46,8 @@ final class Sizes {
           row("tideline bench tablestore", "--calls 20 --rounds 1 --warm-up 0"),
           row("tideline bench messenger", "--seconds 0.1 --rounds 1 --first-minute 0 --scale 0.05"),
           row("tideline bench history", "--stores tiered --messages 40000 --seconds 1 --rounds 1"),
+          // Three nodes of Cassandra take a minute to start.
+          row("--core-job", "--seconds 0.1 --rounds 1 --warm-up 0 --timelines 50 --peers postgres"),
           row("tideline bench peers", "--seconds 0.1 --rounds 1 --warm-up 0 --timelines 50"),
           row("tideline bench security", "--calls 100 --warm-up 0 --seconds 1 --flood-seconds 1"),
           row(

@@ -8,7 +8,7 @@ import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.search.IndexSchema;
 import io.tideline.lab.bench.history.DiskGauge.Cell;
-import io.tideline.lab.bench.messenger.Callers;
+import io.tideline.lab.bench.peers.Callers;
 import io.tideline.lab.bench.peers.Turn;
 import java.io.IOException;
 import java.time.Duration;

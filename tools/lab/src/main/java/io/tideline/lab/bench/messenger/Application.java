@@ -1,5 +1,6 @@
 package io.tideline.lab.bench.messenger;
 
+import io.tideline.lab.bench.peers.Callers;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
 import io.tideline.lab.bench.ProcessSample;
+import io.tideline.lab.bench.peers.Callers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -11,6 +11,7 @@ import io.tideline.client.Messenger;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.lab.bench.peers.Callers;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -2,6 +2,7 @@ package io.tideline.lab.bench.messenger;
 
 import static io.tideline.lab.bench.messenger.WrongAnswerException.expect;
 
+import io.tideline.lab.bench.peers.Callers;
 import io.tideline.lab.bench.peers.Turn;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -7,6 +7,9 @@ import io.tideline.lab.bench.NodeLaunch;
 import io.tideline.lab.bench.TextsOption;
 import io.tideline.lab.bench.ToolsJar;
 import io.tideline.lab.bench.WorkDirectory;
+import io.tideline.lab.bench.peers.Callers;
+import io.tideline.lab.bench.peers.PostgresCluster;
+import io.tideline.lab.bench.peers.PostgresPrograms;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
@@ -71,9 +74,6 @@ public final class MessengerBenchCommand extends BenchCommand {
   private static final int SCALE_MAX = 100;
 
   private static final int LARGE_SCALE_MAX = 3;
-
-  /** PostgreSQL takes 100 by default. */
-  private static final int CONNECTIONS_MAX = 96;
 
   private static final int GENERATED_TEXTS_PER_USER = 100;
   private static final int GENERATED_TEXTS_MAX = 2_000_000;
@@ -310,7 +310,7 @@ public final class MessengerBenchCommand extends BenchCommand {
         "--scale %s is outside %s..%d"
             .formatted(
                 scale, SCALE_MIN * USERS / usersPerScale(), isLarge ? LARGE_SCALE_MAX : SCALE_MAX));
-    requireInRange("--connections", connections, 1, CONNECTIONS_MAX);
+    requireInRange("--connections", connections, 1, PostgresCluster.CONNECTIONS_MAX);
     requireInRange("--history", history, 1, Population.PAIR_HISTORY);
     require(nodes >= 1, "--nodes " + nodes + " is below 1");
     require(callerCount >= 1, "--callers " + callerCount + " is below 1");
@@ -378,8 +378,7 @@ public final class MessengerBenchCommand extends BenchCommand {
     return report;
   }
 
-  private Server postgres(PostgresPrograms programs, Path where, TidelineServer node)
-      throws IOException {
+  private Server postgres(PostgresPrograms programs, Path where, TidelineServer node) {
     PostgresServer server = new PostgresServer(programs, where, connections, node.replicas() - 1);
     return isLarge ? server.withCache(LARGE_CACHE_MIB) : server;
   }

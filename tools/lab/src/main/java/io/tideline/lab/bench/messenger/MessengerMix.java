@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
 import io.tideline.client.TidelineClient;
+import io.tideline.lab.bench.peers.Callers;
 import io.tideline.lab.bench.peers.Turn;
 import java.time.Duration;
 import java.util.List;

@@ -20,6 +20,8 @@ import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreClient;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.lab.bench.peers.Callers;
+import io.tideline.lab.bench.peers.Leaders;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -1,5 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
+import io.tideline.lab.bench.peers.Callers;
+import io.tideline.lab.bench.peers.Database;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.OffsetDateTime;

@@ -1,5 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
+import io.tideline.lab.bench.peers.Callers;
+import io.tideline.lab.bench.peers.Database;
 import java.util.List;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;

@@ -1,5 +1,6 @@
 package io.tideline.lab.bench.messenger;
 
+import io.tideline.lab.bench.peers.Database;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;

@@ -3,6 +3,7 @@ package io.tideline.lab.bench.messenger;
 import io.tideline.lab.bench.DeviceWrites;
 import io.tideline.lab.bench.ProcessSample;
 import io.tideline.lab.bench.ProcessUse;
+import io.tideline.lab.bench.peers.Callers;
 import io.tideline.lab.bench.peers.Turn;
 import java.io.IOException;
 import java.nio.file.Path;

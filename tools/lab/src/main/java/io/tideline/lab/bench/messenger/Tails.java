@@ -1,5 +1,6 @@
 package io.tideline.lab.bench.messenger;
 
+import io.tideline.lab.bench.peers.Callers;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -21,6 +21,8 @@ import io.tideline.client.TimelineKey;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchScope;
 import io.tideline.client.search.SearchSpec;
+import io.tideline.lab.bench.peers.Callers;
+import io.tideline.lab.bench.peers.Leaders;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

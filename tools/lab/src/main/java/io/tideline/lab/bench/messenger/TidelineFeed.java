@@ -7,6 +7,8 @@ import io.tideline.client.MemberChange;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.TidelineClient;
+import io.tideline.lab.bench.peers.Callers;
+import io.tideline.lab.bench.peers.Leaders;
 import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;

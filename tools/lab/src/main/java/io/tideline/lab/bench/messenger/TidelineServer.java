@@ -4,6 +4,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.lab.bench.NodeFigures;
 import io.tideline.lab.bench.ProcessSample;
 import io.tideline.lab.bench.ThreadTimes;
+import io.tideline.lab.bench.peers.Leaders;
 import io.tideline.lab.bench.peers.Reins;
 import io.tideline.lab.bench.peers.Turn;
 import io.tideline.tools.node.LocalCluster;

@@ -1,5 +1,6 @@
 package io.tideline.lab.bench.messenger;
 
+import io.tideline.lab.bench.peers.Callers;
 import java.util.Locale;
 import java.util.OptionalInt;
 

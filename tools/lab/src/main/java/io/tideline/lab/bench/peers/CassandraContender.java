@@ -1,5 +1,7 @@
 package io.tideline.lab.bench.peers;
 
+import com.datastax.oss.driver.api.core.AllNodesFailedException;
+import com.datastax.oss.driver.api.core.ConsistencyLevel;
 import com.datastax.oss.driver.api.core.CqlSession;
 import com.datastax.oss.driver.api.core.config.DefaultDriverOption;
 import com.datastax.oss.driver.api.core.config.DriverConfigLoader;
@@ -10,12 +12,18 @@ import com.datastax.oss.driver.api.core.cql.BatchableStatement;
 import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.PreparedStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
+import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import com.datastax.oss.driver.api.core.cql.Statement;
+import com.datastax.oss.driver.api.core.metadata.Node;
+import com.datastax.oss.driver.api.core.servererrors.InvalidQueryException;
+import com.datastax.oss.driver.api.core.servererrors.QueryExecutionException;
 import io.tideline.lab.bench.BenchStore;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,18 +34,14 @@ import java.util.stream.IntStream;
 
 /**
  * Cassandra through the Apache Java driver: a partition for each timeline, prepared statements,
- * unlogged batches. Cassandra gives no ids; it is told them.
+ * unlogged batches. Cassandra gives no ids; it is told them. Reads and writes need a quorum.
  */
 final class CassandraContender implements Contender {
 
   /** Longer than any halt: the driver would take a halted server for a dead one. */
   private static final Duration HEARTBEAT = Duration.ofDays(1);
 
-  private static final String KEYSPACE =
-      "CREATE KEYSPACE bench"
-          + " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}";
-
-  /** With the newest first, as it is read most. No other replica could be asked on speculation. */
+  /** With the newest first, as it is read most. Speculation and repair would only cost. */
   private static final String TABLE =
       "CREATE TABLE bench.messages (timeline text, id bigint, v blob, PRIMARY KEY (timeline, id))"
           + " WITH CLUSTERING ORDER BY (id DESC) AND speculative_retry = 'NEVER'"
@@ -51,13 +55,23 @@ final class CassandraContender implements Contender {
   private final PreparedStatement after;
   private final PreparedStatement afterOfMany;
 
-  CassandraContender(int port, Rows rows, Shape shape) {
+  CassandraContender(Site site, Rows rows, Shape shape) throws IOException, InterruptedException {
     this.rows = rows;
     this.names = IntStream.range(0, shape.timelines()).mapToObj(BenchStore::name).toList();
-    this.session = connect(port);
+    for (int node = 0; node < site.nodes(); node++) {
+      awaitRing(site, node);
+    }
+    this.session = connect(site.port(0));
     try {
-      var _ = session.execute(KEYSPACE);
-      var _ = session.execute(TABLE);
+      String keyspace =
+          "CREATE KEYSPACE bench WITH replication = {'class': 'SimpleStrategy', 'replication_factor': %d}"
+              .formatted(site.nodes());
+      Collection<Node> nodes = session.getMetadata().getNodes().values();
+      for (String change : List.of(keyspace, TABLE)) {
+        var _ =
+            session.execute(SimpleStatement.newInstance(change).setNode(nodes.iterator().next()));
+      }
+      site.await("answer on all nodes", () -> nodes.stream().allMatch(this::readsAllReplicas));
       insert = session.prepare("INSERT INTO bench.messages (timeline, id, v) VALUES (?, ?, ?)");
       String limit = " LIMIT " + Shape.PULL_ENTRIES;
       newest = session.prepare("SELECT id, v FROM bench.messages WHERE timeline = ?" + limit);
@@ -69,9 +83,38 @@ final class CassandraContender implements Contender {
               "SELECT id, v, timeline FROM bench.messages WHERE timeline IN ? AND id > ?"
                   + " PER PARTITION"
                   + limit);
-    } catch (RuntimeException e) {
+    } catch (IOException | InterruptedException | RuntimeException e) {
       session.close();
       throw e;
+    }
+  }
+
+  /** False until the node sees all others up, and all of them have the table. */
+  private boolean readsAllReplicas(Node node) {
+    try {
+      var _ =
+          session.execute(
+              SimpleStatement.newInstance("SELECT id FROM bench.messages WHERE timeline = 'none'")
+                  .setConsistencyLevel(ConsistencyLevel.ALL)
+                  .setNode(node));
+      return true;
+    } catch (InvalidQueryException | QueryExecutionException | AllNodesFailedException _) {
+      return false;
+    }
+  }
+
+  /** Waits until a node has the tokens of all others. */
+  private static void awaitRing(Site site, int node) throws IOException, InterruptedException {
+    InetSocketAddress address = new InetSocketAddress("127.0.0.1", site.port(node));
+    try (CqlSession own = connect(site.port(node))) {
+      Statement<?> others =
+          SimpleStatement.newInstance("SELECT tokens FROM system.peers_v2")
+              .setNode(own.getMetadata().findNode(address).orElseThrow());
+      site.await(
+          "form a ring",
+          () ->
+              own.execute(others).all().stream().filter(row -> !row.isNull(0)).count()
+                  == site.nodes() - 1);
     }
   }
 
@@ -85,9 +128,10 @@ final class CassandraContender implements Contender {
                 .withDuration(DefaultDriverOption.CONNECTION_INIT_QUERY_TIMEOUT, Turn.CALL_MAX)
                 .withDuration(DefaultDriverOption.CONTROL_CONNECTION_TIMEOUT, Turn.CALL_MAX)
                 .withDuration(DefaultDriverOption.HEARTBEAT_INTERVAL, HEARTBEAT)
+                .withString(DefaultDriverOption.REQUEST_CONSISTENCY, "QUORUM")
                 // The next one adds checksums, which the other systems do not have on the wire.
                 .withString(DefaultDriverOption.PROTOCOL_VERSION, "V4")
-                // Of no use with one node.
+                // Of no use where every node has all data.
                 .withBoolean(DefaultDriverOption.METADATA_SCHEMA_ENABLED, false)
                 .withBoolean(DefaultDriverOption.METADATA_TOKEN_MAP_ENABLED, false)
                 .withBoolean(DefaultDriverOption.TIMESTAMP_GENERATOR_FORCE_JAVA_CLOCK, true)

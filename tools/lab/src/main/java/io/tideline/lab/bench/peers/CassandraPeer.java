@@ -1,20 +1,20 @@
 package io.tideline.lab.bench.peers;
 
+import io.tideline.lab.bench.Resources;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * One node of Cassandra 5, started from its jars with the files beside this class.
+ * Nodes of Cassandra 5, started from its jars with the files beside this class.
  *
  * @param jars the directory of its jars
  * @param agent the jar that measures objects for it
@@ -91,12 +91,35 @@ record CassandraPeer(Path javaHome, Path jars, Path agent, String version) imple
   }
 
   @Override
-  public List<String> prepare(Path directory, int port, int otherPort) throws IOException {
+  public Started start(Site site, Rows rows, Shape shape) throws IOException, InterruptedException {
+    Entrant.Sampler servers = site.run((node, directory) -> prepare(site, node, directory));
+    return new Started(new CassandraContender(site, rows, shape), servers);
+  }
+
+  /** All nodes are seeds, with tokens at equal distances. So they can start together. */
+  private List<String> prepare(Site site, int node, Path directory) throws IOException {
+    String seeds =
+        IntStream.range(0, site.nodes())
+            .mapToObj(seed -> "127.0.0.1:" + site.otherPort(seed))
+            .collect(Collectors.joining(","));
+    String own =
+        """
+        native_transport_port: %s
+        storage_port: %s
+        initial_token: %s
+        seed_provider:
+          - class_name: org.apache.cassandra.locator.SimpleSeedProvider
+            parameters:
+              - seeds: "%s"
+        """
+            .formatted(
+                site.port(node),
+                site.otherPort(node),
+                Long.divideUnsigned(-1L, site.nodes()) * node,
+                seeds);
     Path yaml =
         Files.writeString(
-            directory.resolve("cassandra.yaml"),
-            resource("cassandra.yaml")
-                + "native_transport_port: %s\nstorage_port: %s\n".formatted(port, otherPort));
+            directory.resolve("cassandra.yaml"), Resources.text("peers/cassandra.yaml") + own);
     List<String> command = new ArrayList<>();
     for (Path libraries : files(Path.of("/usr/lib"))) {
       // As Cassandra's own script does.
@@ -106,6 +129,8 @@ record CassandraPeer(Path javaHome, Path jars, Path agent, String version) imple
     }
     command.add(javaHome.resolve("bin/java").toString());
     command.add("@" + copy("cassandra.options", directory));
+    // Together they get the default heap of one JVM.
+    command.add("-XX:MaxRAMPercentage=" + 25.0 / site.nodes());
     command.add("-javaagent:" + agent);
     command.add("-Dcassandra.config=" + yaml.toUri());
     command.add("-Dcassandra.storagedir=" + directory);
@@ -117,18 +142,6 @@ record CassandraPeer(Path javaHome, Path jars, Path agent, String version) imple
   }
 
   private static Path copy(String name, Path directory) throws IOException {
-    return Files.writeString(directory.resolve(name), resource(name));
-  }
-
-  private static String resource(String name) throws IOException {
-    try (InputStream in =
-        Objects.requireNonNull(CassandraPeer.class.getResourceAsStream(name), name)) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    }
-  }
-
-  @Override
-  public Contender connect(int port, Rows rows, Shape shape) {
-    return new CassandraContender(port, rows, shape);
+    return Files.writeString(directory.resolve(name), Resources.text("peers/" + name));
   }
 }

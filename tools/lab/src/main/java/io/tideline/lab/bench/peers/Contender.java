@@ -4,13 +4,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The client of one system. Ids count from 1 in each timeline. Calls do not wait; their futures
- * complete when all of the reply is handed over, or fail.
+ * The client of one system. Ids count from 1 in each timeline. The futures of calls complete when
+ * all of the reply is handed over, or fail. A client that waits for its answer runs only with
+ * callers that block.
  *
  * <p>Public for {@link BaselineClient}.
  *
  * <p>Threading: thread-safe. Callers are numbered from 0, and each has one call under way. Of those
- * with batches there are {@link Shape#batches}.
+ * with batches of appends or pulls there are {@link Shape#batches}.
  */
 public interface Contender extends AutoCloseable {
 
@@ -34,7 +35,12 @@ public interface Contender extends AutoCloseable {
   CompletableFuture<?> after(int caller, long id, Rows.Expected reply);
 
   /** The same for many timelines, all different, in one round trip. */
-  CompletableFuture<?> afterEach(int caller, long id, List<Rows.Expected> replies);
+  default CompletableFuture<?> afterEach(int caller, long id, List<Rows.Expected> replies) {
+    throw new UnsupportedOperationException("it runs only the core job");
+  }
+
+  /** Does what an operator would do after a bulk load. */
+  default void filled() {}
 
   @Override
   void close();

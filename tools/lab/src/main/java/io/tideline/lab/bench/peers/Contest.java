@@ -3,10 +3,11 @@ package io.tideline.lab.bench.peers;
 import io.tideline.tools.cli.Humans;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -14,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 /** Gives the systems their turns, A B C A B C. Only the one whose turn it is runs. */
 final class Contest {
 
-  /** A server that compiles nothing warms up for this part of the time only, for its client. */
-  private static final int CLIENT_WARM_UP_DIVISOR = 3;
-
-  private static final Duration UNTIL_DONE = ChronoUnit.FOREVER.getDuration();
+  /**
+   * A server that compiles nothing, or has run the workload, warms up for this part of the time.
+   */
+  private static final int SHORT_WARM_UP_DIVISOR = 3;
 
   private final Duration warmUp;
   private final Duration turn;
@@ -25,6 +26,7 @@ final class Contest {
   private final LongSupplier nanoClock;
   private final Consumer<String> progress;
   private final Map<String, Entrant> entrants = new LinkedHashMap<>();
+  private final Set<Workload> warmed = EnumSet.noneOf(Workload.class);
   private @Nullable Entrant running;
 
   Contest(
@@ -45,18 +47,22 @@ final class Contest {
     entrants.put(entrant.name(), entrant);
     letRun(entrant);
     progress.accept("filling " + entrant.name() + " ...");
-    var _ = entrant.run(entrant.load().filling(), UNTIL_DONE, nanoClock);
+    var _ = entrant.run(entrant.load().filling(), Callers.UNTIL_DONE, nanoClock);
+    entrant.load().filled();
   }
 
   /** The figures of each system, in the order in which they entered. */
-  Map<String, Tally> measure(Workload workload) throws IOException, InterruptedException {
+  Map<String, Tally> measure(Workload workload, int inFlight)
+      throws IOException, InterruptedException {
+    boolean isCold = warmed.add(workload);
     Map<Entrant, List<Turn.Caller>> callers = new LinkedHashMap<>();
     for (Entrant entrant : entrants.values()) {
-      List<Turn.Caller> own = entrant.load().callers(workload);
+      List<Turn.Caller> own = entrant.load().callers(workload, inFlight);
       callers.put(entrant, own);
       progress.accept(workload + ": warming " + entrant.name() + " up ...");
       letRun(entrant);
-      Duration length = entrant.compiles() ? warmUp : warmUp.dividedBy(CLIENT_WARM_UP_DIVISOR);
+      Duration length =
+          entrant.compiles() && isCold ? warmUp : warmUp.dividedBy(SHORT_WARM_UP_DIVISOR);
       var _ = entrant.run(own, length, nanoClock);
     }
     Map<String, Tally> tallies = new LinkedHashMap<>();
@@ -65,7 +71,7 @@ final class Contest {
         Entrant entrant = next.getKey();
         Tally tally = tallies.computeIfAbsent(entrant.name(), _ -> new Tally());
         letRun(entrant);
-        entrant.measure(next.getValue(), turn, nanoClock, tally);
+        entrant.measure(next.getValue(), workload == Workload.PACED_APPEND, turn, nanoClock, tally);
         progress.accept(
             "%s: round %d of %d, %s: %s a second"
                 .formatted(
@@ -87,7 +93,7 @@ final class Contest {
     for (Entrant entrant : entrants.values()) {
       progress.accept("checking the newest entries of each timeline of " + entrant.name() + " ...");
       letRun(entrant);
-      var _ = entrant.run(entrant.load().readingBack(written), UNTIL_DONE, nanoClock);
+      var _ = entrant.run(entrant.load().readingBack(written), Callers.UNTIL_DONE, nanoClock);
     }
   }
 

@@ -64,6 +64,11 @@ final class Load {
     };
   }
 
+  /** Tells the system that it is filled. */
+  void filled() {
+    contender.filled();
+  }
+
   /** Callers that end when they have read of each timeline what a workload has written last. */
   List<Turn.Caller> readingBack(Workload written) {
     AtomicInteger next = new AtomicInteger();
@@ -75,33 +80,36 @@ final class Load {
                   if (timeline >= shape.timelines()) {
                     return null;
                   }
-                  return written == Workload.FAN_OUT
-                      ? pullLast(caller, timeline)
-                      : pull(caller, timeline);
+                  return written.fansOut() ? pullLast(caller, timeline) : pull(caller, timeline);
                 })
         .toList();
   }
 
   /** Callers that never end. Those that read must come before any that append. */
-  List<Turn.Caller> callers(Workload workload) {
+  List<Turn.Caller> callers(Workload workload, int inFlight) {
     int callers =
         switch (workload) {
-          case PULL, POLL -> shape.inFlight();
-          case SINGLE_APPEND -> singleAppenders();
+          case PULL, POLL -> inFlight;
+          // Each needs a timeline of its own.
+          case SINGLE_APPEND, PACED_APPEND, FAN_OUT_50 -> Math.min(inFlight, shape.timelines());
           case BATCHED_PULL, APPEND, FAN_OUT -> shape.batches();
         };
-    return IntStream.range(0, callers).mapToObj(number -> caller(workload, number)).toList();
+    return IntStream.range(0, callers)
+        .mapToObj(number -> caller(workload, number, callers))
+        .toList();
   }
 
-  private Turn.Caller caller(Workload workload, int number) {
+  private Turn.Caller caller(Workload workload, int number, int callers) {
     SplittableRandom random = new SplittableRandom(number);
     return switch (workload) {
       case PULL -> () -> pull(number, random.nextInt(shape.timelines()));
       case POLL -> () -> poll(number, random.nextInt(shape.timelines()));
       case BATCHED_PULL -> () -> pullMany(number, random);
-      case SINGLE_APPEND -> () -> appendOne(number, random);
+      case SINGLE_APPEND, PACED_APPEND -> () -> appendOne(number, callers, random);
       case APPEND -> () -> appendMany(number, random);
-      case FAN_OUT -> () -> fanOut(number, random);
+      case FAN_OUT -> () -> fanOut(number, callers, Shape.FAN_OUT_MEMBERS, random);
+      case FAN_OUT_50 ->
+          () -> new Turn.Call(1, fanOut(number, callers, Shape.GROUP_MEMBERS, random).done());
     };
   }
 
@@ -135,13 +143,8 @@ final class Load {
         replies.size(), answered.thenRun(() -> replies.forEach(Rows.Expected::requireAll)));
   }
 
-  /** Each needs a timeline of its own. */
-  private int singleAppenders() {
-    return Math.min(shape.inFlight(), shape.timelines());
-  }
-
-  private Turn.Call appendOne(int caller, SplittableRandom random) {
-    int timeline = anyOwnTimeline(caller, singleAppenders(), random);
+  private Turn.Call appendOne(int caller, int callers, SplittableRandom random) {
+    int timeline = anyOwnTimeline(caller, callers, random);
     return new Turn.Call(1, contender.appendOne(caller, timeline, ++lastIds[timeline]));
   }
 
@@ -152,12 +155,12 @@ final class Load {
   }
 
   /** The members are spread evenly over the caller's timelines, from any one on. */
-  private Turn.Call fanOut(int caller, SplittableRandom random) {
-    int own = ownTimelines(caller, shape.batches());
-    int[] timelines = new int[Math.min(Shape.FAN_OUT_MEMBERS, own)];
+  private Turn.Call fanOut(int caller, int callers, int members, SplittableRandom random) {
+    int own = ownTimelines(caller, callers);
+    int[] timelines = new int[Math.min(members, own)];
     int first = random.nextInt(own);
     int stride = own / timelines.length;
-    Arrays.setAll(timelines, i -> caller + ((first + i * stride) % own) * shape.batches());
+    Arrays.setAll(timelines, i -> caller + ((first + i * stride) % own) * callers);
     long[] ids = nextIds(timelines);
     byte[] value = rows.value(timelines[0], ids[0]);
     for (int timeline : timelines) {

@@ -1,10 +1,12 @@
 package io.tideline.lab.bench.peers;
 
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.stream.Stream;
 
-/** Another system: how its server is started on this machine, and called. */
+/** Another system: how its servers are started on this machine, and called. */
 interface Peer {
 
   /** What a peer needs is not on this machine; the message says how to get it. */
@@ -22,15 +24,23 @@ interface Peer {
   /** Whether the server runs on a JVM. */
   boolean compiles();
 
-  /**
-   * Writes what files the server needs, and returns the command that runs it on loopback.
-   *
-   * @param directory empty; for all its files
-   * @param port for clients
-   * @param otherPort free, if it needs another
-   */
-  List<String> prepare(Path directory, int port, int otherPort) throws IOException;
+  /** A system that answers. */
+  record Started(Contender client, Entrant.Sampler servers) {}
 
-  /** Connects to a server that listens; the caller closes it. */
-  Contender connect(int port, Rows rows, Shape shape);
+  /** Runs its servers on loopback, and connects. The caller closes the client. */
+  Started start(Site site, Rows rows, Shape shape) throws IOException, InterruptedException;
+
+  /**
+   * @param path directories, as the variable PATH has them
+   * @param install says how to get it
+   */
+  static Path findProgram(String name, String path, String install) throws NotInstalledException {
+    return Stream.of(path.split(File.pathSeparator))
+        .filter(directory -> !directory.isEmpty())
+        .map(directory -> Path.of(directory, name))
+        .filter(Files::isExecutable)
+        .findFirst()
+        .orElseThrow(
+            () -> new NotInstalledException("there is no " + name + " on the PATH; " + install));
+  }
 }

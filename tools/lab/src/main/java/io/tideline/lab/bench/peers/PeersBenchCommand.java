@@ -14,11 +14,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -26,16 +28,19 @@ import picocli.CommandLine.Option;
 /** {@code tideline bench peers}. */
 @Command(
     name = "peers",
-    description = "Measure the same pulls and durable appends on Tideline, Redis and Cassandra.",
+    description = "Measure the same pulls and durable appends on Tideline and on other databases.",
     footer = {
       "",
       "Starts one server of each on this machine and fills them alike. For each workload they warm",
       "up and then take turns, while the others are halted. Every reply is checked. A ratio is",
       "Tideline's rate divided by the peer's. A peer that is not installed is skipped, with a hint.",
       "Takes seven minutes. Linux only. With --baseline, another build of Tideline takes turns too.",
+      "With --core-job, each system has three servers, which are not halted, and a write waits",
+      "until two have synced it. That takes a quarter of an hour.",
       "",
       "Examples:",
       "  tideline bench peers",
+      "  tideline bench peers --core-job --peers postgres",
       "  tideline bench peers --peers redis --workloads pull,append --output json",
       "  tideline bench peers --peers none --workloads poll --jvm-option=-XX:+UseParallelGC",
       "  tideline bench peers --peers none --workloads fan-out --baseline ../older/tools/target/dist/lib",
@@ -44,7 +49,21 @@ public final class PeersBenchCommand extends BenchCommand {
 
   private static final String REDIS = "redis";
   private static final String CASSANDRA = "cassandra";
-  private static final List<String> PEERS = List.of(REDIS, CASSANDRA);
+  private static final String POSTGRES = "postgres";
+  private static final String MONGODB = "mongodb";
+  private static final List<String> PEERS = List.of(REDIS, POSTGRES, MONGODB, CASSANDRA);
+  private static final List<String> SINGLE_PEERS = List.of(REDIS, CASSANDRA);
+  private static final List<String> CLUSTER_PEERS = List.of(POSTGRES, MONGODB, CASSANDRA);
+
+  private static final int CORE_NODES = 3;
+  private static final int CORE_PARTITIONS = 16;
+  private static final List<Workload> CORE_WORKLOADS =
+      List.of(
+          Workload.PULL,
+          Workload.POLL,
+          Workload.SINGLE_APPEND,
+          Workload.PACED_APPEND,
+          Workload.FAN_OUT_50);
 
   /** Their names and last ids are in the client's heap. */
   private static final int TIMELINES_MAX = 10_000_000;
@@ -70,15 +89,32 @@ public final class PeersBenchCommand extends BenchCommand {
       List.of(
           Column.text("WORKLOAD", "workload"),
           Column.text("SYSTEM", "system"),
+          Column.number("CALLS", "in_flight"),
           Column.number("PER SECOND", "per_second"),
           decimal("RATIO", "ratio"),
           decimal("P50 MS", "p50_ms"),
           decimal("P99 MS", "p99_ms"),
           decimal("SERVER CPU US", "server_cpu_us"),
           decimal("OF IT JIT", "compiling_cpu_us"),
+          decimal("BUSIEST", "busiest_cpu_us"),
           decimal("CLIENT CPU US", "client_cpu_us"),
           decimal("CPU RATIO", "cpu_ratio"),
           Column.number("RSS MIB", "rss_mib"));
+
+  @Option(
+      names = "--core-job",
+      description =
+          "Three nodes with 16 partitions beside postgres, mongodb and cassandra, with 32 and 256"
+              + " blocking callers. Its workloads are pull, poll, single-append, paced-append and"
+              + " fan-out-50, on 12,800 timelines. Other options change these.")
+  private boolean isCoreJob;
+
+  @Option(
+      names = "--connections",
+      paramLabel = "N",
+      defaultValue = "32",
+      description = "Size of the pool of connections to PostgreSQL (default: ${DEFAULT-VALUE}).")
+  private int connections;
 
   @Option(
       names = "--peers",
@@ -94,7 +130,7 @@ public final class PeersBenchCommand extends BenchCommand {
       split = ",",
       defaultValue = "pull,poll,batched-pull,single-append,append",
       description =
-          "What is measured, always in this order (default: ${DEFAULT-VALUE}); also fan-out, to 500 timelines.")
+          "What is measured, always in this order (default: ${DEFAULT-VALUE}); also paced-append, at 400 a second, fan-out, to 500 timelines, and fan-out-50.")
   private List<Workload> workloads;
 
   @Option(
@@ -102,7 +138,7 @@ public final class PeersBenchCommand extends BenchCommand {
       paramLabel = "SECONDS",
       defaultValue = "18",
       description =
-          "For each workload and system; a third of it for Redis (default: ${DEFAULT-VALUE}).")
+          "For each workload and system; a third of it for a server without a JVM (default: ${DEFAULT-VALUE}).")
   private double warmUpSeconds;
 
   @Option(
@@ -143,9 +179,12 @@ public final class PeersBenchCommand extends BenchCommand {
   @Option(
       names = "--in-flight",
       paramLabel = "N",
+      split = ",",
       defaultValue = "64",
-      description = "Single pulls, polls or appends under way (default: ${DEFAULT-VALUE}).")
-  private int inFlight;
+      description =
+          "Single pulls, polls, appends or fan-outs to 50 under way (default: ${DEFAULT-VALUE})."
+              + " With several numbers, each system's best is its peak.")
+  private List<Integer> inFlight;
 
   @Option(
       names = "--calls",
@@ -196,7 +235,7 @@ public final class PeersBenchCommand extends BenchCommand {
       paramLabel = "N",
       defaultValue = "1",
       description =
-          "Nodes of Tideline, and copies: 1, or with '--peers none' 3 or 5 (default: ${DEFAULT-VALUE}).")
+          "Nodes of Tideline, and copies: 1, 3 with --core-job, or with '--peers none' 3 or 5 (default: ${DEFAULT-VALUE}).")
   private int nodes;
 
   @Option(
@@ -237,7 +276,8 @@ public final class PeersBenchCommand extends BenchCommand {
     Output output = output();
     Report report = new Report(PEERS, asked());
     Map<String, Peer> peers = installedPeers(output, report);
-    Shape shape = new Shape(timelines, entries, valueBytes, inFlight, batches, batchAppends);
+    Shape shape =
+        new Shape(timelines, entries, valueBytes, Collections.max(inFlight), batches, batchAppends);
     Contest contest =
         new Contest(
             duration(warmUpSeconds), duration(seconds), rounds, context.nanoClock(), this::tell);
@@ -257,7 +297,11 @@ public final class PeersBenchCommand extends BenchCommand {
         enter(contest, report, servers.start(peer.getKey(), peer.getValue()));
       }
       for (Workload workload : EnumSet.copyOf(workloads)) {
-        report.add(workload, contest.measure(workload));
+        SequencedMap<Integer, Map<String, Tally>> tallies = new LinkedHashMap<>();
+        for (int calls : workload.hasPeak() ? inFlight : inFlight.subList(0, 1)) {
+          tallies.put(calls, contest.measure(workload, calls));
+        }
+        report.add(workload, tallies);
       }
     }
     if (output.isJson()) {
@@ -271,7 +315,7 @@ public final class PeersBenchCommand extends BenchCommand {
   private static void enter(Contest contest, Report report, Entrant entrant)
       throws IOException, InterruptedException {
     contest.enter(entrant);
-    report.filled(entrant.name(), ProcessSample.sum(entrant.sample()));
+    report.filled(entrant.name(), ProcessSample.sum(entrant.servers().sample()));
   }
 
   private Servers.Setup setup() throws IOException {
@@ -284,15 +328,23 @@ public final class PeersBenchCommand extends BenchCommand {
             + ToolsJar.PATTERN
             + "; name the lib directory of a build");
     Keys keys = !messageKeys ? Keys.NONE : callerKeys ? Keys.CALLERS : Keys.GENERATED;
-    return new Servers.Setup(nodes, partitions, keys, jvmOptions, jar);
+    return new Servers.Setup(nodes, partitions, isCoreJob, keys, jvmOptions, jar);
   }
 
   @Override
   protected void checkOptions() {
+    if (isCoreJob) {
+      takeCoreDefaults();
+    }
+    List<String> possible = isCoreJob ? CLUSTER_PEERS : SINGLE_PEERS;
     require(
-        peerNames.equals(List.of("none")) || PEERS.containsAll(peerNames),
-        "--peers " + String.join(",", peerNames) + " is neither none nor some of " + PEERS);
+        peerNames.equals(List.of("none")) || possible.containsAll(peerNames),
+        "--peers %s is neither none nor some of %s, the peers %s --core-job"
+            .formatted(String.join(",", peerNames), possible, isCoreJob ? "with" : "without"));
     require(!workloads.isEmpty(), "--workloads names none of " + List.of(Workload.values()));
+    require(
+        !isCoreJob || !workloads.contains(Workload.BATCHED_PULL),
+        "--workloads has batched-pull, which does not go with --core-job");
     require(warmUpSeconds >= 0, "--warm-up " + warmUpSeconds + " is negative");
     require(seconds > 0, "--seconds " + seconds + " is not above 0");
     require(rounds >= 1, "--rounds " + rounds + " is below 1");
@@ -302,28 +354,47 @@ public final class PeersBenchCommand extends BenchCommand {
         "--entries " + entries + " is below the " + Shape.PULL_ENTRIES + " of a pull");
     requireInRange("--entries", entries, Shape.PULL_ENTRIES, ENTRIES_MAX);
     requireInRange("--value", valueBytes, 1, VALUE_BYTES_MAX);
-    requireInRange("--in-flight", inFlight, 1, IN_FLIGHT_MAX);
+    require(!inFlight.isEmpty(), "--in-flight names no number");
+    inFlight.forEach(calls -> requireInRange("--in-flight", calls, 1, IN_FLIGHT_MAX));
+    requireInRange("--connections", connections, 1, PostgresCluster.CONNECTIONS_MAX);
     requireInRange("--calls", batches, 1, Math.min(IN_FLIGHT_MAX, timelines));
     requireInRange("--batch", batchAppends, 1, BATCH_MAX);
     requireInRange("--partitions", partitions, 1, Math.min(PARTITIONS_MAX, timelines));
     require(nodes == 1 || nodes == 3 || nodes == 5, "--nodes " + nodes + " is none of 1, 3, 5");
     require(
-        nodes == 1 || peerNames.equals(List.of("none")),
-        "--nodes " + nodes + " needs --peers none: the peers have one node");
+        nodes == (isCoreJob ? CORE_NODES : 1) || peerNames.equals(List.of("none")),
+        "--nodes "
+            + nodes
+            + " needs --peers none: the peers have one node, or three with --core-job");
     require(messageKeys || !callerKeys, "--caller-keys does not go with --message-keys false");
     if (crowded != null) {
       requireInRange("--crowded", crowded, 1, CROWDED_MAX);
     }
   }
 
-  private Map<String, Peer> installedPeers(Output output, Report report) throws IOException {
+  private void takeCoreDefaults() {
+    peerNames = given("--peers") ? peerNames : CLUSTER_PEERS;
+    workloads = given("--workloads") ? workloads : CORE_WORKLOADS;
+    inFlight = given("--in-flight") ? inFlight : List.of(Callers.COUNT, Callers.MANY);
+    nodes = given("--nodes") ? nodes : CORE_NODES;
+    partitions = given("--partitions") ? partitions : CORE_PARTITIONS;
+    // Each caller of a fan-out needs timelines of its own.
+    timelines = given("--timelines") ? timelines : Callers.MANY * Shape.GROUP_MEMBERS;
+  }
+
+  private Map<String, Peer> installedPeers(Output output, Report report)
+      throws IOException, InterruptedException {
+    String path = context.environment().getOrDefault("PATH", "");
     Map<String, Peer> peers = new LinkedHashMap<>();
     for (String name : PEERS.stream().filter(peerNames::contains).toList()) {
       try {
         Peer peer =
-            name.equals(REDIS)
-                ? RedisPeer.find(context.environment().getOrDefault("PATH", ""))
-                : findCassandra();
+            switch (name) {
+              case REDIS -> RedisPeer.find(path);
+              case POSTGRES -> PostgresPeer.find(path, connections);
+              case MONGODB -> MongoPeer.find(path);
+              default -> findCassandra();
+            };
         peers.put(name, peer);
         report.version(name, peer.version());
       } catch (Peer.NotInstalledException missing) {
@@ -348,7 +419,9 @@ public final class PeersBenchCommand extends BenchCommand {
         .put("timelines", timelines)
         .put("entries", entries)
         .put("value_bytes", valueBytes)
-        .put("in_flight", inFlight)
+        .put("core_job", isCoreJob)
+        .put("connections", connections)
+        .put("in_flight", inFlight.getFirst())
         .put("calls", batches)
         .put("batch", batchAppends)
         .put("message_keys", messageKeys)

@@ -97,7 +97,7 @@ final class RedisContender implements Contender {
 
   @Override
   public CompletableFuture<?> fanOut(int caller, int[] timelines, long[] ids, byte[] value) {
-    return pipelines.get(caller).fanOut(timelines, ids, value);
+    return pipelines.get(caller % pipelines.size()).fanOut(timelines, ids, value);
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.tideline.lab.bench.peers;
 
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -10,7 +9,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** {@code redis-server}, set to acknowledge only what is on disk. */
 record RedisPeer(Path program, String version) implements Peer {
@@ -27,15 +25,7 @@ record RedisPeer(Path program, String version) implements Peer {
    * @param path directories, as the variable PATH has them
    */
   static RedisPeer find(String path) throws IOException, NotInstalledException {
-    Path program =
-        Stream.of(path.split(File.pathSeparator))
-            .filter(directory -> !directory.isEmpty())
-            .map(directory -> Path.of(directory, "redis-server"))
-            .filter(Files::isExecutable)
-            .findFirst()
-            .orElseThrow(
-                () ->
-                    new NotInstalledException("there is no redis-server on the PATH; " + INSTALL));
+    Path program = Peer.findProgram("redis-server", path, INSTALL);
     Process asked =
         new ProcessBuilder(program.toString(), "--version").redirectErrorStream(true).start();
     String said;
@@ -55,7 +45,12 @@ record RedisPeer(Path program, String version) implements Peer {
   }
 
   @Override
-  public List<String> prepare(Path directory, int port, int otherPort) throws IOException {
+  public Started start(Site site, Rows rows, Shape shape) throws IOException, InterruptedException {
+    Entrant.Sampler server = site.run((node, directory) -> prepare(directory, site.port(node)));
+    return new Started(new RedisContender(site.port(0), rows, shape), server);
+  }
+
+  private List<String> prepare(Path directory, int port) throws IOException {
     // No snapshots, and no rewriting of a log in which all is still needed: both would only cost.
     Path configuration =
         Files.writeString(
@@ -71,10 +66,5 @@ record RedisPeer(Path program, String version) implements Peer {
             """
                 .formatted(port, directory));
     return List.of(program.toString(), configuration.toString());
-  }
-
-  @Override
-  public Contender connect(int port, Rows rows, Shape shape) {
-    return new RedisContender(port, rows, shape);
   }
 }

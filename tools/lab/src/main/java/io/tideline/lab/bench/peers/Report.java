@@ -6,14 +6,18 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.bench.ProcessSample;
 import io.tideline.tools.cli.Json;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 
 /**
  * The result as one JSON object. It has the ratio of rates to every peer, null for what was not
- * measured.
+ * measured and for a fixed rate.
  */
 final class Report {
 
@@ -29,7 +33,7 @@ final class Report {
    */
   Report(List<String> peers, ObjectNode settings) {
     for (Workload workload : Workload.values()) {
-      peers.forEach(peer -> json.putNull(ratio(workload, peer)));
+      peers.forEach(peer -> json.putNull(ratio(workload.field(), peer)));
     }
     skipped = json.putObject("skipped");
     versions = json.putObject("versions");
@@ -38,8 +42,8 @@ final class Report {
     results = json.putArray("results");
   }
 
-  private static String ratio(Workload workload, String peer) {
-    return workload.field() + "_ratio_" + peer;
+  private static String ratio(String field, String peer) {
+    return field + "_ratio_" + peer;
   }
 
   void skipped(String peer, String why) {
@@ -59,29 +63,57 @@ final class Report {
   }
 
   /**
-   * @param tallies by system
+   * Adds the rows of the first number of calls in flight. If there are more, it adds each system's
+   * fastest as the peak.
+   *
+   * @param tallies by calls in flight, then by system
    */
-  void add(Workload workload, Map<String, Tally> tallies) {
-    Tally ours = Objects.requireNonNull(tallies.get(Servers.TIDELINE));
+  void add(Workload workload, SequencedMap<Integer, Map<String, Tally>> tallies) {
+    List<Run> runs = new ArrayList<>();
     tallies.forEach(
-        (system, tally) -> {
-          ObjectNode row =
-              results.addObject().put("workload", workload.toString()).put("system", system);
-          row.setAll(tally.json());
-          if (system.equals(Servers.TIDELINE)) {
-            row.set("thread_cpu_us", tally.threadsJson());
-          } else {
-            double ratio = rounded(ours.perSecond() / tally.perSecond());
-            row.put("ratio", ratio);
-            json.put(ratio(workload, system), ratio);
-            // CPU time comes in steps of 10 ms, so a short turn may have used none.
-            if (tally.lastingCpuMicros() > 0) {
-              double cpuRatio = rounded(ours.lastingCpuMicros() / tally.lastingCpuMicros());
-              row.put("cpu_ratio", cpuRatio);
-              json.put(workload.field() + "_cpu_ratio_" + system, cpuRatio);
-            }
-          }
-        });
+        (inFlight, all) ->
+            all.forEach((system, tally) -> runs.add(new Run(system, inFlight, tally))));
+    add(workload, "", runs.subList(0, tallies.firstEntry().getValue().size()));
+    if (tallies.size() > 1) {
+      Map<String, Run> best = new LinkedHashMap<>();
+      BinaryOperator<Run> faster =
+          BinaryOperator.maxBy(Comparator.comparingDouble(run -> run.tally.perSecond()));
+      runs.forEach(run -> best.merge(run.system, run, faster));
+      add(workload, "-peak", List.copyOf(best.values()));
+    }
+  }
+
+  private record Run(String system, int inFlight, Tally tally) {}
+
+  /**
+   * @param runs Tideline's is the first
+   */
+  private void add(Workload workload, String suffix, List<Run> runs) {
+    Tally ours = runs.getFirst().tally;
+    String field = workload.field() + suffix.replace('-', '_');
+    for (Run run : runs) {
+      ObjectNode row =
+          results.addObject().put("workload", workload + suffix).put("system", run.system);
+      row.setAll(run.tally.json());
+      if (workload.hasPeak()) {
+        row.put("in_flight", run.inFlight);
+      }
+      if (run.system.equals(Servers.TIDELINE)) {
+        row.set("thread_cpu_us", run.tally.threadsJson());
+        continue;
+      }
+      if (workload != Workload.PACED_APPEND) {
+        double ratio = rounded(ours.perSecond() / run.tally.perSecond());
+        row.put("ratio", ratio);
+        json.put(ratio(field, run.system), ratio);
+      }
+      // CPU time comes in steps of 10 ms, so a short turn may have used none.
+      if (run.tally.lastingCpuMicros() > 0) {
+        double cpuRatio = rounded(ours.lastingCpuMicros() / run.tally.lastingCpuMicros());
+        row.put("cpu_ratio", cpuRatio);
+        json.put(field + "_cpu_ratio_" + run.system, cpuRatio);
+      }
+    }
   }
 
   ObjectNode json() {

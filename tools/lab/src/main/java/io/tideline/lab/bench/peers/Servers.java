@@ -1,27 +1,22 @@
 package io.tideline.lab.bench.peers;
 
+import io.tideline.client.TidelineClient;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.NodeLaunch;
 import io.tideline.lab.bench.WorkDirectory;
-import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
-import io.tideline.tools.cli.ToolException;
-import io.tideline.tools.data.Reachability;
 import io.tideline.tools.node.JavaLaunch;
 import io.tideline.tools.node.LocalCluster;
-import io.tideline.tools.node.NodePorts;
-import io.tideline.tools.node.NodeProcess;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts the servers, connects to them, and ends all of that.
@@ -34,20 +29,21 @@ final class Servers implements Closeable {
   static final String BASELINE = "baseline";
   static final String CROWDED = "crowded";
 
-  /** Cassandra needs a quarter of a minute on two idle processors. */
-  private static final Duration START_MAX = Duration.ofMinutes(3);
-
-  private static final Duration PORT_LOOK = Duration.ofMillis(25);
-
   /**
-   * What is the same for all builds of Tideline.
+   * What is the same for all builds of Tideline, and in part for the peers.
    *
    * @param nodes and replicas
+   * @param blocks whether each caller is a thread that waits for its answer
    * @param jvmOptions beside those that the launcher gives
    * @param baseline the tools jar of another build, if one is compared
    */
   record Setup(
-      int nodes, int partitions, Keys keys, List<String> jvmOptions, Optional<Path> baseline) {}
+      int nodes,
+      int partitions,
+      boolean blocks,
+      Keys keys,
+      List<String> jvmOptions,
+      Optional<Path> baseline) {}
 
   private final WorkDirectory where;
   private final Rows rows;
@@ -98,6 +94,11 @@ final class Servers implements Closeable {
     nodes.startAll();
     var _ =
         BenchStore.create(nodes.endpoints(), setup.nodes(), setup.partitions(), shape.timelines());
+    if (setup.nodes() > 1) {
+      try (TidelineClient client = nodes.connect(Turn.CALL_MAX)) {
+        Leaders.spread(client);
+      }
+    }
     return nodes;
   }
 
@@ -105,63 +106,39 @@ final class Servers implements Closeable {
       throws IOException {
     opened.push(client::close);
     List<Long> pids = IntStream.range(0, nodes.size()).mapToObj(nodes::pid).toList();
-    Reins reins = pids.size() == 1 ? reins(pids.getFirst()) : null;
-    return new Entrant(name, true, pids, reins, new Load(client, rows, filled));
+    return new Entrant(
+        name,
+        true,
+        setup.blocks(),
+        Entrant.Sampler.of(pids),
+        reins(pids),
+        new Load(client, rows, filled));
   }
 
   Entrant start(String name, Peer peer) throws IOException, InterruptedException {
-    Path directory = Files.createDirectory(where.path().resolve(name));
-    NodePorts ports = NodePorts.free(1).getFirst();
-    NodeProcess server =
-        NodeProcess.start(
-            peer.prepare(directory, ports.grpc(), ports.raft()),
-            where.path().resolve(name + ".log"));
-    opened.push(() -> kill(server));
-    awaitListening(name, server, ports.grpc());
-    Contender client = peer.connect(ports.grpc(), rows, shape);
-    opened.push(client::close);
+    Site site = new Site(name, where.path(), setup.nodes(), opened::push, nanoClock);
+    Peer.Started started = peer.start(site, rows, shape);
+    opened.push(started.client()::close);
     return new Entrant(
         name,
         peer.compiles(),
-        List.of(server.pid()),
-        reins(server.pid()),
-        new Load(client, rows, shape));
+        setup.blocks(),
+        started.servers(),
+        reins(site.pids()),
+        new Load(started.client(), rows, shape));
   }
 
-  private void awaitListening(String name, NodeProcess server, int port)
-      throws IOException, InterruptedException {
-    long start = nanoClock.getAsLong();
-    while (Reachability.whyAbsent("127.0.0.1:" + port).isPresent()) {
-      if (!server.isAlive() || nanoClock.getAsLong() - start > START_MAX.toNanos()) {
-        throw new ToolException(
-                ExitCode.FAILED,
-                name
-                    + (server.isAlive()
-                        ? " does not listen within " + START_MAX.toSeconds() + " s"
-                        : " ended with exit code " + server.exitCode())
-                    + server.endOfLog(),
-                "Keep its files with --directory, or leave it out with --peers.")
-            .inLines();
-      }
-      Thread.sleep(PORT_LOOK);
+  /**
+   * After the server's client, which may wait for its server when it closes. Null for a cluster.
+   */
+  private @Nullable Reins reins(List<Long> pids) throws IOException {
+    if (pids.size() != 1) {
+      return null;
     }
-  }
-
-  /** After the server's client, which may wait for its server when it closes. */
-  private Reins reins(long pid) throws IOException {
-    Reins reins = new Reins(pid);
+    Reins reins = new Reins(pids.getFirst());
     opened.push(reins::close);
     opened.push(reins::resume);
     return reins;
-  }
-
-  /** Returns when it is gone, so that its files can be removed. */
-  private static void kill(NodeProcess server) throws IOException {
-    try {
-      server.kill();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   /** Closes all, whatever fails. */

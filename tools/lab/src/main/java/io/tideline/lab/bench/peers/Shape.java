@@ -6,7 +6,7 @@ package io.tideline.lab.bench.peers;
  * @param timelines read and written with equal chance
  * @param entries of each timeline while it is read
  * @param valueBytes of each entry
- * @param inFlight single pulls, polls or appends under way
+ * @param inFlight the most single pulls, polls, appends or small fan-outs under way
  * @param batches batches of appends or of pulls under way
  * @param batchAppends appends of a batch
  */
@@ -21,6 +21,9 @@ record Shape(
 
   /** Timelines of a fan-out, if its caller has so many: a large group chat. */
   static final int FAN_OUT_MEMBERS = 500;
+
+  /** Timelines of a small fan-out, if its caller has so many. */
+  static final int GROUP_MEMBERS = 50;
 
   /** The same with so many times the entries. */
   Shape crowded(int factor) {

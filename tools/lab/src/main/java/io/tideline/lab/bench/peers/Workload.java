@@ -15,13 +15,33 @@ enum Workload {
   BATCHED_PULL,
   /** One durable append. Before the batches, which leave much more to compact. */
   SINGLE_APPEND,
+  /** The same at {@link #PACED_PER_SECOND}, so that most appends are alone. */
+  PACED_APPEND,
   /** Durable appends to many timelines at once. An operation is one entry. */
   APPEND,
   /**
-   * One durable message to many timelines. An operation is one timeline. The last, because the
-   * values that it leaves do not follow from timeline and id.
+   * One durable message to many timelines. An operation is one timeline. Fan-outs come last,
+   * because the values that they leave do not follow from timeline and id.
    */
-  FAN_OUT;
+  FAN_OUT,
+  /**
+   * The same to a small group, with as many callers as single appends. An operation is one call.
+   */
+  FAN_OUT_50;
+
+  static final double PACED_PER_SECOND = 400;
+
+  /** Whether it runs once for each number of calls in flight. */
+  boolean hasPeak() {
+    return switch (this) {
+      case PULL, POLL, SINGLE_APPEND, FAN_OUT_50 -> true;
+      case BATCHED_PULL, PACED_APPEND, APPEND, FAN_OUT -> false;
+    };
+  }
+
+  boolean fansOut() {
+    return compareTo(FAN_OUT) >= 0;
+  }
 
   boolean writes() {
     return compareTo(SINGLE_APPEND) >= 0;

@@ -214,9 +214,6 @@ CHECKPOINT
 SELECT sum(pg_total_relation_size(oid))::bigint FROM pg_class
 WHERE relkind = 'r' AND relnamespace = current_schema()::regnamespace
 
--- name: quorum
-SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND sync_state = 'quorum'
-
 -- name: feed_schema
 -- Posts of ordinary authors are fanned out into homes, as references. Those of celebrities are merged at the read.
 CREATE TABLE follows (

@@ -1,4 +1,4 @@
-# The Cassandra of `tideline bench peers`: one node on loopback. The ports are added at the end.
+# The Cassandra of `tideline bench peers`: a node on loopback. Its ports, token and seeds are added at the end.
 cluster_name: bench
 num_tokens: 1
 partitioner: org.apache.cassandra.dht.Murmur3Partitioner
@@ -6,10 +6,6 @@ endpoint_snitch: SimpleSnitch
 dynamic_snitch: false
 listen_address: 127.0.0.1
 rpc_address: 127.0.0.1
-seed_provider:
-  - class_name: org.apache.cassandra.locator.SimpleSeedProvider
-    parameters:
-      - seeds: "127.0.0.1"
 
 # A write is acknowledged when it is on disk. Each waits for that in a thread of its own.
 commitlog_sync: group

@@ -2,6 +2,7 @@ package io.tideline.lab.bench.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.lab.bench.ProcessSample;
 import io.tideline.tools.cli.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,8 +10,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -42,7 +48,7 @@ class ContestTest {
     contest.enter(entrant("redis", Duration.ofMillis(4)));
     Report report = new Report(List.of("redis"), Json.object());
 
-    report.add(Workload.POLL, contest.measure(Workload.POLL));
+    report.add(Workload.POLL, new TreeMap<>(Map.of(1, contest.measure(Workload.POLL, 1))));
 
     // Each warms up; then a turn is one call more than is measured.
     assertThat(polled).hasToString("tr" + "tttttrr".repeat(2));
@@ -50,12 +56,42 @@ class ContestTest {
     assertThat(report.json().path("poll_ratio_redis").asDouble()).isEqualTo(4);
   }
 
+  @Test
+  void aPeakComparesEachSystemAtItsOwnBestNumberOfCalls() {
+    SequencedMap<Integer, Map<String, Tally>> tallies = new LinkedHashMap<>();
+    tallies.put(32, rates(100, 400));
+    tallies.put(256, rates(800, 200));
+    Report report = new Report(List.of("postgres"), Json.object());
+
+    report.add(Workload.POLL, tallies);
+
+    assertThat(report.json().path("poll_ratio_postgres").asDouble()).isEqualTo(0.25);
+    assertThat(report.json().path("poll_peak_ratio_postgres").asDouble()).isEqualTo(2);
+    assertThat(report.rows().map(row -> row.path("in_flight").asInt()))
+        .containsExactly(32, 32, 256, 32);
+  }
+
+  private static Map<String, Tally> rates(long ours, long theirs) {
+    Map<String, Tally> bySystem = new LinkedHashMap<>();
+    bySystem.put("tideline", tally(ours));
+    bySystem.put("postgres", tally(theirs));
+    return bySystem;
+  }
+
+  private static Tally tally(long perSecond) {
+    List<ProcessSample> idle = List.of(new ProcessSample(1, 0, 0, Map.of(), Map.of()));
+    Tally tally = new Tally();
+    tally.add(new Turn.Result(perSecond, 1_000_000_000, new Histogram(3)), idle, idle, 0, 0);
+    return tally;
+  }
+
   private Entrant entrant(String name, Duration poll) throws IOException {
     Process server = new ProcessBuilder("cat").start();
     servers.add(server);
     reins.add(new Reins(server.pid()));
     Load load = new Load(new Polled(name, server, poll), new Rows(SHAPE.valueBytes()), SHAPE);
-    return new Entrant(name, true, List.of(server.pid()), reins.getLast(), load);
+    return new Entrant(
+        name, true, false, Entrant.Sampler.of(List.of(server.pid())), reins.getLast(), load);
   }
 
   /** A signal takes a moment to arrive. */

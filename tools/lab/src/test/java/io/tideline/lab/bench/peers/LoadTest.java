@@ -48,6 +48,10 @@ class LoadTest {
     assertThat(runToTheEnd(load.readingBack(Workload.APPEND))).isEqualTo(53);
     assertThat(oneCallEach(Workload.FAN_OUT)).isEqualTo(53);
     assertThat(runToTheEnd(load.readingBack(Workload.FAN_OUT))).isEqualTo(53);
+    long before = load.entries();
+    assertThat(oneCallEach(Workload.FAN_OUT_50)).isEqualTo(5);
+    assertThat(load.entries() - before).isEqualTo(53);
+    assertThat(runToTheEnd(load.readingBack(Workload.FAN_OUT_50))).isEqualTo(53);
     assertThat(load.entries()).isEqualTo(system.timelines.stream().mapToInt(List::size).sum());
   }
 
@@ -85,7 +89,7 @@ class LoadTest {
   }
 
   private long oneCallEach(Workload workload) throws InterruptedException, ExecutionException {
-    return Turn.run(load.callers(workload), Duration.ZERO, () -> 0).operations();
+    return Turn.run(load.callers(workload, SHAPE.inFlight()), Duration.ZERO, () -> 0).operations();
   }
 
   private static long runToTheEnd(List<Turn.Caller> callers)

@@ -11,8 +11,10 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
@@ -103,6 +105,34 @@ class PeersBenchCommandTest {
     for (String workload : WORKLOADS) {
       assertThat(report.path(workload + "_ratio_" + peer).isNumber()).as(workload).isTrue();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"postgres", "mongodb", "cassandra"})
+  void threeServersOfAPeerAnswerAllWorkloadsRightly(String peer) {
+    Set<Workload> workloads = EnumSet.complementOf(EnumSet.of(Workload.BATCHED_PULL));
+    String all = workloads.stream().map(Workload::toString).collect(Collectors.joining(","));
+
+    // A second --in-flight adds to the first.
+    ObjectNode report =
+        run(
+            new TestSurroundings(false, System.getenv()),
+            "--core-job --partitions 2 --in-flight 8 --workloads %s --peers %s --cassandra ../../%s"
+                .formatted(all, peer, CassandraPeer.FETCHED));
+
+    assumeFalse(report.path("skipped").has(peer), report.path("skipped").toString());
+    for (Workload workload : workloads) {
+      assertThat(report.path(workload.field() + "_ratio_" + peer).isNumber())
+          .as("%s", workload)
+          .isEqualTo(workload != Workload.PACED_APPEND);
+      assertThat(report.has(workload.field() + "_peak_ratio_" + peer))
+          .as("%s", workload)
+          .isEqualTo(workload.hasPeak());
+    }
+    assertThat(Json.objects(report, "results"))
+        .filteredOn(row -> row.path("workload").asText().equals("paced-append"))
+        .map(row -> row.path("operations").asInt())
+        .containsExactly(16, 16);
   }
 
   private static ObjectNode run(TestSurroundings surroundings, String arguments) {

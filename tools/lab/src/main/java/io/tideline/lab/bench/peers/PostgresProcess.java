@@ -1,6 +1,5 @@
-package io.tideline.lab.bench.messenger;
+package io.tideline.lab.bench.peers;
 
-import io.tideline.lab.bench.peers.Reins;
 import io.tideline.tools.node.NodePorts;
 import io.tideline.tools.node.NodeProcess;
 import java.io.Closeable;

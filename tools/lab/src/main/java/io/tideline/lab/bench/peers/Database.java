@@ -1,8 +1,5 @@
-package io.tideline.lab.bench.messenger;
+package io.tideline.lab.bench.peers;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -19,11 +16,12 @@ import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 
 /**
- * A pool of connections to PostgreSQL that runs the parts of {@code messenger.sql}. Thread-safe.
+ * A pool of connections to PostgreSQL that runs the parts of a script. Each line "-- name: NAME"
+ * begins one. Thread-safe.
  */
-final class Database implements AutoCloseable {
+public final class Database implements AutoCloseable {
 
-  interface RowReader<T> {
+  public interface RowReader<T> {
     T read(ResultSet row) throws SQLException;
   }
 
@@ -38,17 +36,11 @@ final class Database implements AutoCloseable {
   /** One for each idle connection. Fair, or some callers would wait for a whole turn. */
   private final Semaphore permits = new Semaphore(0, true);
 
-  Database() throws IOException {
-    Stream.of(resource("messenger.sql").split("-- name: "))
+  Database(String script) {
+    Stream.of(script.split("-- name: "))
         .skip(1)
         .map(part -> part.split("\n", 2))
         .forEach(part -> parts.put(part[0], part[1].strip()));
-  }
-
-  static String resource(String name) throws IOException {
-    try (InputStream in = Objects.requireNonNull(Database.class.getResourceAsStream(name), name)) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    }
   }
 
   /** Takes a connection over, before the first call. */
@@ -59,7 +51,7 @@ final class Database implements AutoCloseable {
   }
 
   /** Makes all connections use a new, empty schema. No call may be under way. */
-  void useNewSchema(String name) {
+  public void useNewSchema(String name) {
     for (Connection connection : all) {
       try (Statement statement = connection.createStatement()) {
         statement.execute("CREATE SCHEMA IF NOT EXISTS " + name);
@@ -70,11 +62,11 @@ final class Database implements AutoCloseable {
     }
   }
 
-  void execute(String part, Object... parameters) {
+  public void execute(String part, Object... parameters) {
     run(part, parameters, PreparedStatement::execute);
   }
 
-  <T> List<T> query(String part, RowReader<T> reader, Object... parameters) {
+  public <T> List<T> query(String part, RowReader<T> reader, Object... parameters) {
     return run(
         part,
         parameters,
@@ -89,7 +81,7 @@ final class Database implements AutoCloseable {
         });
   }
 
-  long number(String part, Object... parameters) {
+  public long number(String part, Object... parameters) {
     return query(part, row -> row.getLong(1), parameters).getFirst();
   }
 

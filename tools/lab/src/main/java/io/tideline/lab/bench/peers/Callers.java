@@ -1,11 +1,11 @@
-package io.tideline.lab.bench.messenger;
+package io.tideline.lab.bench.peers;
 
-import io.tideline.lab.bench.peers.Turn;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -23,12 +23,12 @@ import org.HdrHistogram.Recorder;
 
 /** Platform threads that make numbered, blocking calls. */
 public final class Callers implements AutoCloseable {
-  static final int COUNT = 32;
+  public static final int COUNT = 32;
 
   /** A peak is the better rate of {@link #COUNT} callers and so many. */
-  static final int MANY = 256;
+  public static final int MANY = 256;
 
-  static final Duration UNTIL_DONE = ChronoUnit.FOREVER.getDuration();
+  public static final Duration UNTIL_DONE = ChronoUnit.FOREVER.getDuration();
 
   private static final Turn.Call DONE = new Turn.Call(1, CompletableFuture.completedFuture(true));
 
@@ -40,7 +40,7 @@ public final class Callers implements AutoCloseable {
     this(COUNT, nanoClock);
   }
 
-  Callers(int threadCount, LongSupplier nanoClock) {
+  public Callers(int threadCount, LongSupplier nanoClock) {
     this.threadCount = threadCount;
     this.threads =
         Executors.newCachedThreadPool(Thread.ofPlatform().name("caller-", 0).daemon().factory());
@@ -56,7 +56,7 @@ public final class Callers implements AutoCloseable {
   /**
    * @param callers if not the usual number
    */
-  Turn.Result run(OptionalInt callers, long count, Duration length, LongConsumer call)
+  public Turn.Result run(OptionalInt callers, long count, Duration length, LongConsumer call)
       throws InterruptedException {
     AtomicLong next = new AtomicLong();
     Turn.Caller caller =
@@ -68,9 +68,13 @@ public final class Callers implements AutoCloseable {
           call.accept(number);
           return DONE;
         };
+    return run(Collections.nCopies(callers.orElse(threadCount), caller), length);
+  }
+
+  /** Gives each caller a thread. */
+  Turn.Result run(List<Turn.Caller> callers, Duration length) throws InterruptedException {
     try {
-      return Turn.run(
-          Collections.nCopies(callers.orElse(threadCount), caller), length, nanoClock, threads);
+      return Turn.run(callers, length, nanoClock, threads);
     } catch (ExecutionException failed) {
       throw new ToolException(
           ExitCode.FAILED,
@@ -84,7 +88,8 @@ public final class Callers implements AutoCloseable {
    * Makes so many calls at random times, as independent users would. A call's latency counts from
    * when it was due. The times are the same in every run.
    */
-  Turn.Result atRate(int count, double perSecond, LongConsumer call) throws InterruptedException {
+  public Turn.Result atRate(int count, double perSecond, LongConsumer call)
+      throws InterruptedException {
     RandomGenerator random = new SplittableRandom(count);
     long[] dueNanos = new long[count];
     long due = nanoClock.getAsLong();
@@ -109,7 +114,7 @@ public final class Callers implements AutoCloseable {
     return new Turn.Result(all.operations(), all.nanos(), latencyMicros.getIntervalHistogram());
   }
 
-  void forEach(int count, IntConsumer call) throws InterruptedException {
+  public void forEach(int count, IntConsumer call) throws InterruptedException {
     var _ = run(count, UNTIL_DONE, number -> call.accept((int) number));
   }
 

@@ -1,4 +1,4 @@
-package io.tideline.lab.bench.messenger;
+package io.tideline.lab.bench.peers;
 
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.StoreInfo;
@@ -9,10 +9,10 @@ import java.util.Comparator;
 import java.util.List;
 
 /** Spreads the leaders of each store over the nodes, so that no run depends on its elections. */
-final class Leaders {
+public final class Leaders {
   private Leaders() {}
 
-  static void spread(TidelineClient client) {
+  public static void spread(TidelineClient client) {
     List<String> ofCluster = new ArrayList<>();
     for (StoreInfo store : client.stores().list()) {
       List<String> ofStore = new ArrayList<>();

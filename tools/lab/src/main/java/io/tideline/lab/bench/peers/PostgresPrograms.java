@@ -1,4 +1,4 @@
-package io.tideline.lab.bench.messenger;
+package io.tideline.lab.bench.peers;
 
 import io.tideline.lab.bench.Shell;
 import java.io.File;
@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** An installation of PostgreSQL's server. */
-record PostgresPrograms(Path directory) {
-  static final String INSTALL =
+public record PostgresPrograms(Path directory) {
+  public static final String INSTALL =
       "install it (Debian, Ubuntu: apt-get install postgresql; conda-forge: postgresql)";
 
   /** Debian keeps the server off the PATH, in a directory for each release. */
@@ -29,7 +29,7 @@ record PostgresPrograms(Path directory) {
    *
    * @param path directories, as the variable PATH has them
    */
-  static Optional<PostgresPrograms> find(String path) {
+  public static Optional<PostgresPrograms> find(String path) {
     Stream<Path> debian =
         Stream.ofNullable(DEBIAN.listFiles())
             .flatMap(Stream::of)
@@ -45,7 +45,7 @@ record PostgresPrograms(Path directory) {
         .map(bin -> new PostgresPrograms(bin.toAbsolutePath()));
   }
 
-  String version() throws IOException, InterruptedException {
+  public String version() throws IOException, InterruptedException {
     return Shell.run(directory.resolve("postgres").toString(), "--version")
         .replace("postgres (PostgreSQL)", "")
         .strip();

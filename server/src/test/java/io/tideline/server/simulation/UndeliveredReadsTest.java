@@ -21,7 +21,7 @@ final class UndeliveredReadsTest {
       List.of(Step.SEND, Step.SEND, Step.MARK_READ, Step.MARK_READ_BY_ALL);
 
   @ParameterizedTest
-  @ValueSource(longs = {2, 3})
+  @ValueSource(longs = {1, 2, 3})
   void readsThatNameTheLastWritesAgreeWithTheModel(long seed, @TempDir Path directory)
       throws Exception {
     Simulation.run(seed, directory, UndeliveredReadsTest::writeAndRead);

@@ -56,6 +56,16 @@ public final class MemberIds {
         || (id <= member.getForgottenThrough() && !Sight.isForgotten(member));
   }
 
+  /**
+   * No id through this one is one that a device {@link #mayHave}. History counts: a device from
+   * before its user's erasure has such messages, though no period records it.
+   */
+  public static long mayHaveAfter(MemberState member) {
+    return member.getForgottenThrough() == 0
+        ? Sight.granted(member).ranges().getFirst().after()
+        : 0;
+  }
+
   /** The last id up to this one that the cluster owes the user's inbox; 0 for none. */
   public static long lastOwed(MemberState member, long through) {
     for (MemberPeriod period : member.getPeriodsList().reversed()) {

@@ -265,7 +265,9 @@ final class MemberView {
       }
       page.setCoveredThrough(skipped);
     }
-    long from = Math.max(skipped, read.hasState() || start == 0 ? firstAfter() : changesAfter());
+    long from =
+        Math.max(
+            skipped, read.hasState() || start == 0 ? firstAfter() : MemberIds.mayHaveAfter(member));
     // A device that has nothing yet gets each message as it is now, and needs no change.
     boolean needsChanges = start > 0;
     return scan(
@@ -363,11 +365,6 @@ final class MemberView {
   /** The user receives no id through this one. */
   private long firstAfter() {
     return Math.max(member.getPeriods(0).getAfter(), sight.ranges().getFirst().after());
-  }
-
-  /** No change through this id concerns a message that a device without state may have. */
-  private long changesAfter() {
-    return member.getForgottenThrough() == 0 ? member.getPeriods(0).getAfter() : 0;
   }
 
   /** The id through which a read of {@code (start, end]} leaves everything out. */

@@ -6,6 +6,7 @@ import io.tideline.proto.internal.v1.Dropped;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.server.command.SkippedIds;
+import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.failpoint.SmallLimit;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.messenger.Sight.Range;
@@ -52,9 +53,11 @@ final class Removals {
     this.present = Dropped.newBuilder().setThrough(through).setHiddenHash(hash(ranges)).build();
 
     long held = read.getAfter();
+    // A device that stands before its user's first id has messages of an erased membership.
+    long first = MemberIds.mayHaveAfter(member);
     long from =
-        read.getIsAdopted() && member.getForgottenThrough() == 0
-            ? Math.max(told.getThrough(), Sight.granted(member).ranges().getFirst().after())
+        read.getIsAdopted() && first <= held
+            ? Math.max(told.getThrough(), first)
             : told.getThrough();
     Range old = new Range(from, Math.min(through, held));
     List<Range> untold = untold(member, ranges);

@@ -9,10 +9,12 @@ import io.tideline.proto.internal.v1.DevicePosition;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.ChangeConversationRequest;
+import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.Ending;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.EraseUserRequest;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.ForgetConversationRequest;
@@ -42,6 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Devices that ask for nothing, on three nodes of which one has each partition. */
 @Tag("slow")
@@ -284,6 +287,84 @@ final class DefaultSyncTest {
     assertThat(former.sync().messages.toString()).contains("text").doesNotContain("fay");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aDeviceKeepsNothingErasedWhenItsUserJoinsAgain(boolean withHistory) throws Exception {
+    String user = "erased-" + withHistory;
+    String[] groups = {"a-small-" + user, "x-large-" + user};
+    chat.join(groups[0], "gus", user);
+    chat.join(groups[1], "gus", user, "third");
+    for (String group : groups) {
+      chat.send(group, "liked", "recalled");
+      write(group, user);
+    }
+    chat.awaitDelivery(groups);
+    Mirror syncing = new Mirror(chat.device(user).setLimit(1)).sync();
+    Mirror tailing = new Mirror(chat.device(user)).sync();
+    Mirror adopted = new Mirror(chat.device(user)).sync();
+    adopted.request.setPosition(ofRelease07(adopted.request).getPosition());
+    assertThat(syncing.texts()).isEqualTo("liked recalled own liked recalled own");
+    assertThat(syncing.messages.get(groups[0] + " 001").toString()).contains(user, "star");
+
+    var _ =
+        UserServiceGrpc.newBlockingStub(node.channel())
+            .eraseUser(
+                EraseUserRequest.newBuilder()
+                    .setStore(STORE)
+                    .setUser(chat.device(user).getUser())
+                    .setWithMessages(true)
+                    .setRequestId(user)
+                    .build());
+    for (String group : groups) {
+      chat.recall(group, 2);
+      var _ =
+          MemberServiceGrpc.newBlockingStub(node.channel())
+              .changeMembers(
+                  ChangeMembersRequest.newBuilder()
+                      .setStore(STORE)
+                      .setTimeline(timeline(group))
+                      .addJoin(chat.device(user).getUser())
+                      .setWithHistory(withHistory)
+                      .build());
+      chat.send(group, "again");
+    }
+    chat.awaitDelivery(groups);
+
+    try (Context.CancellableContext call = Context.current().withCancellation()) {
+      Iterator<SyncInboxResponse> tail = call.call(tailing::tail);
+      while (tailing.texts().split("again", -1).length <= groups.length) {
+        tailing.apply(tail.next());
+      }
+    }
+    for (Mirror device : List.of(syncing.sync(), tailing, adopted.sync())) {
+      assertThat(device.texts()).isEqualTo(withHistory ? "liked again liked again" : "again again");
+      assertThat(device.messages.values())
+          .filteredOn(entry -> !entry.getRecalled())
+          .noneMatch(entry -> entry.toString().contains(user) || entry.getReactionsCount() > 0);
+    }
+  }
+
+  /** Sends a message, and gives the first one both kinds of reaction. */
+  private static void write(String group, String user) {
+    var members = MemberServiceGrpc.newBlockingStub(node.channel());
+    ChangeConversationRequest.Builder own = step(group).setMessage(TestNode.message("own"));
+    own.getMessageBuilder().putFields("sender", Value.newBuilder().setStringValue(user).build());
+    FieldOperation.Builder like = FieldOperation.newBuilder();
+    like.getAddToSetBuilder().addValues(user);
+    ChangeConversationRequest.Builder inSet = step(group);
+    inSet.getUpdateBuilder().setSequenceId(1).putOperations("reaction:like", like.build());
+    ChangeConversationRequest.Builder asRecord = step(group);
+    asRecord
+        .getUpdateBuilder()
+        .setSequenceId(1)
+        .getReactionBuilder()
+        .setKind("star")
+        .setUser(chat.device(user).getUser());
+    for (ChangeConversationRequest.Builder step : List.of(own, inSet, asRecord)) {
+      var _ = members.changeConversation(step.build());
+    }
+  }
+
   private static List<String> next(SyncInboxRequest.Builder device, String... delivered) {
     chat.awaitDelivery(delivered);
     return Chat.pull(cluster.node(1).channel(), device);
@@ -346,7 +427,7 @@ final class DefaultSyncTest {
     private void apply(SyncInboxResponse page) {
       for (DeviceEvent event : page.getEventsList()) {
         String conversation = event.getConversation().getFields(0).getStringValue() + " ";
-        String key = conversation + event.getSequenceId();
+        String key = conversation + "%03d".formatted(event.getSequenceId());
         switch (event.getKind()) {
           case DEVICE_EVENT_KIND_MESSAGE ->
               assertThat(messages.put(key, event.getEntry())).as("%s once", key).isNull();
@@ -362,6 +443,7 @@ final class DefaultSyncTest {
 
     String texts() {
       return messages.values().stream()
+          .filter(entry -> !entry.getRecalled())
           .map(entry -> entry.getMessage().getFieldsOrThrow("text").getStringValue())
           .collect(Collectors.joining(" "));
     }

@@ -111,6 +111,15 @@ final class ShortLeaseTest {
   }
 
   @Test
+  void aRefusedHandOverKeepsIt() {
+    var stranger = Membership.first(RaftHosts.name(closedPort));
+
+    assertThat(node(leader).transferLeadershipTo(stranger).isOk()).isFalse();
+
+    until(() -> isLeased(leader));
+  }
+
+  @Test
   void aDeposedLeaderWhoseClockStandsStillLagsButConfirmsNoLinearizableRead() throws Exception {
     // The others look for it at a closed port, take it for dead, and elect one of them.
     moved.put(leader.name(), RaftHosts.name(closedPort));

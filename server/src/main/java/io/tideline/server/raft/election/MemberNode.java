@@ -141,6 +141,9 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
   /** The term in which this node, leading, has asked another one to take over. */
   private volatile long handedOverTerm = -1;
 
+  /** Held while a hand-over is asked for, so that a refused one cannot undo an accepted one. */
+  private final Object askingToHandOver = new Object();
+
   /** The term for which this node stands because the leader has asked it to. */
   private volatile long takeOverTerm = -1;
 
@@ -616,8 +619,16 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
   @Override
   public Status transferLeadershipTo(PeerId peer) {
-    handedOverTerm = NodeFacts.of(this).term();
-    Status asked = super.transferLeadershipTo(peer);
+    Status asked;
+    synchronized (askingToHandOver) {
+      long earlier = handedOverTerm;
+      // The leases end first, because the other member may stand before the call returns.
+      handedOverTerm = NodeFacts.of(this).term();
+      asked = super.transferLeadershipTo(peer);
+      if (!asked.isOk()) {
+        handedOverTerm = earlier;
+      }
+    }
     Failpoint.HAND_OVER_ASKED.pass();
     return asked;
   }

@@ -15,6 +15,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.AddressedHint;
+import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.HintBatch;
@@ -30,6 +31,8 @@ import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.MemberIds;
 import io.tideline.server.command.format.CursorRecord;
+import io.tideline.server.command.result.AppendResult;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.courier.hint.HeldHints;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.UserNames;
@@ -53,8 +56,9 @@ import org.slf4j.LoggerFactory;
  * applied as a conversation's leader. It runs before the writers are answered, so a hint is usually
  * ahead of the read that follows a reply. See {@link io.tideline.server.courier.hint}.
  *
- * <p>A hint is read from the view after the log entry, as delivery would read it. So a command that
- * was refused or repeated at worst repeats an earlier hint.
+ * <p>A hint is read from the view after the log entry, as delivery would read it. Only messages
+ * that the entry appended are hinted. A read mark that was refused or repeated at worst repeats an
+ * earlier hint to its own user.
  *
  * <p>Threading: safe for the threads that apply logs.
  */
@@ -120,36 +124,45 @@ public final class HintSender implements ChangeListener {
 
   @Override
   public void applied(long partitionId, List<Command> commands) {
-    Route route = routeOf(partitionId).orElse(null);
-    if (route == null || commands.isEmpty()) {
-      return;
-    }
-    if (CommandTraits.erasesTimelines(commands.getFirst())) {
+    if (!commands.isEmpty()
+        && CommandTraits.erasesTimelines(commands.getFirst())
+        && routeOf(partitionId).isPresent()) {
       replaced(partitionId); // Erased names leave memory.
+    }
+  }
+
+  @Override
+  public void resulted(long partitionId, List<Command> commands, List<CommandResult> results) {
+    Route route = routeOf(partitionId).orElse(null);
+    if (route == null) {
       return;
     }
     PartitionReplica replica = replicas.replica(partitionId).orElse(null);
     if (replica == null || replica.ledTerm() == 0) {
       return;
     }
-    Map<ByteString, Integer> sends = new LinkedHashMap<>();
+    Map<ByteString, Long> firstIds = new LinkedHashMap<>();
     List<Command.CursorMove> moves = new ArrayList<>();
-    for (Command command : commands) {
+    for (int i = 0; i < commands.size(); i++) {
+      Command command = commands.get(i);
       if (command instanceof Command.CommitCursors commit) {
         moves.addAll(commit.moves());
       } else if (command instanceof Command.SetCursors set) {
         moves.addAll(set.moves());
       } else if (command instanceof Command.OfTimeline<?> write && mayAppend(write)) {
-        sends.merge(UnsafeByteOperations.unsafeWrap(write.timeline()), 1, Integer::sum);
+        long id = appendedId(results.get(i));
+        if (id > 0) {
+          firstIds.putIfAbsent(UnsafeByteOperations.unsafeWrap(write.timeline()), id);
+        }
       }
     }
-    if (sends.isEmpty() && moves.isEmpty()) {
+    if (firstIds.isEmpty() && moves.isEmpty()) {
       return;
     }
     try (ReadView view = replica.engine().view()) {
       EntryHints hints = new EntryHints(partitionId, route, view);
-      for (Map.Entry<ByteString, Integer> send : sends.entrySet()) {
-        hints.addMessages(send.getKey(), Math.min(send.getValue(), MESSAGES_MAX));
+      for (Map.Entry<ByteString, Long> first : firstIds.entrySet()) {
+        hints.addMessages(first.getKey(), first.getValue());
       }
       for (Command.CursorMove move : moves) {
         hints.addCursor(move);
@@ -164,6 +177,19 @@ public final class HintSender implements ChangeListener {
   private static boolean mayAppend(Command.OfTimeline<?> write) {
     return write instanceof Command.Append
         || (write instanceof Command.WriteConversation step && step.write().hasStep());
+  }
+
+  /** The id of the entry that a send or a step has just appended; 0 for none. */
+  private static long appendedId(CommandResult result) {
+    if (result instanceof AppendResult.Appended appended && !appended.duplicate()) {
+      return appended.sequenceId();
+    }
+    if (result instanceof CommandResult.ConversationWritten(ConversationOutcome outcome)
+        && outcome.getStatus() == ConversationOutcome.Status.DONE
+        && !outcome.getStep().getDuplicate()) {
+      return outcome.getSequenceId();
+    }
+    return 0;
   }
 
   @Override
@@ -225,8 +251,8 @@ public final class HintSender implements ChangeListener {
       this.stamp = HeldHints.stampOf(route.store(), route.inboxStore());
     }
 
-    /** The messages among a conversation's last ids. */
-    void addMessages(ByteString name, int count) throws IOException {
+    /** A conversation's last messages, none of them before {@code firstId}. */
+    void addMessages(ByteString name, long firstId) throws IOException {
       byte[] conversation = name.toByteArray();
       ConversationState state = hintedState(conversation);
       TimelineHead head = state == null ? null : view.head(conversation).orElse(null);
@@ -236,8 +262,9 @@ public final class HintSender implements ChangeListener {
       List<Receiver> receivers = receivers(name, state);
       Writes writes = new Writes(route, name);
       long last = head.lastSequenceId();
+      long from = Math.max(firstId, last - MESSAGES_MAX + 1);
       try (RowCursor rows =
-          MessageRows.scan(view, conversation, last - count + 1, last + 1, Direction.FORWARD)) {
+          MessageRows.scan(view, conversation, from, last + 1, Direction.FORWARD)) {
         while (!isFull() && rows.next()) {
           long id = rows.sequenceId();
           long millis = rows.timestampMillis();
@@ -263,13 +290,16 @@ public final class HintSender implements ChangeListener {
         return;
       }
       ByteString name = UnsafeByteOperations.unsafeWrap(conversation);
-      List<ByteString> named = new ArrayList<>();
+      List<ByteString> members = new ArrayList<>();
       for (IdentifierValue user : UserNames.withText(new String(move.reader(), UTF_8))) {
-        named.add(UnsafeByteOperations.unsafeWrap(IdentifierCodec.encode(List.of(user))));
+        byte[] encoded = IdentifierCodec.encode(List.of(user));
+        if (ConversationRecords.member(view, conversation, encoded)
+            .filter(MemberIds::isPresent)
+            .isPresent()) {
+          members.add(UnsafeByteOperations.unsafeWrap(encoded));
+        }
       }
-      add(
-          hint(name).setCursor(cursor.sequenceId()).build(),
-          receivers(name, state).stream().map(Receiver::user).filter(named::contains).toList());
+      add(hint(name).setCursor(cursor.sequenceId()).build(), members);
     }
 
     private boolean isFull() {

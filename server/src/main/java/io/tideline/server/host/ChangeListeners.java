@@ -1,6 +1,7 @@
 package io.tideline.server.host;
 
 import io.tideline.server.command.Command;
+import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.replica.ChangeListener;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -24,6 +25,11 @@ final class ChangeListeners implements ChangeListener {
   @Override
   public void applied(long partitionId, List<Command> commands) {
     all.forEach(listener -> listener.applied(partitionId, commands));
+  }
+
+  @Override
+  public void resulted(long partitionId, List<Command> commands, List<CommandResult> results) {
+    all.forEach(listener -> listener.resulted(partitionId, commands, results));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.tideline.server.replica;
 
 import io.tideline.server.command.Command;
+import io.tideline.server.command.result.CommandResult;
 import java.util.List;
 
 /**
@@ -24,6 +25,9 @@ public interface ChangeListener {
 
   /** Commands of one log entry have taken effect, and can be seen in views made from now on. */
   void applied(long partitionId, List<Command> commands);
+
+  /** Follows {@link #applied} with one result for each command, before writers are answered. */
+  default void resulted(long partitionId, List<Command> commands, List<CommandResult> results) {}
 
   /** All content of the partition may have changed: another replica's has taken its place. */
   void replaced(long partitionId);

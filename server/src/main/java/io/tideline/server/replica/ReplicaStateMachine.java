@@ -222,6 +222,7 @@ final class ReplicaStateMachine implements ReplicatedState {
     }
     waiters.applied(position.index(), context.answers());
     context.changes().applied(partitionId, batch.commands());
+    context.changes().resulted(partitionId, batch.commands(), results);
     wasOfClients =
         !batch.commands().isEmpty() && batch.commands().getLast() instanceof Command.Write;
     if (CommandTraits.mayFreeSpace(batch.commands())) {

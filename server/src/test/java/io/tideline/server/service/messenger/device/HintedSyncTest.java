@@ -9,6 +9,7 @@ import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.HintBatch;
 import io.tideline.proto.internal.v1.NodeInboxServiceGrpc;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
+import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.HideMessagesRequest;
@@ -20,6 +21,7 @@ import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.courier.SimulatedCourier;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.service.Samples;
 import io.tideline.server.simulation.Transcript;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -103,6 +105,37 @@ final class HintedSyncTest {
     send(name, "six");
     courier.drain();
     assertThat(pull(device)).containsExactly(name + " 6 MESSAGE six");
+  }
+
+  @Test
+  void aRepeatedSendIsNotHintedAgain() {
+    upToDate("again", false);
+    AppendRequest request =
+        AppendRequest.newBuilder()
+            .setStore(STORE)
+            .setTimeline(timeline("again"))
+            .setMessageKey("key")
+            .setMessage(Samples.message("two"))
+            .build();
+    sent.clear();
+    assertThat(node.timelines().append(request).getDuplicate()).isFalse();
+    assertThat(node.timelines().append(request).getDuplicate()).isTrue();
+
+    assertThat(sent).hasSize(1);
+  }
+
+  @Test
+  void aReadMarkIsHintedOnlyToItsOwnMember() {
+    upToDate("marks", false);
+    chat.join("marks", "other");
+    sent.clear();
+    chat.markRead("marks", "stranger", 1);
+    chat.markRead("marks", "other", 1);
+
+    assertThat(sent).hasSize(1);
+    assertThat(sent.getFirst().getHints(0).getUsersList())
+        .singleElement()
+        .matches(user -> user.toStringUtf8().contains("other"));
   }
 
   @Test

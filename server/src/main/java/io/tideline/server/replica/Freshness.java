@@ -15,6 +15,9 @@ public sealed interface Freshness {
   /** What the replica has, if that is recent enough for a session. */
   Freshness AS_APPLIED = new Applied(0);
 
+  /** For a reader of delivered data whom the replica wakes with what it still lacks. */
+  Freshness RECENT = new Recent();
+
   /**
    * The leader is asked, which makes sure that it still leads.
    *
@@ -27,6 +30,9 @@ public sealed interface Freshness {
 
   /** A leader trusts its short lease while it has one; else as linearizable. */
   record ShortLease() implements Freshness {}
+
+  /** What a replica has that is behind by no more than a short lease; else as linearizable. */
+  record Recent() implements Freshness {}
 
   /**
    * What a session has seen, from a replica that is known to be no older than a bound.

@@ -34,6 +34,9 @@ final class ReplicaReads {
    */
   static final long SESSION_WAIT_MILLIS = 20;
 
+  /** As long as a short lease, so that a tail shows removed text no longer than a sync may. */
+  static final long RECENT_MILLIS = 300;
+
   private final long partitionId;
   private final RaftGroup group;
   private final EngineSlot engine;
@@ -97,6 +100,10 @@ final class ReplicaReads {
           established.getAsBoolean() && group.isCurrentByShortLease()
               ? CompletableFuture.completedFuture(view(0))
               : readIndexed(linearizable, 0);
+      case Freshness.Recent _ ->
+          group.behindMillis() <= RECENT_MILLIS
+              ? CompletableFuture.completedFuture(view(0))
+              : readIndexed(linearizable, 0);
       case Freshness.Applied(long index) -> readApplied(index);
     };
   }
@@ -114,6 +121,7 @@ final class ReplicaReads {
           case Freshness.Lease _ -> established.getAsBoolean() && group.isCurrentAtOnce(true);
           case Freshness.ShortLease _ ->
               established.getAsBoolean() && group.isCurrentByShortLease();
+          case Freshness.Recent _ -> group.behindMillisAtOnce() <= RECENT_MILLIS;
           case Freshness.Applied(long index) ->
               engineIndex() >= index && group.behindMillisAtOnce() <= stalenessMillisMax;
         };

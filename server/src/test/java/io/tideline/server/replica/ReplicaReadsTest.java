@@ -107,6 +107,19 @@ class ReplicaReadsTest {
   }
 
   @Test
+  void aRecentReadAsksTheLeaderOnceTheReplicaIsBehindByMoreThanAShortLease() {
+    group.behindMillis = ReplicaReads.RECENT_MILLIS;
+    assertThat(shown(reads.read(Freshness.RECENT))).isEqualTo(10);
+    assertThat(group.questions()).isEmpty();
+
+    group.behindMillis++;
+    CompletableFuture<ReadOutcome> read = reads.read(Freshness.RECENT);
+    assertThat(read).isNotDone();
+    group.questions().getFirst().accept(null);
+    assertThat(shown(read)).isEqualTo(10);
+  }
+
+  @Test
   void whatIsAppliedSoonIsWaitedFor() throws Exception {
     CompletableFuture<ReadOutcome> read = reads.read(new Freshness.Applied(11));
     apply(11);

@@ -144,7 +144,7 @@ public final class InboxCalls {
       throws Exception {
     Device device = admit(request, context);
     var _ = SyncReads.requireSame(device.stores().inboxes(), inboxStoreId);
-    Freshness ofInbox = isWokenHere ? Freshness.AS_APPLIED : device.stores().delivered();
+    Freshness ofInbox = isWokenHere ? Freshness.RECENT : device.stores().delivered();
     try (ClusterSources sources = new ClusterSources(readers, device, ofInbox, context)) {
       Pull pull = Pull.resume(device, sources, request.getPosition(), parsed.get(), groups);
       tellRemovals(pull, request);

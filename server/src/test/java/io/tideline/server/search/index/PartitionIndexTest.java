@@ -788,7 +788,8 @@ final class PartitionIndexTest {
     partition.append(1, 5, 20_000, "a");
     partition.write(batch -> batch.time(70_001).expireBefore(10_001));
     assertThat(partition.verify()).isEqualTo(5);
-    assertThat(partition.status().documents()).isEqualTo(105);
+    // The indexer publishes the status after it has answered the search.
+    await().until(() -> partition.status().documents() == 105);
 
     now.addAndGet(IDLE_MILLIS);
     partition.write(batch -> batch.time(90_000).expireBefore(30_000));

@@ -74,8 +74,9 @@ final class HintsTest {
           "BackupSteps.java",
           "JavaCheck.java",
           "JavaLaunch.java",
+          "MongoPeer.java",
+          "PostgresCluster.java",
           "PostgresPrograms.java",
-          "PostgresServer.java",
           "TableDialect.java",
           "TortureCluster.java",
           "WildUser.java");

@@ -125,7 +125,8 @@ record Writes(Route route, ByteString conversation) {
             route.senderField(),
             route.hasPreviews()
                 ? OptionalLong.of(IdFloor.read(view).epoch(0))
-                : OptionalLong.empty());
+                : OptionalLong.empty(),
+            route.hasHints());
     List<DeliveryWrite> commands = new ArrayList<>();
     for (List<NamedMember> some :
         Lists.partition(

@@ -8,17 +8,20 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.ChangeLogHead;
 import io.tideline.proto.internal.v1.CopyWithdrawal;
 import io.tideline.proto.internal.v1.DeliveryOutcome;
 import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.proto.internal.v1.InboxAppend;
 import io.tideline.proto.internal.v1.InboxBehind;
 import io.tideline.proto.internal.v1.InboxSearch;
+import io.tideline.proto.internal.v1.IndexEntry;
 import io.tideline.proto.internal.v1.MemberList;
 import io.tideline.proto.internal.v1.MemberPeriod;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.MembershipRepair;
 import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.internal.v1.UserIndexPage;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.IdentifierValue;
@@ -31,6 +34,7 @@ import io.tideline.proto.v1.Value;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.MembershipRecords;
 import io.tideline.server.command.delivery.RepairStamp;
+import io.tideline.server.command.delivery.UserIndex;
 import io.tideline.server.command.format.MetaRecord;
 import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.command.format.TaggedKeys;
@@ -115,6 +119,37 @@ final class DeliveriesTest {
     Command three = new Command.Deliver(append(TEAM, 0, 3).build());
     written.add(fixture.apply(1, three, three));
     assertThat(written.total()).isEqualTo(3);
+  }
+
+  @Test
+  void onlyANoticeWithTheLastRemovalHashIsNoRemoval() throws IOException {
+    long[] removalHashes = {0, 0, 7, 7, 7, 9, 9, 0, 9};
+    List<Boolean> areRemovals = new ArrayList<>();
+    long end = 0;
+    for (int i = 0; i < removalHashes.length; i++) {
+      apply(notice(i + 1, removalHashes[i]));
+      try (ReadView view = fixture.engine.view()) {
+        UserIndex index = new UserIndex(ANA.toByteArray());
+        assertThat(index.changes(view, end, 1, false).getConversationsList()).containsExactly(TEAM);
+        assertThat(index.changes(view, 0, 1, true).getConversationsList()).containsExactly(TEAM);
+        UserIndexPage.Builder page = index.changes(view, end, 1, true);
+        areRemovals.add(page.getConversationsCount() > 0);
+        end = page.getLastNumber();
+      }
+    }
+    assertThat(areRemovals)
+        .containsExactly(true, true, true, false, false, true, false, true, true);
+  }
+
+  @Test
+  void removalHashesAndNumbersKeepTheirBytes() {
+    HexFormat hex = HexFormat.of();
+    assertThat(hex.formatHex(notice(1, 7).getNotify().getNotices(0).toByteArray()))
+        .isEqualTo("0a03026100" + "210100000000000000" + "410700000000000000");
+    assertThat(hex.formatHex(IndexEntry.newBuilder().setRemovalHash(7).build().toByteArray()))
+        .isEqualTo("690700000000000000");
+    assertThat(hex.formatHex(ChangeLogHead.newBuilder().setRemovalNumber(7).build().toByteArray()))
+        .isEqualTo("1807");
   }
 
   @Test
@@ -392,6 +427,19 @@ final class DeliveriesTest {
         .setFollowEpoch(epoch)
         .getFollowBuilder()
         .setEntry(ByteString.copyFrom(ROWS.withoutContent(origin)));
+    return write;
+  }
+
+  /** Each version has another state. */
+  private static DeliveryWrite.Builder notice(long version, long removalHash) {
+    DeliveryWrite.Builder write = write(TEAM);
+    write
+        .getNotifyBuilder()
+        .setVersion(version)
+        .addNoticesBuilder()
+        .setUser(ANA)
+        .setStateHash(version)
+        .setRemovalHash(removalHash);
     return write;
   }
 

@@ -120,6 +120,7 @@ public final class IndexEntries {
         .setReadThrough(notice.getReadThrough())
         .setUnreadThrough(Math.max(last, isNew ? mark.getThrough() : before.getUnreadThrough()))
         .setStateHash(notice.getStateHash())
+        .setRemovalHash(notice.getRemovalHash())
         .setChangeNumber(
             isNew || notice.getStateHash() != before.getStateHash()
                 ? number

@@ -67,6 +67,7 @@ public final class MemberNotices {
   private final byte @Nullable [] meta;
 
   private final boolean makesPreviews;
+  private final boolean hashesRemovals;
   private final long firstRetained;
   private final long previewEpoch;
 
@@ -76,16 +77,19 @@ public final class MemberNotices {
   /**
    * @param floorEpoch what the id floor of the partition adds to an epoch. Empty for no previews,
    *     as before cluster version 0.7
+   * @param hashesRemovals false before cluster version 0.8
    */
   public MemberNotices(
       ReadView view,
       Messages messages,
       byte[] conversation,
       String senderField,
-      OptionalLong floorEpoch)
+      OptionalLong floorEpoch,
+      boolean hashesRemovals)
       throws IOException {
     boolean takesPreviews = floorEpoch.isPresent();
     this.view = view;
+    this.hashesRemovals = hashesRemovals;
     this.messages = messages;
     this.conversation = conversation;
     this.senderField = senderField;
@@ -122,6 +126,11 @@ public final class MemberNotices {
     return reader.isEmpty()
         ? null
         : CursorRecord.read(view, conversation, reader.get().getBytes(UTF_8), epoch);
+  }
+
+  /** As {@link #stateHash}, but a read mark leaves it alone. Never 0. */
+  private long removalHash(MemberState member) {
+    return stateHash(member, state, null) | 1;
   }
 
   /** Changes with all that a device cannot learn from entries, except for the member's fields. */
@@ -161,6 +170,9 @@ public final class MemberNotices {
     }
     CursorRecord cursor = cursor(view, conversation, user.toByteArray(), epoch);
     notice.setStateHash(stateHash(member, state, cursor)).setForgotten(Sight.isForgotten(member));
+    if (hashesRemovals) {
+      notice.setRemovalHash(removalHash(member));
+    }
     Sight sight = Sight.of(member);
     if (sight.isMember() && state.hasLargeAfter()) {
       return notice.setTimeMs(Long.MAX_VALUE).setReadThrough(-1);

@@ -104,9 +104,12 @@ public final class PendingMarks {
     if (!was.getConversation().isEmpty()) {
       out.deleteRecord(RecordTables.TAGGED, index.logKey(was.getChangeNumber()));
     }
+    ChangeLogHead before = ChangeLogHead.parseFrom(read(index.logHeadKey()));
+    boolean mayRemove = now.getRemovalHash() == 0 || now.getRemovalHash() != was.getRemovalHash();
     ChangeLogHead.Builder head =
-        ChangeLogHead.parseFrom(read(index.logHeadKey())).toBuilder()
-            .setLastNumber(now.getChangeNumber());
+        before.toBuilder()
+            .setLastNumber(now.getChangeNumber())
+            .setRemovalNumber(mayRemove ? 0 : UserIndex.lastRemoval(before));
     if (now.getConversation().isEmpty()) {
       head.setErasedNumber(now.getChangeNumber());
     } else {

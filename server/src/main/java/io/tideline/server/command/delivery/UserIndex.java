@@ -150,13 +150,22 @@ public final class UserIndex {
     return answer;
   }
 
-  public UserIndexPage.Builder changes(ReadView view, long after, int limit) throws IOException {
+  /** No later change of a log has removed a message. */
+  static long lastRemoval(ChangeLogHead head) {
+    return head.getRemovalNumber() == 0 ? head.getLastNumber() : head.getRemovalNumber();
+  }
+
+  /**
+   * @param onlyAfterRemoval as in {@code ReadUserIndexRequest}
+   */
+  public UserIndexPage.Builder changes(
+      ReadView view, long after, int limit, boolean onlyAfterRemoval) throws IOException {
     ChangeLogHead head = ChangeLogHead.parseFrom(value(view, logHeadKey()));
     UserIndexPage.Builder answer =
         UserIndexPage.newBuilder()
             .setLastNumber(head.getLastNumber())
             .setErasedNumber(head.getErasedNumber());
-    if (after >= head.getLastNumber()) {
+    if (after >= (onlyAfterRemoval ? lastRemoval(head) : head.getLastNumber())) {
       return answer;
     }
     try (RecordCursor records =

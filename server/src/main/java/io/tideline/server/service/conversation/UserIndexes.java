@@ -100,7 +100,11 @@ public record UserIndexes(
                     .mergeFrom(index.unread(view, request.getLimit()).build());
             case CHANGES_AFTER, KIND_NOT_SET ->
                 index
-                    .changes(view, Math.max(0, request.getChangesAfter()), request.getLimit())
+                    .changes(
+                        view,
+                        Math.max(0, request.getChangesAfter()),
+                        request.getLimit(),
+                        request.getOnlyAfterRemoval())
                     .addAllHints(held);
           };
       UserIndexPage answer = found.setInboxErasure(ErasureMarks.erasedThrough(view, user)).build();

@@ -157,7 +157,8 @@ final class RosterWalk implements Walk {
                 MessageRows::scan,
                 name.toByteArray(),
                 conversations.options().getDelivery().getSenderField(),
-                OptionalLong.empty());
+                OptionalLong.empty(),
+                false);
       }
       writes.add(
           DeliveryWrite.newBuilder()

@@ -24,6 +24,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>After an erasure or a restore, a fall-back also reads those that only the position names.
  * </ul>
  *
+ * <p>Most changes in the log are read marks. The device passes them unread while the log's head
+ * says that none since its position may have removed anything. That holds only for a position that
+ * was the log's end. Say a conversation is trimmed at 5, and a read mark moves it to 20. A device
+ * that has stopped at 10 must still go on to it.
+ *
  * <p>Threading: confined to one thread.
  */
 final class RemovalPull {
@@ -55,10 +60,14 @@ final class RemovalPull {
     if (changes != null && stored.getStamp() != 0) {
       return;
     }
+    if (!stored.getIsAtEnd()) {
+      var _ = sources.endLag(); // In an older view, that conversation may still lie at 5.
+    }
     UserIndexPage read =
         sources.index(
             ReadUserIndexRequest.newBuilder()
                 .setChangesAfter(stored.getChangesAfter())
+                .setOnlyAfterRemoval(stored.getIsAtEnd())
                 .setLimit(BATCH));
     isRepaired = !stored.getIsAdopted() || sources.isRepaired();
     long stamp = ListStamp.of(device, sources, read, new byte[isRepaired ? 0 : 1]);
@@ -80,7 +89,11 @@ final class RemovalPull {
       if (stored.getLacksNames() && erasures != stored.getErasures()) {
         stored.setDoubtsUnnamed(true);
       }
-      stored.setStamp(stamp).setErasures(erasures).setChangesAfter(read.getLastNumber());
+      stored
+          .setStamp(stamp)
+          .setErasures(erasures)
+          .setChangesAfter(read.getLastNumber())
+          .setIsAtEnd(true);
       changes = UserIndexPage.newBuilder().setLastNumber(read.getLastNumber()).build();
       position.fallBackFor(0);
     }
@@ -115,14 +128,20 @@ final class RemovalPull {
                 .filter(it -> Position.isConversation(it, device.stores().conversations().schema()))
                 .toList(),
             page);
+    if (unfinished.isEmpty() && !log.getHasMore()) {
+      stored
+          .setChangesAfter(Math.max(stored.getChangesAfter(), log.getLastNumber()))
+          .setIsAtEnd(true);
+      return true;
+    }
     int done =
         unfinished.isEmpty()
             ? log.getConversationsCount()
             : log.getConversationsList().indexOf(unfinished.getFirst());
     if (done > 0) {
-      stored.setChangesAfter(log.getNumbers(done - 1));
+      stored.setChangesAfter(log.getNumbers(done - 1)).clearIsAtEnd();
     }
-    return unfinished.isEmpty() && !log.getHasMore();
+    return false;
   }
 
   private boolean readExpired(EventPage page) throws Exception {

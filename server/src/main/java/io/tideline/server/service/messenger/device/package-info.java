@@ -39,9 +39,10 @@
  * <p><b>Alternative.</b> <em>Inbox rows for state:</em> programs that read inboxes would meet them,
  * and they would expire.
  *
- * <p><b>Consequences.</b> A read costs a delivery to one inbox. A rename or a trim, also by a cap,
- * costs one to each member. Large groups get none: their readers compare a hash. Each present
- * member's index has a copy of meta up to 2 KiB. The notice of a removal or an erasure deletes it.
+ * <p><b>Consequences.</b> A read costs a delivery to one inbox, and a device without state passes
+ * it over. A rename or a trim, also by a cap, costs one to each member. Large groups get none:
+ * their readers compare a hash. Each present member's index has a copy of meta up to 2 KiB. The
+ * notice of a removal or an erasure deletes it.
  */
 @NullMarked
 package io.tideline.server.service.messenger.device;

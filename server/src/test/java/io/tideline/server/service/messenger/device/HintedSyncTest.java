@@ -108,6 +108,35 @@ final class HintedSyncTest {
   }
 
   @Test
+  void aReadMarkMakesNoDeviceWithoutStateReadItsConversation() {
+    SyncInboxRequest.Builder device = upToDate("reader", false);
+    chat.markRead("reader", "reader", 1);
+    courier.drain();
+
+    send("reader", "only in the conversation");
+
+    assertThat(pull(device)).isEmpty();
+  }
+
+  @Test
+  void aLaterReadMarkHidesNoTrimFromADeviceThatReadsInPages() {
+    SyncInboxRequest.Builder device = upToDate("paged", false);
+    chat.join("second", "paged");
+    send("second", "one");
+    courier.drain();
+    assertThat(pull(device)).containsExactly("second 1 MESSAGE one");
+
+    for (String conversation : List.of("paged", "second")) {
+      trim(conversation, 1);
+      courier.drain();
+    }
+    chat.markRead("paged", "paged", 1);
+    courier.drain();
+
+    assertThat(pull(device.setLimit(1))).containsExactly("second 1 DELETED", "paged 1 DELETED");
+  }
+
+  @Test
   void aRepeatedSendIsNotHintedAgain() {
     upToDate("again", false);
     AppendRequest request =
@@ -188,16 +217,7 @@ final class HintedSyncTest {
                         .addSequenceIds(2)
                         .build());
       }
-      case TRIM -> {
-        var _ =
-            node.timelines()
-                .trim(
-                    TrimRequest.newBuilder()
-                        .setStore(STORE)
-                        .setTimeline(timeline(name))
-                        .setThroughSequenceId(2)
-                        .build());
-      }
+      case TRIM -> trim(name, 2);
       case EXPIRE -> {
         millis.addAndGet(1_500);
         var _ =
@@ -214,6 +234,17 @@ final class HintedSyncTest {
       case ERASE_CONVERSATION -> erase(STORE, name);
       case ERASE_INBOX -> erase(chat.inboxes(), name);
     }
+  }
+
+  private static void trim(String name, long through) {
+    var _ =
+        node.timelines()
+            .trim(
+                TrimRequest.newBuilder()
+                    .setStore(STORE)
+                    .setTimeline(timeline(name))
+                    .setThroughSequenceId(through)
+                    .build());
   }
 
   private static void erase(String store, String name) {

@@ -209,8 +209,16 @@ final class PullTest {
     assertThat(HexFormat.of().formatHex(position.toByteArray()))
         .isEqualTo(
             "090ac09c6b4e72f533112bd38fef8e1c70c82a2051e993233240eab952e993233240eab954e9"
+                + "93233240eab957e993233240eab932040302010958e80782011409597fdcdfae7cef1a2924f3"
+                + "506eb630601840018a01050a030261006bb8d1e6");
+
+    // Without is_at_end.
+    position =
+        ByteString.fromHex(
+            "090ac09c6b4e72f533112bd38fef8e1c70c82a2051e993233240eab952e993233240eab954e9"
                 + "93233240eab957e993233240eab932040302010958e80782011209597fdcdfae7cef1a2924f3"
                 + "506eb63060188a01050a03026100d8642734");
+    assertThat(pull(10)).isEmpty();
   }
 
   @Test

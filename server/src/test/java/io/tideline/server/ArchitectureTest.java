@@ -70,7 +70,7 @@ final class ArchitectureTest {
           .layer("search")
           .layer("cold", "command", "log", "projection")
           .layer("fields", "identifier", "messenger", "receipt")
-          .layer("clock", "failpoint", "health", "json", "text", "trace");
+          .layer("clock", "failpoint", "handoff", "health", "json", "text", "trace");
 
   private static final PackageOrder SERVICE =
       new PackageOrder(SERVER + ".service")

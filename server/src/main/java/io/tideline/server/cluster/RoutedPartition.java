@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -350,16 +351,27 @@ public final class RoutedPartition implements Partition {
   }
 
   @Override
+  public boolean leadsIn(long term) {
+    return local.get().filter(replica -> replica.leads() && replica.ledTerm() == term).isPresent();
+  }
+
+  @Override
+  public long termIfCurrent() {
+    Optional<PartitionReplica> replica = local.get();
+    return replica.isPresent() ? replica.get().termIfCurrent() : 0;
+  }
+
+  @Override
   public boolean isBehind(SortedMap<Long, Long> seen) {
     return splits.isAhead(seen, partitionId);
   }
 
   @Override
-  public CompletableFuture<ReadOutcome> read(Freshness freshness) {
+  public CompletableFuture<ReadOutcome> read(Freshness freshness, @Nullable Executor reader) {
     return local
         .get()
         .filter(replica -> isServedHere())
-        .map(replica -> readUnlessHanging(replica, freshness))
+        .map(replica -> readUnlessHanging(replica, freshness, reader))
         .map(
             read ->
                 read.whenComplete(
@@ -374,13 +386,13 @@ public final class RoutedPartition implements Partition {
 
   /** Reads that wait for a disk would use up the memory of all calls. The catalog is in memory. */
   private CompletableFuture<ReadOutcome> readUnlessHanging(
-      PartitionReplica replica, Freshness freshness) {
+      PartitionReplica replica, Freshness freshness, @Nullable Executor reader) {
     WatchedDisk disk = replica.engine().disk();
     return disk.hangs() && !isEverywhere
         ? CompletableFuture.completedFuture(
             new ReadOutcome.Refused(
                 Refusal.of(Refusal.Reason.UNAVAILABLE, disk.describeHang(), RETRY_AFTER_MILLIS)))
-        : replica.read(freshness);
+        : replica.read(freshness, reader);
   }
 
   private Refusal nobody() {

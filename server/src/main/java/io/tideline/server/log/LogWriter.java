@@ -3,6 +3,7 @@ package io.tideline.server.log;
 import io.tideline.lsm.fs.DiskFullException;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.StorageFile;
+import io.tideline.server.handoff.HandOffs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -357,9 +358,7 @@ final class LogWriter {
       freePrefixes();
     }
     counters.addRequests(written.size());
-    for (Staged one : written) {
-      one.request().done().complete(null);
-    }
+    HandOffs.gather(() -> written.forEach(one -> one.request().done().complete(null)));
   }
 
   private void writeBuffer() throws IOException {

@@ -1,5 +1,6 @@
 package io.tideline.server.log;
 
+import io.tideline.server.handoff.HandOffs;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +50,11 @@ final class RequestQueue {
       if (refusal == null) {
         waiting.add(request);
         bytes += request.bytes();
-        arrived.signal();
+        if (mayWait) {
+          arrived.signal();
+        } else {
+          HandOffs.run(this::signalArrival);
+        }
         return true;
       }
     } finally {
@@ -57,6 +62,15 @@ final class RequestQueue {
     }
     request.done().completeExceptionally(refusal);
     return true;
+  }
+
+  private void signalArrival() {
+    lock.lock();
+    try {
+      arrived.signal();
+    } finally {
+      lock.unlock();
+    }
   }
 
   /**

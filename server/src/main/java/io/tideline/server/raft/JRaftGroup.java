@@ -235,7 +235,9 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
 
   @Override
   public void readIndexByLease(Consumer<@Nullable String> done) {
-    running.readIndex(ReadOnlyOption.ReadOnlyLeaseBased, done);
+    Incarnation now = running;
+    now.barrier().readsByLease();
+    now.readIndex(ReadOnlyOption.ReadOnlyLeaseBased, done);
   }
 
   @Override
@@ -256,6 +258,17 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     boolean isCurrent = node.unlessLocked(() -> node.isCurrentByShortLease(state.ledTerm()), false);
     now.barrier().shortLeaseWanted(isCurrent);
     return isCurrent;
+  }
+
+  @Override
+  public long termIfCurrent() {
+    MemberNode node = running.node();
+    long term = state.ledTerm();
+    return term != 0
+            && node.membership().getConf().size() > 1
+            && node.unlessLocked(() -> node.hasAppliedOwnCommits(term), false)
+        ? term
+        : 0;
   }
 
   @Override

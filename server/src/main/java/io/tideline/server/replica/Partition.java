@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One partition of a store, for the services.
@@ -29,6 +31,12 @@ public interface Partition {
 
   /** Whether writes are decided on this node; if not, they are passed on. */
   boolean leads();
+
+  /** Whether the replica here leads in this term. */
+  boolean leadsIn(long term);
+
+  /** As {@link RaftGroup#termIfCurrent}, of the replica here. */
+  long termIfCurrent();
 
   /** Whether an event loop may write: this node leads, and needs no file to admit a write. */
   boolean writesAtOnce();
@@ -86,7 +94,16 @@ public interface Partition {
    *
    * @throws io.tideline.lsm.MemoryOnly.Miss within an attempt, unless the future is done
    */
-  CompletableFuture<ReadOutcome> read(Freshness freshness);
+  default CompletableFuture<ReadOutcome> read(Freshness freshness) {
+    return read(freshness, null);
+  }
+
+  /**
+   * As above.
+   *
+   * @param reader makes the view if a read index was needed; null for a thread that may block
+   */
+  CompletableFuture<ReadOutcome> read(Freshness freshness, @Nullable Executor reader);
 
   /** A view that shows at least every write acknowledged before this call. */
   default CompletableFuture<ReadOutcome> read() {

@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,9 @@ public final class PartitionReplica implements Replica, AutoCloseable {
 
   /** A member that is behind for so long does not just follow a busy leader. */
   static final long BEHIND_MILLIS = 10_000;
+
+  /** Unlike the node's executors, it still answers the reads that a closing replica gives up. */
+  private static final Executor READ_THREADS = Thread::startVirtualThread;
 
   private static final Logger LOG = LoggerFactory.getLogger(PartitionReplica.class);
 
@@ -585,6 +589,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return state.ledTerm();
   }
 
+  /** As {@link RaftGroup#termIfCurrent}. */
+  public long termIfCurrent() {
+    return group.termIfCurrent();
+  }
+
   @Override
   public Optional<String> leader() {
     return group.leader();
@@ -632,10 +641,15 @@ public final class PartitionReplica implements Replica, AutoCloseable {
 
   /** As {@link Partition#read(Freshness)}. */
   public CompletableFuture<ReadOutcome> read(Freshness freshness) {
+    return read(freshness, null);
+  }
+
+  /** As {@link Partition#read(Freshness, Executor)}. */
+  public CompletableFuture<ReadOutcome> read(Freshness freshness, @Nullable Executor reader) {
     wakefulness.wake();
     return MemoryOnly.isAttempt()
         ? sealedReads.confirmAtOnce(reads.readAtOnce(freshness))
-        : sealedReads.confirm(reads.read(freshness));
+        : sealedReads.confirm(reads.read(freshness, reader == null ? READ_THREADS : reader));
   }
 
   /** As {@link Engine#isCompactionBehind}. */

@@ -4,6 +4,7 @@ import io.tideline.lsm.Pressure;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandFormat;
+import io.tideline.server.handoff.HandOffs;
 import io.tideline.server.prefetch.HeldWrites;
 import io.tideline.server.receipt.Receipts;
 import io.tideline.server.receipt.Seed;
@@ -422,7 +423,7 @@ final class Proposer {
 
   private void answer(EntryProposal entry) {
     admission.release(entry.bytes());
-    WriteRound.answer(entry);
+    HandOffs.gather(entry::answer);
   }
 
   /** Called with the lock held. */

@@ -30,7 +30,7 @@ public interface RaftGroup extends AutoCloseable {
   /**
    * Calls back, on any thread, once everything acknowledged before this call is applied here.
    *
-   * @param done gets null, or why it cannot be known
+   * @param done gets null, or why it cannot be known; it must not block
    */
   void readIndex(Consumer<@Nullable String> done);
 
@@ -60,6 +60,12 @@ public interface RaftGroup extends AutoCloseable {
    * as long as this is asked often.
    */
   boolean isCurrentByShortLease();
+
+  /**
+   * The term in which this member leads other voters, if it has applied all that it has committed.
+   * Else 0, also if it would have to wait for a lock.
+   */
+  long termIfCurrent();
 
   /** As {@link #behindMillis}, but {@link Long#MAX_VALUE} if it would have to wait for a lock. */
   long behindMillisAtOnce();

@@ -1,5 +1,7 @@
 package io.tideline.server.replica;
 
+import com.google.common.collect.Iterables;
+import io.tideline.server.handoff.HandOffs;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -99,8 +101,8 @@ final class ReadGate {
     if (problem == null) {
       ask();
     }
-    batch.forEach(done -> done.accept(problem));
-    refused.forEach(done -> done.accept(problem));
+    List<Consumer<@Nullable String>> told = refused;
+    HandOffs.gather(() -> Iterables.concat(batch, told).forEach(done -> done.accept(problem)));
   }
 
   private List<Consumer<@Nullable String>> takeWaiting() {

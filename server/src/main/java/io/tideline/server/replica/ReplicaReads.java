@@ -4,6 +4,7 @@ import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.ReadView;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
+import io.tideline.server.handoff.HandOffs;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -87,24 +88,24 @@ final class ReplicaReads {
     this.leased = new ReadGate(group::readIndexByLease);
   }
 
-  /** As {@link Partition#read(Freshness)}. */
-  CompletableFuture<ReadOutcome> read(Freshness freshness) {
+  /** As {@link Partition#read(Freshness, Executor)}. */
+  CompletableFuture<ReadOutcome> read(Freshness freshness, Executor reader) {
     Refusal refusal = stopped.get();
     if (refusal != null) {
       return refused(refusal);
     }
     return switch (freshness) {
-      case Freshness.Linearizable(long index) -> readIndexed(linearizable, index);
-      case Freshness.Lease _ -> readIndexed(leased, 0);
+      case Freshness.Linearizable(long index) -> readIndexed(linearizable, index, reader);
+      case Freshness.Lease _ -> readIndexed(leased, 0, reader);
       case Freshness.ShortLease _ ->
           established.getAsBoolean() && group.isCurrentByShortLease()
               ? CompletableFuture.completedFuture(view(0))
-              : readIndexed(linearizable, 0);
+              : readIndexed(linearizable, 0, reader);
       case Freshness.Recent _ ->
           group.behindMillis() <= RECENT_MILLIS
               ? CompletableFuture.completedFuture(view(0))
-              : readIndexed(linearizable, 0);
-      case Freshness.Applied(long index) -> readApplied(index);
+              : readIndexed(linearizable, 0, reader);
+      case Freshness.Applied(long index) -> readApplied(index, reader);
     };
   }
 
@@ -131,9 +132,9 @@ final class ReplicaReads {
     throw MemoryOnly.giveUp();
   }
 
-  private CompletableFuture<ReadOutcome> readApplied(long index) {
+  private CompletableFuture<ReadOutcome> readApplied(long index, Executor reader) {
     if (group.behindMillis() > stalenessMillisMax) {
-      return readIndexed(linearizable, index);
+      return readIndexed(linearizable, index, reader);
     }
     if (appliedIndex() >= index) {
       return CompletableFuture.completedFuture(view(index));
@@ -153,7 +154,7 @@ final class ReplicaReads {
         inTime ->
             inTime
                 ? CompletableFuture.completedFuture(view(index))
-                : readIndexed(linearizable, index));
+                : readIndexed(linearizable, index, reader));
   }
 
   /**
@@ -162,7 +163,8 @@ final class ReplicaReads {
    * not be applied yet. So nothing is read before. One that follows asks its leader, which answers
    * once it has committed an entry of its own.
    */
-  private CompletableFuture<ReadOutcome> readIndexed(ReadGate gate, long dueIndex) {
+  private CompletableFuture<ReadOutcome> readIndexed(
+      ReadGate gate, long dueIndex, Executor reader) {
     if (!established.getAsBoolean()) {
       return refused(
           Refusal.of(
@@ -174,19 +176,21 @@ final class ReplicaReads {
       return CompletableFuture.completedFuture(view(dueIndex));
     }
     CompletableFuture<ReadOutcome> result = new CompletableFuture<>();
-    gate.enter(
-        problem -> {
-          if (problem == null) {
-            passing = null;
-          }
-          try {
-            result.complete(
-                problem == null ? view(dueIndex) : new ReadOutcome.Refused(noReadIndex(problem)));
-          } catch (RuntimeException | AssertionError e) {
-            result.completeExceptionally(e);
-          }
-        });
+    gate.enter(problem -> HandOffs.execute(reader, () -> answer(result, dueIndex, problem)));
     return result;
+  }
+
+  private void answer(
+      CompletableFuture<ReadOutcome> result, long dueIndex, @Nullable String problem) {
+    if (problem == null) {
+      passing = null;
+    }
+    try {
+      result.complete(
+          problem == null ? view(dueIndex) : new ReadOutcome.Refused(noReadIndex(problem)));
+    } catch (RuntimeException | AssertionError e) {
+      result.completeExceptionally(e);
+    }
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.tideline.server.replica;
 
+import io.tideline.server.handoff.HandOffs;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,7 +16,6 @@ import java.util.Map;
 public final class WriteRound {
 
   private static final ScopedValue<WriteRound> GATHERING = ScopedValue.newInstance();
-  private static final ScopedValue<List<Runnable>> AFTER_ANSWERS = ScopedValue.newInstance();
 
   private final Map<Proposer, List<PendingWrite<?>>> writes = new LinkedHashMap<>();
 
@@ -24,11 +24,14 @@ public final class WriteRound {
   /** Holds back the writes that the work makes, until it ends. So it must not wait for them. */
   public static void gather(Runnable work) {
     WriteRound round = new WriteRound();
-    try {
-      ScopedValue.where(GATHERING, round).run(work);
-    } finally {
-      round.writes.forEach(Proposer::submitAll);
-    }
+    HandOffs.gather(
+        () -> {
+          try {
+            ScopedValue.where(GATHERING, round).run(work);
+          } finally {
+            round.writes.forEach(Proposer::submitAll);
+          }
+        });
   }
 
   /** Holds back a write; false unless this thread gathers a round. */
@@ -39,26 +42,5 @@ public final class WriteRound {
     write.joinRound();
     GATHERING.get().writes.computeIfAbsent(proposer, _ -> new ArrayList<>()).add(write);
     return true;
-  }
-
-  /**
-   * Runs a task once this thread has answered all writes of its log entry, or now if it answers
-   * none. An event loop that the first answer woke would send the replies one by one.
-   */
-  public static void afterAnswers(Runnable task) {
-    if (AFTER_ANSWERS.isBound()) {
-      AFTER_ANSWERS.get().add(task);
-    } else {
-      task.run();
-    }
-  }
-
-  static void answer(EntryProposal entry) {
-    List<Runnable> tasks = new ArrayList<>();
-    try {
-      ScopedValue.where(AFTER_ANSWERS, tasks).run(entry::answer);
-    } finally {
-      tasks.forEach(Runnable::run);
-    }
   }
 }

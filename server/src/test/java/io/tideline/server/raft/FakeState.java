@@ -27,6 +27,8 @@ final class FakeState implements ReplicatedState {
   final List<Throwable> failures = Collections.synchronizedList(new ArrayList<>());
   final List<LogPosition> flushes = Collections.synchronizedList(new ArrayList<>());
   final CountDownLatch leading = new CountDownLatch(1);
+  volatile boolean awaitsCommits = true;
+
   volatile EngineState durable;
   volatile boolean hasRoom = true;
 
@@ -49,6 +51,11 @@ final class FakeState implements ReplicatedState {
   FakeState(EngineState durable) {
     this.durable = durable;
     this.membership = durable.configuration();
+  }
+
+  @Override
+  public boolean awaitsCommits(boolean leads) {
+    return awaitsCommits;
   }
 
   @Override

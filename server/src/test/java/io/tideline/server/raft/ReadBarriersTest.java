@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +46,35 @@ final class ReadBarriersTest {
         assertThat(problemOfRead(reader, group)).isNull();
         assertThat(RaftHosts.applied(reader, group)).contains("entry " + i);
       }
+    }
+  }
+
+  @Test
+  void aFollowerThatNobodyReadsAppliesEntriesTogetherAndStillGetsAll() throws Exception {
+    try (RaftHosts cluster = new RaftHosts(directory, 3, 1, RaftHosts.ENDLESS_TIMEOUT)) {
+      cluster.hosts.forEach(host -> host.states.get(1L).awaitsCommits = false);
+      cluster.write(1, "first", LONG);
+      Host leader = cluster.leader(1, LONG);
+      List<Host> followers = cluster.hosts.stream().filter(host -> host != leader).toList();
+
+      // One of them has stored each entry that is answered, and with it the commit before.
+      AtomicInteger written = new AtomicInteger();
+      await()
+          .atMost(LONG)
+          .pollInSameThread()
+          .pollInterval(Duration.ofMillis(1))
+          .until(
+              () -> {
+                cluster.write(1, "entry " + written.incrementAndGet(), LONG);
+                int all = RaftHosts.applied(leader, 1).size();
+                return followers.stream()
+                    .allMatch(host -> RaftHosts.applied(host, 1).size() < all - 3);
+              });
+
+      List<String> all = RaftHosts.applied(leader, 1);
+      assertThat(problemOfRead(followers.getFirst(), 1)).isNull();
+      assertThat(RaftHosts.applied(followers.getFirst(), 1)).isEqualTo(all);
+      await().atMost(LONG).until(() -> RaftHosts.applied(followers.getLast(), 1).equals(all));
     }
   }
 

@@ -65,6 +65,11 @@ public final class FakeGroup implements RaftGroup {
   }
 
   @Override
+  public long termIfCurrent() {
+    return 0;
+  }
+
+  @Override
   public long behindMillisAtOnce() {
     return behindMillis();
   }

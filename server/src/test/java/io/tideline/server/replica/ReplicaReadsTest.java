@@ -71,10 +71,10 @@ class ReplicaReadsTest {
 
   @Test
   void aSessionIsAnsweredFromWhatIsAppliedWithoutAskingTheLeader() {
-    assertThat(shown(reads.read(new Freshness.Applied(0)))).isEqualTo(10);
-    assertThat(shown(reads.read(new Freshness.Applied(10)))).isEqualTo(10);
+    assertThat(shown(read(new Freshness.Applied(0)))).isEqualTo(10);
+    assertThat(shown(read(new Freshness.Applied(10)))).isEqualTo(10);
     group.behindMillis = BOUND_MILLIS;
-    assertThat(shown(reads.read(new Freshness.Applied(10)))).isEqualTo(10);
+    assertThat(shown(read(new Freshness.Applied(10)))).isEqualTo(10);
     assertThat(group.questions()).isEmpty();
   }
 
@@ -85,14 +85,14 @@ class ReplicaReadsTest {
     clock.advance(2_001);
     assertThat(hintAfter(RaftGroup.PASSING)).isEqualTo(100);
 
-    CompletableFuture<ReadOutcome> read = reads.read(Freshness.LINEARIZABLE);
+    CompletableFuture<ReadOutcome> read = read(Freshness.LINEARIZABLE);
     group.questions().getLast().accept(null);
     assertThat(shown(read)).isEqualTo(10);
     assertThat(hintAfter(RaftGroup.PASSING)).isEqualTo(20);
   }
 
   private long hintAfter(String problem) {
-    CompletableFuture<ReadOutcome> read = reads.read(Freshness.LINEARIZABLE);
+    CompletableFuture<ReadOutcome> read = read(Freshness.LINEARIZABLE);
     group.questions().getLast().accept(problem);
     return ((ReadOutcome.Refused) read.join()).refusal().retryAfterMillis();
   }
@@ -100,7 +100,7 @@ class ReplicaReadsTest {
   @Test
   void aReplicaThatMayBeTooOldAsksTheLeader() {
     group.behindMillis = BOUND_MILLIS + 1;
-    CompletableFuture<ReadOutcome> read = reads.read(new Freshness.Applied(0));
+    CompletableFuture<ReadOutcome> read = read(new Freshness.Applied(0));
     assertThat(read).isNotDone();
     group.questions().getFirst().accept(null);
     assertThat(shown(read)).isEqualTo(10);
@@ -109,11 +109,11 @@ class ReplicaReadsTest {
   @Test
   void aRecentReadAsksTheLeaderOnceTheReplicaIsBehindByMoreThanAShortLease() {
     group.behindMillis = ReplicaReads.RECENT_MILLIS;
-    assertThat(shown(reads.read(Freshness.RECENT))).isEqualTo(10);
+    assertThat(shown(read(Freshness.RECENT))).isEqualTo(10);
     assertThat(group.questions()).isEmpty();
 
     group.behindMillis++;
-    CompletableFuture<ReadOutcome> read = reads.read(Freshness.RECENT);
+    CompletableFuture<ReadOutcome> read = read(Freshness.RECENT);
     assertThat(read).isNotDone();
     group.questions().getFirst().accept(null);
     assertThat(shown(read)).isEqualTo(10);
@@ -121,7 +121,7 @@ class ReplicaReadsTest {
 
   @Test
   void whatIsAppliedSoonIsWaitedFor() throws Exception {
-    CompletableFuture<ReadOutcome> read = reads.read(new Freshness.Applied(11));
+    CompletableFuture<ReadOutcome> read = read(new Freshness.Applied(11));
     apply(11);
     waiters.applied(11, Runnable::run);
     // On a machine that is slower than the wait, the leader is asked instead.
@@ -132,7 +132,7 @@ class ReplicaReadsTest {
 
   @Test
   void aReplicaThatIsBehindTheSessionAsksTheLeaderInTheEnd() throws Exception {
-    CompletableFuture<ReadOutcome> read = reads.read(new Freshness.Applied(12));
+    CompletableFuture<ReadOutcome> read = read(new Freshness.Applied(12));
     await().until(() -> group.questions().size() == 1);
     apply(12);
     group.questions().getFirst().accept(null);
@@ -143,12 +143,12 @@ class ReplicaReadsTest {
   @Test
   void entriesWithoutACommandCountAsApplied() {
     group.appliedIndex = 15;
-    assertThat(shown(reads.read(new Freshness.Applied(15)))).isEqualTo(10);
+    assertThat(shown(read(new Freshness.Applied(15)))).isEqualTo(10);
   }
 
   @Test
   void aSessionAheadOfTheLeaderIsRefused() {
-    CompletableFuture<ReadOutcome> read = reads.read(new Freshness.Applied(99));
+    CompletableFuture<ReadOutcome> read = read(new Freshness.Applied(99));
     await().until(() -> group.questions().size() == 1);
     group.questions().getFirst().accept(null);
     assertThat(read.join())
@@ -159,7 +159,7 @@ class ReplicaReadsTest {
 
   @Test
   void withoutALeaderThereIsAHintToRetry() {
-    CompletableFuture<ReadOutcome> read = reads.read(Freshness.LINEARIZABLE);
+    CompletableFuture<ReadOutcome> read = read(Freshness.LINEARIZABLE);
     group.questions().getFirst().accept("no leader");
     assertThat(read.join())
         .isInstanceOfSatisfying(
@@ -184,5 +184,9 @@ class ReplicaReadsTest {
     try (var view = ((ReadOutcome.Ready) outcome).view()) {
       return view.state().position().index();
     }
+  }
+
+  private CompletableFuture<ReadOutcome> read(Freshness freshness) {
+    return reads.read(freshness, Runnable::run);
   }
 }

@@ -34,6 +34,11 @@ final class CommitNotices {
     return committable();
   }
 
+  /** Whether the leader of this term has told of its commits. */
+  synchronized boolean wasToldIn(long term) {
+    return toldTerm == term;
+  }
+
   /** Whether notices of this term take effect. After a start, none does before the next entry. */
   synchronized boolean followsTerm(long term) {
     return storedTerm == term;

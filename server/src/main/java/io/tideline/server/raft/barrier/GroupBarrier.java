@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.tideline.lsm.LogPosition;
 import io.tideline.server.failpoint.SeededBug;
@@ -33,6 +34,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupBarrier {
 
+  /** A follower lets so many committed entries wait for a notice. They stay on its heap. */
+  private static final int DEFERRED_ENTRIES_MAX = 64;
+
+  /** A larger request is a batch already. */
+  private static final int DEFERRED_BYTES_MAX = 8 << 10;
+
   /** Two voters are a majority of at most so many. */
   private static final int VOTERS_MAX = 3;
 
@@ -60,6 +67,9 @@ public final class GroupBarrier {
 
   private volatile boolean isClosed;
 
+  /** Such a read waits for commits, and asks for no notice. */
+  private volatile boolean wasReadByLease;
+
   /** A race only changes when a lease is renewed. */
   private final AtomicInteger renewalsLeft = new AtomicInteger();
 
@@ -83,12 +93,14 @@ public final class GroupBarrier {
     this.ledTerm = ledTerm;
     this.withholdsVotes = withholdsVotes;
     progress.onApplied(this::applied);
+    node.deferCommitsWhere(this::awaitsNotice);
   }
 
   /**
    * Runs exactly one of two tasks, on any thread.
    *
-   * @param confirmed once all that was acknowledged before this call is applied here
+   * @param confirmed once all that was acknowledged before this call is applied here; it must not
+   *     block
    * @param fallback if that cannot be found out this way
    */
   public void await(Runnable confirmed, Runnable fallback) {
@@ -132,6 +144,31 @@ public final class GroupBarrier {
     if (wasHeld && isShared) {
       barriers.renewLeasesSoon();
     }
+  }
+
+  /** A read asks JRaft for a read index by lease. */
+  public void readsByLease() {
+    wasReadByLease = true;
+  }
+
+  /**
+   * Whether a follower leaves the commit index of a request to its leader's next notice. One is
+   * sure to come, because the request's own entries are not committed yet.
+   */
+  private boolean awaitsNotice(AppendEntriesRequest request) {
+    long committed = progress.committedIndex();
+    ConfigurationEntry membership = node.membership();
+    return request.getEntriesCount() > 0
+        && request.getCommittedIndex() <= request.getPrevLogIndex()
+        && request.getPrevLogIndex() - committed < DEFERRED_ENTRIES_MAX
+        && request.getData().size() <= DEFERRED_BYTES_MAX
+        && notices.wasToldIn(request.getTerm())
+        && membership.isStable()
+        && membership.getId().getIndex() <= committed
+        && membership.getConf().size() <= VOTERS_MAX
+        && membership.getConf().contains(self)
+        && !wasReadByLease
+        && !awaitsCommits();
   }
 
   /** Whether reads want the short lease, and it would be over after so long. Once a round. */
@@ -293,9 +330,9 @@ public final class GroupBarrier {
       }
     }
     if (!reads.isEmpty()) {
-      for (Read read : reads) {
+      for (Read read : List.copyOf(reads)) {
         if (read.index <= index && reads.remove(read)) {
-          JRaftProcess.executor().execute(read.confirmed);
+          read.confirmed.run();
         }
       }
     }

@@ -1,5 +1,6 @@
 package io.tideline.server.raft.barrier;
 
+import io.tideline.server.handoff.HandOffs;
 import io.tideline.server.raft.barrier.BarrierFormat.Question;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -97,7 +98,7 @@ final class PeerBarrier {
     start();
   }
 
-  /** On another thread, so that the other partitions of the same call can join the message. */
+  /** Later, so that the other partitions of the same call or batch can join the message. */
   private void start() {
     synchronized (this) {
       if (isBusy || isAvoided || (!isAsked && !areNoticesDue)) {
@@ -105,7 +106,11 @@ final class PeerBarrier {
       }
       isBusy = true;
     }
-    threads.execute(this::sendNext);
+    if (HandOffs.isGathering()) {
+      HandOffs.run(this::sendNext);
+    } else {
+      threads.execute(this::sendNext);
+    }
   }
 
   private void sendNext() {

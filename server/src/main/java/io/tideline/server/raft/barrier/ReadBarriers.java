@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The same messages tell followers of commits, which JRaft does only with the next entry or
  * heartbeat. That lets their tails keep up in a quiet group. Each answer says whether the follower
- * has any. If none has, the notices of that group wait for other messages.
+ * has any. If none has, that group's notices go out five times a second, with those of all such
+ * groups. Its followers apply entries only then, which is cheaper than one by one.
  *
  * <p>Each answer to a leader renews its {@link io.tideline.server.raft.election.ShortLease}. While
  * reads use such leases, those quiet notices also go out for the groups whose lease would end.
@@ -74,6 +75,9 @@ public final class ReadBarriers {
 
   /** The groups with a commit that is not yet announced. */
   private final Set<GroupBarrier> committed = ConcurrentHashMap.newKeySet();
+
+  /** The same, where no follower awaits that. */
+  private final Set<GroupBarrier> committedQuietly = ConcurrentHashMap.newKeySet();
 
   private final AtomicBoolean isFlushing = new AtomicBoolean();
   private final AtomicBoolean isFlushWanted = new AtomicBoolean();
@@ -151,6 +155,7 @@ public final class ReadBarriers {
 
   void remove(String groupId, GroupBarrier group) {
     groups.remove(groupId, group);
+    committedQuietly.remove(group);
   }
 
   PeerBarrier peer(PeerId member) {
@@ -170,7 +175,7 @@ public final class ReadBarriers {
 
   /** The same as {@link #committed}, if no follower awaits that. */
   void committedQuietly(GroupBarrier group) {
-    committed.add(group);
+    committedQuietly.add(group);
     quietFlush.request();
   }
 
@@ -216,7 +221,8 @@ public final class ReadBarriers {
 
   private void flushQuietly() {
     for (GroupBarrier group : groups.values()) {
-      if (group.takesRenewal(RENEW_AHEAD_MILLIS)) {
+      boolean isRenewed = group.takesRenewal(RENEW_AHEAD_MILLIS);
+      if (committedQuietly.remove(group) || isRenewed) {
         committed.add(group);
       }
     }
@@ -236,13 +242,14 @@ public final class ReadBarriers {
   private byte[] answer(String senderId, byte[] content) throws FormatException {
     List<Question> questions = BarrierFormat.questions(content);
     long[] indexes = new long[questions.size()];
+    boolean asksWhoAwaits = questions.contains(BarrierFormat.WHO_AWAITS);
     long awaited = 0;
     for (int i = 0; i < indexes.length; i++) {
       GroupBarrier group = groups.get(questions.get(i).groupId());
       indexes[i] = group == null ? BarrierFormat.NONE : group.answer(senderId, questions.get(i));
       if (questions.get(i).equals(BarrierFormat.WHO_AWAITS)) {
         indexes[i] = awaited;
-      } else if (group == null || group.awaitsCommits()) {
+      } else if (asksWhoAwaits && (group == null || group.awaitsCommits())) {
         awaited |= 1L << i;
       }
     }
@@ -287,9 +294,10 @@ public final class ReadBarriers {
           result instanceof ErrorResponse answer ? BarrierFormat.indexes(answer) : new long[0]);
     }
 
+    /** That of the network, for nothing here blocks. */
     @Override
     public Executor executor() {
-      return JRaftProcess.executor();
+      return Runnable::run;
     }
   }
 }

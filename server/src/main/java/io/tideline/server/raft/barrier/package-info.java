@@ -11,8 +11,9 @@
  * tideline_raft_read_fallbacks_total} counts the fallbacks.
  *
  * <p>The barriers' messages tell followers of commits, so a tail on a follower does not wait for
- * the next heartbeat. While no follower of a partition reads or has a tail, these notices wait up
- * to 200 ms for another message. A first SESSION read or tail may meet that delay once.
+ * the next heartbeat. While no follower of a partition reads or has a tail, these notices go out
+ * every 200 ms. Such a follower ignores the commit index that comes with short entries, and so
+ * applies them together. A first SESSION read or tail may meet that delay once.
  */
 @NullMarked
 package io.tideline.server.raft.barrier;

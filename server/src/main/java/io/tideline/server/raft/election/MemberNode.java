@@ -150,6 +150,8 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
   /** What a leader said last to be committed; more than any log has until one has said it. */
   private volatile long toldCommittedIndex = Long.MAX_VALUE;
 
+  private volatile Predicate<AppendEntriesRequest> defersCommit = _ -> false;
+
   private volatile boolean isEnding;
 
   /**
@@ -281,6 +283,11 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     }
   }
 
+  /** Has this member ignore the commit index of some requests, and so apply entries later. */
+  public void deferCommitsWhere(Predicate<AppendEntriesRequest> defers) {
+    defersCommit = defers;
+  }
+
   /** Only where {@link #handleAppendEntriesRequest} reads no old entry, and so cannot wait. */
   @Override
   public boolean runIfExtendsLog(AppendEntriesRequest request, Runnable handling) {
@@ -322,7 +329,10 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     // that is refused after all promised too much, which only delays an election.
     long arrived = contact.arrived();
     shortLease.promise();
-    Message answer = super.handleAppendEntriesRequest(request, done);
+    Message answer =
+        super.handleAppendEntriesRequest(
+            defersCommit.test(request) ? request.toBuilder().setCommittedIndex(0).build() : request,
+            done);
     // Entries that JRaft takes are answered later.
     if (request.getEntriesCount() > 0 && answer != null) {
       backlog.giveBack(request.getPrevLogIndex());
@@ -469,6 +479,11 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
   /** As {@link io.tideline.server.replica.RaftGroup#isCurrentAtOnce}. Under the lock. */
   public boolean showsAllAnswered(long ledTerm, boolean byLease) {
     return leadsUnopposed(ledTerm, now -> byLease && holdsLease(now), /* needsCommitted= */ false);
+  }
+
+  /** Whether it is current, provided that no other member leads by now. Under the lock. */
+  public boolean hasAppliedOwnCommits(long ledTerm) {
+    return leadsUnopposed(ledTerm, _ -> true, /* needsCommitted= */ true);
   }
 
   /** As {@link io.tideline.server.replica.RaftGroup#isCurrentByShortLease}. Under the lock. */

@@ -5,6 +5,7 @@ import com.alipay.remoting.rpc.protocol.RpcProtocolManager;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.tideline.server.handoff.HandOffs;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
@@ -38,6 +39,11 @@ final class FrameDecoder extends ProtocolCodeBasedDecoder {
     channel
         .pipeline()
         .replace(ProtocolCodeBasedDecoder.class, "decoder", new FrameDecoder(receiver));
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext pipeline, Object bytes) throws Exception {
+    HandOffs.gather(() -> super.channelRead(pipeline, bytes));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.tideline.server.raft.frame;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.tideline.server.handoff.HandOffs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ final class FrameWriter {
         return;
       }
     }
-    channel.eventLoop().execute(this::write);
+    HandOffs.execute(channel.eventLoop(), this::write);
   }
 
   private synchronized List<Waiting> take() {

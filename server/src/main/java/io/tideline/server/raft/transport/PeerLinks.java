@@ -118,7 +118,6 @@ public final class PeerLinks implements AutoCloseable {
     this.sweptMillis = monotonic.millis();
     this.addresses = addresses;
     this.security = security;
-    client.option(BoltClientOption.NETTY_FLUSH_CONSOLIDATION, true);
     client.option(BoltClientOption.CONN_RECONNECT_SWITCH, false);
     security.prepare(client);
     SignsOfLife.acceptAt(client);

@@ -598,6 +598,11 @@ public final class CallContext {
     return readIndex;
   }
 
+  /** As {@link SharedReadIndex#readsAhead}. */
+  public boolean readsAhead(Partition partition) {
+    return waitsEnd == null && readIndex.readsAhead(partition);
+  }
+
   /** Notes that an attempt could not read a partition linearizably. */
   public void missedReadIndex(Partition partition) {
     // A call about several partitions must not spend all its time on one.

@@ -45,6 +45,9 @@ final class CarriedCall {
   /** Of its response in the reply. */
   private final int field;
 
+  /** A reply that was read ahead, while it waits for its read index. */
+  @Nullable Reply unconfirmed;
+
   /** Measures the work that the call waits for together with others; null if there is none. */
   private @Nullable CallWatch shared;
 
@@ -80,6 +83,12 @@ final class CarriedCall {
       context.watch().include(shared);
       shared = null;
     }
+  }
+
+  @Nullable Reply takeUnconfirmed() {
+    Reply reply = unconfirmed;
+    unconfirmed = null;
+    return reply;
   }
 
   /** May block if another node has decided a write. */

@@ -26,8 +26,10 @@ import org.jspecify.annotations.Nullable;
  * A method whose calls a stream carries.
  *
  * @param odds of its attempts on the event loop; null unless it is a read that may be attempted
+ * @param mayReadAhead whether its reply is its only effect, unlike that of a signal
  */
-record CarriedMethod(MethodRule rule, ServedMethod<?> served, @Nullable AtOnceOdds odds) {
+record CarriedMethod(
+    MethodRule rule, ServedMethod<?> served, @Nullable AtOnceOdds odds, boolean mayReadAhead) {
 
   /** Those that applications call all day. */
   private static final Set<String> SERVICES =
@@ -57,7 +59,11 @@ record CarriedMethod(MethodRule rule, ServedMethod<?> served, @Nullable AtOnceOd
           AtOnceOdds odds = plain.isRead() ? new AtOnceOdds() : null;
           carried.put(
               method.getFullMethodName(),
-              new CarriedMethod(MethodRule.of(method), plain.served(), odds));
+              new CarriedMethod(
+                  MethodRule.of(method),
+                  plain.served(),
+                  odds,
+                  isForClients(method.getServiceName())));
         }
       }
     }

@@ -31,7 +31,8 @@ record CarriedWrites(ReplicaWrites writes, Catalog catalog) implements WriteHand
         MethodRule.of(method),
         ServedMethod.of(
             method, RequestReader.of(WriteRequest.getDefaultInstance()), this, false, null),
-        null);
+        null,
+        /* mayReadAhead= */ false);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.access.Permit;
+import io.tideline.server.handoff.HandOffs;
 import io.tideline.server.replica.WriteRound;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.CallErrors;
@@ -314,14 +315,9 @@ final class MultiplexStream implements DuplexStream.Listener {
     }
   }
 
-  /** Runs a task where it may block. */
-  void inThread(Runnable task) {
-    node.threads.execute(duplex.context().wrap(task));
-  }
-
-  /** From any thread. */
+  /** From any thread. The tasks of one batch share a turn. */
   void onLoop(Runnable task) {
-    duplex.execute(task);
+    HandOffs.execute(duplex, task);
   }
 
   // --- Output ---

@@ -5,11 +5,7 @@ import io.tideline.server.replica.WriteRound;
 import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.rpc.DuplexStream;
 import io.tideline.server.slowlog.Phase;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 
 /**
  * The writes of a stream, from their proposal to their answer. No thread waits for them.
@@ -23,10 +19,6 @@ final class ProposedWrites {
 
   private final MultiplexStream stream;
   private final ParkedCalls parked;
-  private final Queue<CarriedCall> answered = new ConcurrentLinkedQueue<>();
-
-  /** Whether the loop will look into {@link #answered}. */
-  private final AtomicBoolean isLookDue = new AtomicBoolean();
 
   ProposedWrites(MultiplexStream stream, DuplexStream duplex) {
     this.stream = stream;
@@ -47,24 +39,12 @@ final class ProposedWrites {
       return;
     }
     parked.park(call);
-    var _ = outcome.whenComplete((_, _) -> noteAnswered(call));
+    var _ = outcome.whenComplete((_, _) -> stream.onLoop(() -> answered(call)));
   }
 
-  /** On any thread. */
-  private void noteAnswered(CarriedCall call) {
-    answered.add(call);
-    if (isLookDue.compareAndSet(false, true)) {
-      WriteRound.afterAnswers(() -> stream.onLoop(this::finishAnswered));
-    }
-  }
-
-  private void finishAnswered() {
-    isLookDue.set(false);
-    Consumer<CarriedCall> finish = this::finish;
-    for (CarriedCall call = answered.poll(); call != null; call = answered.poll()) {
-      if (parked.unpark(call)) {
-        stream.withTrace(call, finish);
-      }
+  private void answered(CarriedCall call) {
+    if (parked.unpark(call)) {
+      stream.withTrace(call, this::finish);
     }
   }
 

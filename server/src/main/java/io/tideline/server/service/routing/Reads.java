@@ -89,7 +89,10 @@ public final class Reads {
       return partition.read(freshness);
     }
     try {
-      return partition.read(context.readIndex().orElse(partition, freshness));
+      return partition.read(
+          freshness.equals(Freshness.LINEARIZABLE) && context.readsAhead(partition)
+              ? Freshness.AS_APPLIED
+              : context.readIndex().orElse(partition, freshness));
     } catch (MemoryOnly.Miss wouldWait) {
       context.missedReadIndex(partition);
       throw wouldWait;

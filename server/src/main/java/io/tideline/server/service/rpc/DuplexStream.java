@@ -17,6 +17,7 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import java.io.InputStream;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threading: the listener and all tasks run on that loop, in the call's context, and must not
  * block. The methods are safe for many threads.
  */
-public final class DuplexStream {
+public final class DuplexStream implements Executor {
 
   private static final Logger log = LoggerFactory.getLogger(DuplexStream.class);
 
@@ -211,6 +212,7 @@ public final class DuplexStream {
   }
 
   /** Runs a task on the loop, after those that are there. */
+  @Override
   public void execute(Runnable task) {
     try {
       loop.execute(() -> run(task));

@@ -19,7 +19,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,11 +64,32 @@ final class MultiplexClusterTest {
       }
 
       // Without a majority there is no read index, so none may be used again.
-      cluster.stop(1, 2);
+      // The leader has read ahead, and must not send that reply.
+      int leader = leaderOf("three", streams);
+      cluster.stop((leader + 1) % 3, (leader + 2) % 3);
       MultiplexCall hasty = scan("three", "a").toBuilder().setTimeoutMs(200).build();
-      assertThat(streams.getFirst().callAll(nCopies(3, hasty))).allMatch(MultiplexReply::hasError);
+      assertThat(streams.get(leader).callAll(nCopies(3, hasty))).allMatch(MultiplexReply::hasError);
       streams.forEach(TestStream::close);
     }
+  }
+
+  private static int leaderOf(String store, List<TestStream> streams) {
+    MultiplexCall.Builder keyed = append(store, "a", "m").toBuilder();
+    keyed.getAppendBuilder().setMessageKey("key 1");
+    return await()
+        .atMost(LONG)
+        .pollInSameThread()
+        .until(
+            () ->
+                IntStream.range(0, streams.size())
+                    .filter(
+                        i ->
+                            !answered(() -> streams.get(i).callAll(List.of(keyed.build())))
+                                .getFirst()
+                                .getPassedOn())
+                    .findFirst(),
+            OptionalInt::isPresent)
+        .orElseThrow();
   }
 
   private static void assertEntries(TestStream reader, String store, int count) {

@@ -138,8 +138,10 @@ final class Conversation {
    * The commands that tell members how it stands.
    *
    * @param members as the step's view has them
+   * @param areForCursors whether only their moved cursors demand it
    */
-  List<DeliveryWrite> notices(List<NamedMember> members, Step step) throws IOException {
+  List<DeliveryWrite> notices(List<NamedMember> members, boolean areForCursors, Step step)
+      throws IOException {
     if (!source.route.hasNotices()
         && due.state().getNoticeVersion() == 0
         && due.goal().noticeVersion() == 0) {
@@ -148,6 +150,7 @@ final class Conversation {
     return writes.notices(
         step.view(source),
         erased.isEmpty() ? members : members.stream().filter(it -> !erased.contains(it)).toList(),
+        areForCursors,
         step.timeMillis);
   }
 

@@ -186,7 +186,7 @@ final class InboxLeg extends Leg {
       outbox.addAll(Turn.appends(conversation.writes, due, stretch, members));
       if (turnThrough >= due.lastId()) {
         // A read often follows a message at once. A turn of its own would cost another log entry.
-        outbox.addAll(conversation.notices(movedMembers(step, due), step));
+        outbox.addAll(conversation.notices(movedMembers(step, due), true, step));
       }
     }
   }
@@ -281,10 +281,11 @@ final class InboxLeg extends Leg {
                       && !MemberNotices.readsDirectly(it.getState(), due.state()))
           .forEach(members::add);
     }
+    boolean areForCursors = members.isEmpty();
     if (nextPage == null) {
       members.addAll(movedMembers(step, due));
     }
-    outbox.addAll(conversation.notices(members, step));
+    outbox.addAll(conversation.notices(members, areForCursors, step));
   }
 
   private List<NamedMember> movedMembers(Step step, Due due) throws IOException {

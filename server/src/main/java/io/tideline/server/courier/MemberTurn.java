@@ -50,7 +50,7 @@ record MemberTurn(Conversation conversation, Due due, boolean rechecks, Step ste
         addHidden(member, commands);
       }
     }
-    commands.addAll(conversation.notices(members, step));
+    commands.addAll(conversation.notices(members, false, step));
     return commands;
   }
 

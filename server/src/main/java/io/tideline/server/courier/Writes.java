@@ -112,7 +112,8 @@ record Writes(Route route, ByteString conversation) {
     return users.isEmpty() ? List.of() : List.of(write().setWithdraw(what).build());
   }
 
-  List<DeliveryWrite> notices(ReadView view, List<NamedMember> members, long nowMillis)
+  List<DeliveryWrite> notices(
+      ReadView view, List<NamedMember> members, boolean areForCursors, long nowMillis)
       throws IOException {
     if (members.isEmpty()) {
       return List.of();
@@ -133,7 +134,11 @@ record Writes(Route route, ByteString conversation) {
             members, Math.min(NOTICES_MAX, NOTICE_BYTES_MAX / (ROW_BYTES + conversation.size())))) {
       commands.add(
           write()
-              .setNotify(notices.of(some, nowMillis).setVersion(IdFloor.versionOf(view)))
+              .setNotify(
+                  notices
+                      .of(some, nowMillis)
+                      .setVersion(IdFloor.versionOf(view))
+                      .setForCursors(areForCursors && route.hasHints()))
               .build());
     }
     return commands;

@@ -192,7 +192,7 @@ public final class TimelineWatchers implements ChangeListener {
     return CursorRecord.key(timeline, reader);
   }
 
-  /** What to watch for all but new entries: removals and meta, and an inbox's log of changes. */
+  /** What to watch for removals and meta, and for an inbox's changes other than read marks. */
   public static byte[] stateOf(byte[] timeline) {
     return TaggedKeys.state(timeline);
   }
@@ -210,6 +210,16 @@ public final class TimelineWatchers implements ChangeListener {
   /** What to watch only for erasures in a timeline's partition, and for its new snapshots. */
   public static byte[] erasuresAround(byte[] timeline) {
     return Bytes.concat(TaggedKeys.end(timeline), new byte[] {(byte) 0xFF, 2});
+  }
+
+  /** What to watch for the hints of messages to an inbox. */
+  public static byte[] hintsOf(byte[] inbox) {
+    return Bytes.concat(TaggedKeys.end(inbox), new byte[] {(byte) 0xFF, 3});
+  }
+
+  /** What to watch for the hints and notices of the read marks of an inbox's user. */
+  public static byte[] readMarksOf(byte[] inbox) {
+    return Bytes.concat(TaggedKeys.end(inbox), new byte[] {(byte) 0xFF, 4});
   }
 
   /** From now on the watcher hears of changes that views made before do not show. */
@@ -258,7 +268,10 @@ public final class TimelineWatchers implements ChangeListener {
       switch (command) {
         case Command.OfTimeline<?> c -> tell(partitionId, c);
         case Command.Deliver c -> {
-          DeliveryWrites.forEachNoticed(c.write(), inbox -> changed(partitionId, stateOf(inbox)));
+          boolean areReadMarks = c.write().getNotify().getForCursors();
+          DeliveryWrites.forEachNoticed(
+              c.write(),
+              inbox -> changed(partitionId, areReadMarks ? readMarksOf(inbox) : stateOf(inbox)));
           DeliveryWrites.forEachFilled(c.write(), inbox -> changed(partitionId, inbox));
         }
         case Command.FanOut c -> c.timelines().forEach(timeline -> changed(partitionId, timeline));

@@ -21,6 +21,7 @@ import io.tideline.proto.internal.v1.MemberPeriod;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.MembershipRepair;
 import io.tideline.proto.internal.v1.NamedMember;
+import io.tideline.proto.internal.v1.Notices;
 import io.tideline.proto.internal.v1.UserIndexPage;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
@@ -142,7 +143,7 @@ final class DeliveriesTest {
   }
 
   @Test
-  void removalHashesAndNumbersKeepTheirBytes() {
+  void theFieldsThatSetReadMarksApartKeepTheirBytes() {
     HexFormat hex = HexFormat.of();
     assertThat(hex.formatHex(notice(1, 7).getNotify().getNotices(0).toByteArray()))
         .isEqualTo("0a03026100" + "210100000000000000" + "410700000000000000");
@@ -150,6 +151,8 @@ final class DeliveriesTest {
         .isEqualTo("690700000000000000");
     assertThat(hex.formatHex(ChangeLogHead.newBuilder().setRemovalNumber(7).build().toByteArray()))
         .isEqualTo("1807");
+    assertThat(hex.formatHex(Notices.newBuilder().setForCursors(true).build().toByteArray()))
+        .isEqualTo("3001");
   }
 
   @Test

@@ -3,7 +3,9 @@ package io.tideline.server.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.tideline.lsm.testing.Seeds;
+import io.tideline.proto.internal.v1.DeliveryWrite;
 import io.tideline.server.command.Command;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,6 +43,20 @@ final class TimelineWatchersTest {
     told.clear();
     watchers.replaced(4);
     assertThat(told).containsExactlyInAnyOrder(1, 2, 3, 4);
+  }
+
+  @Test
+  void aNoticeForACursorWakesOnlyThoseWhoWatchReadMarks() {
+    TimelineWatchers watchers = new TimelineWatchers();
+    List<Integer> told = new ArrayList<>();
+    watchers.watch(1, TimelineWatchers.stateOf(TIMELINE), told::add, 1);
+    watchers.watch(1, TimelineWatchers.readMarksOf(TIMELINE), told::add, 2);
+    DeliveryWrite.Builder write = DeliveryWrite.newBuilder();
+    write.getNotifyBuilder().addNoticesBuilder().setUser(ByteString.copyFrom(TIMELINE));
+    watchers.applied(1, List.of(new Command.Deliver(write.build())));
+    write.getNotifyBuilder().setForCursors(true);
+    watchers.applied(1, List.of(new Command.Deliver(write.build())));
+    assertThat(told).containsExactly(1, 2);
   }
 
   @Test

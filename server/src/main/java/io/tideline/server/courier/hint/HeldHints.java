@@ -1,5 +1,6 @@
 package io.tideline.server.courier.hint;
 
+import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -22,15 +23,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The hints that this node holds for the users of its inboxes, bounded in time and in bytes.
@@ -41,9 +40,7 @@ public final class HeldHints {
   /** Several windows of delivery. */
   public static final long HOLD_MILLIS = 3_000;
 
-  /**
-   * The newest are kept. Each read passes them all, and with the largest copies they take 2 MiB.
-   */
+  /** A read passes only the newest. With the largest copies they take 2 MiB. */
   static final int USER_HINTS_MAX = 128;
 
   private static final long SWEEP_MILLIS = 1_000;
@@ -70,20 +67,65 @@ public final class HeldHints {
     }
   }
 
-  /** Equal only to itself. */
+  /** One hint, for all its users. */
   private static final class Held {
-    final long stamp;
-    final AddressedHint sent;
+    final Hint hint;
     final long untilMillis;
+    final long bytes;
+    final List<Link> links;
 
-    Held(long stamp, AddressedHint sent, long untilMillis) {
-      this.stamp = stamp;
-      this.sent = sent;
+    /** Null until a read needs it. Racing reads find the same. */
+    private volatile @Nullable HashCode conversation;
+
+    Held(AddressedHint sent, long untilMillis) {
+      this.hint = sent.getHint();
       this.untilMillis = untilMillis;
+      this.bytes = HINT_BYTES + sent.getSerializedSize() + (long) USER_BYTES * sent.getUsersCount();
+      this.links = new ArrayList<>(sent.getUsersCount());
     }
 
-    long bytes() {
-      return HINT_BYTES + sent.getSerializedSize() + (long) USER_BYTES * sent.getUsersCount();
+    HashCode conversation() {
+      HashCode hash = conversation;
+      if (hash == null) {
+        hash = TaggedKeys.hash(hint.getDeliveryId(), hint.getConversation().toByteArray());
+        conversation = hash;
+      }
+      return hash;
+    }
+  }
+
+  /** A user's hints. Changed under the lock of {@link HeldHints}, and read without it. */
+  private static final class Chain {
+    final Key key;
+    volatile @Nullable Link newest;
+
+    Chain(Key key) {
+      this.key = key;
+    }
+  }
+
+  /** A hint in a chain. Hints leave by age, so those that are left are the chain's first. */
+  private static final class Link {
+    final Chain chain;
+    final long number;
+    final boolean isMessage;
+
+    // Both null once it has left.
+    volatile @Nullable Held held;
+    volatile @Nullable Link older;
+
+    /**
+     * The log index of a view in which delivery had overtaken it. Later views need not look at the
+     * mark. An earlier one still does, because it may lack the copy.
+     */
+    volatile long overtakenAt = Long.MAX_VALUE;
+
+    Link(Chain chain, long number, Held held) {
+      this.chain = chain;
+      this.number = number;
+      this.isMessage = held.hint.hasMessage();
+      this.held = held;
+      this.older = chain.newest;
     }
   }
 
@@ -92,11 +134,12 @@ public final class HeldHints {
   private final long bytesMax;
   private final LongAdder received = new LongAdder();
 
-  /** The oldest is first. Each queue is guarded by its key's lock in the map, and never empty. */
-  private final ConcurrentHashMap<Key, ArrayDeque<Held>> byUser = new ConcurrentHashMap<>();
+  /** No chain is empty. Changed under the lock of this. */
+  private final ConcurrentHashMap<Key, Chain> byUser = new ConcurrentHashMap<>();
 
   // Guarded by this.
   private final ArrayDeque<Held> byAge = new ArrayDeque<>();
+  private long lastNumber;
   private long bytes;
 
   private volatile Consumer<HintBatch> entrance = this::hold;
@@ -149,35 +192,36 @@ public final class HeldHints {
   private void hold(HintBatch batch) {
     add(batch);
     received.add(batch.getHintsCount());
-    for (AddressedHint sent : batch.getHintsList()) {
-      for (int i = 0; i < sent.getUsersCount(); i++) {
-        long partitionId = sent.getPartitionIds(i);
-        if (watchers.isWatching(partitionId)) {
-          // Only the tails of devices watch this key. A plain tail of the inbox gets no hints.
-          watchers.changedHere(
-              partitionId, TimelineWatchers.stateOf(sent.getUsers(i).toByteArray()), List.of());
-        }
-      }
+    if (watchers.count() > 0) {
+      batch.getHintsList().forEach(this::wakeTails);
+    }
+  }
+
+  /** Only the tails of devices watch these keys. A plain tail of the inbox gets no hints. */
+  private void wakeTails(AddressedHint sent) {
+    for (int i = 0; i < sent.getUsersCount(); i++) {
+      byte[] user = sent.getUsers(i).toByteArray();
+      watchers.changedHere(
+          sent.getPartitionIds(i),
+          sent.getHint().hasMessage()
+              ? TimelineWatchers.hintsOf(user)
+              : TimelineWatchers.readMarksOf(user),
+          List.of());
     }
   }
 
   private synchronized void add(HintBatch batch) {
     long untilMillis = clock.millis() + HOLD_MILLIS;
     for (AddressedHint sent : batch.getHintsList()) {
-      Held held = new Held(batch.getStamp(), sent, untilMillis);
+      Held held = new Held(sent, untilMillis);
       byAge.addLast(held);
-      bytes += held.bytes();
+      bytes += held.bytes;
+      lastNumber++;
       for (ByteString user : sent.getUsersList()) {
-        byUser.compute(
-            new Key(held.stamp, user),
-            (_, known) -> {
-              ArrayDeque<Held> queue = known == null ? new ArrayDeque<>(2) : known;
-              if (queue.size() == USER_HINTS_MAX) {
-                queue.removeFirst();
-              }
-              queue.addLast(held);
-              return queue;
-            });
+        Chain chain = byUser.computeIfAbsent(new Key(batch.getStamp(), user), Chain::new);
+        Link link = new Link(chain, lastNumber, held);
+        held.links.add(link);
+        chain.newest = link;
       }
     }
     dropOldest();
@@ -187,18 +231,29 @@ public final class HeldHints {
     long nowMillis = clock.millis();
     while (!byAge.isEmpty() && (bytes > bytesMax || byAge.getFirst().untilMillis <= nowMillis)) {
       Held oldest = byAge.removeFirst();
-      bytes -= oldest.bytes();
-      for (ByteString user : oldest.sent.getUsersList()) {
-        byUser.computeIfPresent(
-            new Key(oldest.stamp, user),
-            (_, queue) -> {
-              if (queue.getFirst().equals(oldest)) {
-                queue.removeFirst();
-              }
-              return queue.isEmpty() ? null : queue;
-            });
+      bytes -= oldest.bytes;
+      for (Link link : oldest.links) {
+        link.held = null;
+        link.older = null;
+        if (link.equals(link.chain.newest)) {
+          byUser.remove(link.chain.key);
+        }
       }
     }
+  }
+
+  /**
+   * The number of a user's newest hint; 0 for none. Numbers rise as hints arrive at this node, and
+   * mean nothing on another.
+   */
+  public long lastNumber(long stamp, byte[] user) {
+    Link newest = newest(stamp, user);
+    return newest == null ? 0 : newest.number;
+  }
+
+  private @Nullable Link newest(long stamp, byte[] user) {
+    Chain chain = byUser.get(new Key(stamp, UnsafeByteOperations.unsafeWrap(user)));
+    return chain == null ? null : chain.newest;
   }
 
   /**
@@ -209,39 +264,39 @@ public final class HeldHints {
    * @param view of the partition with the user's inbox
    */
   public List<Hint> of(long stamp, byte[] user, ReadView view) throws IOException {
-    Key key = new Key(stamp, UnsafeByteOperations.unsafeWrap(user));
-    if (!byUser.containsKey(key)) {
-      return List.of();
-    }
-    List<Held> all = new ArrayList<>();
-    byUser.computeIfPresent(
-        key,
-        (_, queue) -> {
-          all.addAll(queue);
-          return queue;
-        });
+    return after(0, true, stamp, user, view);
+  }
+
+  /** As {@link #of}, of the hints above a {@linkplain #lastNumber number}. */
+  public List<Hint> after(long number, boolean withCursors, long stamp, byte[] user, ReadView view)
+      throws IOException {
     long nowMillis = clock.millis();
+    long viewIndex = view.state().position().index();
     UserIndex index = new UserIndex(user);
     Map<ByteString, InboxMark> marks = new HashMap<>();
     Map<Hint, Hint> counted = new TreeMap<>(ORDER);
-    Set<Held> delivered = new HashSet<>();
-    for (Held held : all) {
-      Hint hint = held.sent.getHint();
+    int left = USER_HINTS_MAX;
+    for (Link link = newest(stamp, user);
+        link != null && link.number > number && left-- > 0;
+        link = link.older) {
+      Held held = link.held;
+      if (link.overtakenAt <= viewIndex
+          || !(link.isMessage || withCursors)
+          || held == null
+          || held.untilMillis <= nowMillis) {
+        continue;
+      }
+      Hint hint = held.hint;
       InboxMark mark = marks.get(hint.getConversation());
       if (mark == null) {
-        mark =
-            index.mark(
-                view, TaggedKeys.hash(hint.getDeliveryId(), hint.getConversation().toByteArray()));
+        mark = index.mark(view, held.conversation());
         marks.put(hint.getConversation(), mark);
       }
       if (isOvertaken(hint, mark)) {
-        delivered.add(held);
-      } else if (held.untilMillis > nowMillis && isListed(mark.getIndex())) {
-        counted.merge(hint, hint, (a, b) -> a.getVersion() > b.getVersion() ? a : b);
+        link.overtakenAt = viewIndex;
+      } else if (isListed(mark.getIndex())) {
+        counted.merge(hint, hint, (a, b) -> a.getVersion() >= b.getVersion() ? a : b);
       }
-    }
-    if (!delivered.isEmpty()) {
-      drop(key, delivered::contains); // Later reads need not look at their marks.
     }
     return List.copyOf(counted.values());
   }
@@ -253,15 +308,6 @@ public final class HeldHints {
 
   private static boolean isListed(IndexEntry entry) {
     return !entry.getConversation().isEmpty() && !entry.getForgotten();
-  }
-
-  private void drop(Key key, Predicate<Held> which) {
-    byUser.computeIfPresent(
-        key,
-        (_, queue) -> {
-          queue.removeIf(which);
-          return queue.isEmpty() ? null : queue;
-        });
   }
 
   synchronized long bytes() {

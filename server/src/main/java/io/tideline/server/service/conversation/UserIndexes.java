@@ -88,29 +88,43 @@ public record UserIndexes(
     }
     try (ReadView view =
         new Reads(ReadOptions.getDefaultInstance(), context).view(stores.route(inboxes, user))) {
-      UserIndex index = new UserIndex(user);
-      List<Hint> held = hints.of(request.getHintStamp(), user, view);
-      UserIndexPage.Builder found =
-          switch (request.getKindCase()) {
-            case NEWEST ->
-                outdated(request, held, index, view, (_, lacking) -> lacking.lastRow() != null)
-                    .mergeFrom(index.newest(view, request.getLimit()).build());
-            case UNREAD ->
-                outdated(request, held, index, view, (entry, _) -> UserIndex.mayHaveUnread(entry))
-                    .mergeFrom(index.unread(view, request.getLimit()).build());
-            case CHANGES_AFTER, KIND_NOT_SET ->
-                index
-                    .changes(
-                        view,
-                        Math.max(0, request.getChangesAfter()),
-                        request.getLimit(),
-                        request.getOnlyAfterRemoval())
-                    .addAllHints(held);
-          };
-      UserIndexPage answer = found.setInboxErasure(ErasureMarks.erasedThrough(view, user)).build();
-      context.reserve(answer.getSerializedSize());
-      return answer;
+      return readIn(view, user, request, hints.of(request.getHintStamp(), user, view), context);
     }
+  }
+
+  /**
+   * Reads a view of the inbox's partition.
+   *
+   * @param held the hints that count in it
+   */
+  public static UserIndexPage readIn(
+      ReadView view,
+      byte[] user,
+      ReadUserIndexRequest request,
+      List<Hint> held,
+      CallContext context)
+      throws IOException {
+    UserIndex index = new UserIndex(user);
+    UserIndexPage.Builder found =
+        switch (request.getKindCase()) {
+          case NEWEST ->
+              outdated(request, held, index, view, (_, lacking) -> lacking.lastRow() != null)
+                  .mergeFrom(index.newest(view, request.getLimit()).build());
+          case UNREAD ->
+              outdated(request, held, index, view, (entry, _) -> UserIndex.mayHaveUnread(entry))
+                  .mergeFrom(index.unread(view, request.getLimit()).build());
+          case CHANGES_AFTER, KIND_NOT_SET ->
+              index
+                  .changes(
+                      view,
+                      Math.max(0, request.getChangesAfter()),
+                      request.getLimit(),
+                      request.getOnlyAfterRemoval())
+                  .addAllHints(held);
+        };
+    UserIndexPage answer = found.setInboxErasure(ErasureMarks.erasedThrough(view, user)).build();
+    context.reserve(answer.getSerializedSize());
+    return answer;
   }
 
   /**

@@ -86,8 +86,13 @@ final class SingleSync {
     } catch (Exception e) {
       return failed(e);
     }
-    try (view;
-        Pace pace = new Pace(context)) {
+    try (view) {
+      return read(view);
+    }
+  }
+
+  Result read(ReadView view) throws InterruptedException {
+    try (Pace pace = new Pace(context)) {
       pace.work(Pace.TIMELINE_BYTES);
       return read(view, pace);
     }

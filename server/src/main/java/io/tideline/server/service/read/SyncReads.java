@@ -2,6 +2,7 @@ package io.tideline.server.service.read;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 
+import io.tideline.lsm.ReadView;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.prefetch.Prefetch;
 import io.tideline.manager.StoreDescriptor;
@@ -149,6 +150,14 @@ public final class SyncReads {
     return forwarding.hasReplica(store.partitionOf(key))
         ? new SingleSync(request, store, key, context).read(stores)
         : null;
+  }
+
+  /** As {@link #readHere}, in a view of the timeline's partition that the caller has. */
+  public Result readIn(
+      ReadView view, SyncRequest request, StoreDescriptor store, byte[] key, CallContext context)
+      throws InterruptedException {
+    context.watch().usesTimeline(store.storeId(), key);
+    return new SingleSync(request, store, key, context).read(view);
   }
 
   /** The encoded timelines of positions that fit the store; a wrong one refuses the whole call. */

@@ -1,5 +1,6 @@
 package io.tideline.server.service.repair;
 
+import io.tideline.manager.CatalogImage;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.InspectResponse;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** Tells from their stamps which partitions have yet to be repaired. Safe for many threads. */
 public final class RepairStatus {
@@ -19,11 +21,16 @@ public final class RepairStatus {
   /** How long a partition that does not answer may delay a user's call. */
   private static final long LOOK_MILLIS_MAX = 500;
 
+  private record Stamped(CatalogImage image, StoreDescriptor conversations, long stamp) {}
+
   private final Catalog catalog;
   private final Inspections inspections;
 
   /** By partition, the stamp of the last order for which it was seen to need nothing. */
   private final Map<Long, Long> stamps = new ConcurrentHashMap<>();
+
+  /** Each pull of a device asks for the stamp. */
+  private volatile @Nullable Stamped lastStamped;
 
   public RepairStatus(Catalog catalog, Inspections inspections) {
     this.catalog = catalog;
@@ -54,7 +61,19 @@ public final class RepairStatus {
 
   /** Differs after whatever needs a repair. */
   public long stamp(StoreDescriptor conversations) {
-    return RepairOrder.of(conversations, catalog).map(RepairOrder::stamp).orElse(RepairStamp.NONE);
+    CatalogImage image = catalog.image();
+    Stamped last = lastStamped;
+    if (last == null || !last.image.equals(image) || !last.conversations.equals(conversations)) {
+      last =
+          new Stamped(
+              image,
+              conversations,
+              RepairOrder.of(conversations, catalog)
+                  .map(RepairOrder::stamp)
+                  .orElse(RepairStamp.NONE));
+      lastStamped = last;
+    }
+    return last.stamp;
   }
 
   /**

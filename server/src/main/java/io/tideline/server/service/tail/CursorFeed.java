@@ -16,6 +16,7 @@ import io.tideline.proto.v1.TailCursorsRequest;
 import io.tideline.proto.v1.TailCursorsResponse;
 import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.call.Handler;
+import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.error.Limits;
 import java.util.ArrayList;
@@ -183,7 +184,7 @@ final class CursorFeed implements Feed {
     }
 
     @Override
-    public Left take(int index, ByteString shown, Consumer<Message> out) {
+    public Left take(int index, ByteString shown, Consumer<Reply> out) {
       Followed timeline = timelines.get(places.get(index));
       CursorPage page = response.getPages(index);
       CursorPage last = timeline.last;
@@ -194,10 +195,11 @@ final class CursorFeed implements Feed {
           || isDeleted
           || (!cursors.isEmpty() && !page.getFound().equals(last.getFound()))) {
         out.accept(
-            TailCursorsResponse.newBuilder()
-                .setMoved(event(index).addAllCursors(cursors).setReset(isReset))
-                .setSessionToken(shown)
-                .build());
+            Reply.of(
+                TailCursorsResponse.newBuilder()
+                    .setMoved(event(index).addAllCursors(cursors).setReset(isReset))
+                    .setSessionToken(shown)
+                    .build()));
       }
       if (isDeleted) {
         // The reset may have cost the reader new cursors that this page does not have.

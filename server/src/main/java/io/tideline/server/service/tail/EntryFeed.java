@@ -132,7 +132,7 @@ public final class EntryFeed implements Feed {
     }
 
     @Override
-    public Left take(int index, ByteString shown, Consumer<Message> out) {
+    public Left take(int index, ByteString shown, Consumer<Reply> out) {
       int place = places.get(index);
       SyncResult read = response.getResults(index);
       boolean beginsAgain =
@@ -156,7 +156,7 @@ public final class EntryFeed implements Feed {
                   || coverage.getFirstRetainedSequenceId() > first[place]
                   || coverage.getEpoch() != epochs[place]);
       if (result.getEntriesCount() > 0 || tellsOfLoss || hasShrunk || beginsAgain) {
-        out.accept(event().setEntries(result).setSessionToken(shown).build());
+        out.accept(Reply.of(event().setEntries(result).setSessionToken(shown).build()));
       }
       after[place] = coverage.getNextSequenceId() - 1;
       existing.set(place, coverage.getTimelineExists());

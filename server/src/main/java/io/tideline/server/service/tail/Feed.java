@@ -14,6 +14,7 @@ import io.tideline.server.service.call.ObjectSize;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +57,7 @@ interface Feed {
      * @param shown the session token of the events
      * @param out throws if there is no room for an event
      */
-    Left take(int index, ByteString shown, Consumer<Message> out);
+    Left take(int index, ByteString shown, Consumer<Reply> out);
   }
 
   /** What an open tail may take in addition, until it ends. It is ended if there is no room. */
@@ -65,10 +66,10 @@ interface Feed {
      * Has the first place read after news of a further timeline, without a {@link Feed#note}.
      *
      * @param keys what to watch of it, as {@code TimelineWatchers} names that
-     * @param onNews runs first, on any thread
+     * @param onNews gets the index of the key first, on any thread
      * @return ends the watch early
      */
-    Runnable watch(StoreDescriptor store, byte[] timeline, List<byte[]> keys, Runnable onNews);
+    Runnable watch(StoreDescriptor store, byte[] timeline, List<byte[]> keys, IntConsumer onNews);
 
     void hold(long heapBytes);
   }

@@ -13,6 +13,7 @@ import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.OpenStream;
 import io.tideline.server.service.call.Outbound;
 import io.tideline.server.service.call.SessionToken;
@@ -29,13 +30,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The tail of a device. It has one place, which news of the inbox or of any of the user's large
- * groups wakes. Each read is a pull, without the inbox and the groups that have no news.
+ * groups wakes. Each read is a pull, without the inbox and the groups that have no news. Read marks
+ * wake only a device with state.
  */
 public final class InboxFeed implements Feed {
   /** Pulls as InboxService.SyncInbox does. */
   public interface Source {
     /**
-     * @param isInboxQuiet whether the last pull was complete, and the inbox has had no news since
+     * @param isInboxQuiet whether the last pull was complete, and the inbox has had no news since,
+     *     except for hints that this node holds
      * @param isWokenHere whether this node's replica of the inbox wakes the tail with all that it
      *     applies. What it lacks then comes with a later pull, so this one need not wait for that.
      */
@@ -53,18 +56,22 @@ public final class InboxFeed implements Feed {
     List<ByteString> of(Set<ByteString> followed);
   }
 
-  /**
-   * Gives a reply the form that the device has asked for. If {@code out} throws, it was not sent.
-   */
-  public interface Sender {
-    void send(SyncInboxResponse reply, Consumer<Message> out);
+  /** Gives a reply the form that the device has asked for. */
+  public interface Form {
+    /**
+     * @param held the position that the device has
+     */
+    SyncInboxResponse of(ByteString held, SyncInboxResponse reply);
   }
 
   /**
+   * @param events an encoded reply with the events; empty if there are none
+   * @param reply its other fields
    * @param groups the conversations whose news does not reach the inbox; the set never changes
    * @param finished those that were read to their end, and whether the user has left each
    */
   public record Pulled(
+      ByteString events,
       SyncInboxResponse reply,
       StoreDescriptor conversations,
       Set<ByteString> groups,
@@ -74,15 +81,19 @@ public final class InboxFeed implements Feed {
   private static final long PARSED_GROWTH = 4;
 
   private final Source source;
-  private final Sender sender;
+  private final Form form;
   private final DeliveryStores stores;
   private final byte[] user;
 
   /** With the reader's position. Guarded by the stream's lock. */
   private SyncInboxRequest request;
 
-  /** Since the last read began. Any thread sets it. */
+  /** The last position that the reader was sent. Guarded by the stream's lock. */
+  private ByteString sentPosition;
+
+  // Since the last read began. Any thread sets them.
   private final AtomicBoolean inboxHasNews = new AtomicBoolean(true);
+  private final AtomicBoolean hasNewHints = new AtomicBoolean();
 
   /** Whether the last read was sent, and has left nothing. Guarded by the stream's lock. */
   private boolean isComplete;
@@ -93,11 +104,20 @@ public final class InboxFeed implements Feed {
   private @Nullable Extras extras;
   private @Nullable WatchedGroups groups;
 
+  /**
+   * @param given the position that the reader has sent
+   */
   public InboxFeed(
-      SyncInboxRequest request, DeliveryStores stores, byte[] user, Source source, Sender sender) {
+      SyncInboxRequest request,
+      DeliveryStores stores,
+      byte[] user,
+      Source source,
+      ByteString given,
+      Form form) {
     this.stores = stores;
     this.user = user;
-    this.sender = sender;
+    this.sentPosition = given;
+    this.form = form;
     this.request = request;
     this.source = source;
     this.heldBytes = request.getSerializedSize();
@@ -122,12 +142,14 @@ public final class InboxFeed implements Feed {
             request.getWithState()
                 ? UserValidator.requireReader(request.getUser()).getBytes(UTF_8)
                 : null);
+    List<byte[]> keys =
+        new ArrayList<>(List.of(TimelineWatchers.hintsOf(user), TimelineWatchers.stateOf(user)));
+    if (request.getWithState()) {
+      keys.add(TimelineWatchers.readMarksOf(user));
+    }
     var _ =
         ofTheTail.watch(
-            stores.inboxes(),
-            user,
-            List.of(TimelineWatchers.stateOf(user)),
-            () -> inboxHasNews.set(true));
+            stores.inboxes(), user, keys, key -> (key == 0 ? hasNewHints : inboxHasNews).set(true));
   }
 
   private WatchedGroups groups() {
@@ -150,8 +172,9 @@ public final class InboxFeed implements Feed {
   @Override
   public Read next(List<Integer> places, ReadOptions options) {
     SyncInboxRequest asked = request;
-    boolean isInboxQuiet = !inboxHasNews.getAndSet(false) && isComplete;
     boolean isWokenHere = options.getConsistency() == ReadConsistency.READ_CONSISTENCY_SESSION;
+    boolean hasHintsElsewhere = hasNewHints.getAndSet(false) && !isWokenHere;
+    boolean isInboxQuiet = !inboxHasNews.getAndSet(false) && !hasHintsElsewhere && isComplete;
     isComplete = false;
     return context -> {
       Pulled pulled = source.pull(asked, groups().beginRead(), isInboxQuiet, isWokenHere, context);
@@ -191,10 +214,13 @@ public final class InboxFeed implements Feed {
     }
 
     @Override
-    public Left take(int index, ByteString shown, Consumer<Message> out) {
+    public Left take(int index, ByteString shown, Consumer<Reply> out) {
       SyncInboxResponse reply = pulled.reply();
-      if (reply.getEventsCount() > 0) {
-        sender.send(reply, out);
+      if (!pulled.events().isEmpty()) {
+        byte[] whole =
+            pulled.events().concat(form.of(sentPosition, reply).toByteString()).toByteArray();
+        out.accept(new Reply(whole, whole.length));
+        sentPosition = reply.getPosition();
       }
       groups().sent(pulled);
       request = request.toBuilder().setPosition(reply.getPosition()).build();
@@ -205,15 +231,16 @@ public final class InboxFeed implements Feed {
 
   @Override
   public Message heartbeat(long timeMillis, List<CoverageStatus> statuses, ByteString shown) {
-    List<Message> formed = new ArrayList<>(1);
-    sender.send(
-        SyncInboxResponse.newBuilder()
-            .setWithState(request.getWithState())
-            .setIsFiltered(request.hasMessageFilter())
-            .setPosition(request.getPosition())
-            .setHasMore(statuses.getFirst() != CoverageStatus.COVERAGE_STATUS_COMPLETE)
-            .build(),
-        formed::add);
-    return formed.getFirst();
+    SyncInboxResponse formed =
+        form.of(
+            sentPosition,
+            SyncInboxResponse.newBuilder()
+                .setWithState(request.getWithState())
+                .setIsFiltered(request.hasMessageFilter())
+                .setPosition(request.getPosition())
+                .setHasMore(statuses.getFirst() != CoverageStatus.COVERAGE_STATUS_COMPLETE)
+                .build());
+    sentPosition = request.getPosition();
+    return formed;
   }
 }

@@ -19,6 +19,7 @@ import io.tideline.proto.v1.TailSignalsRequest;
 import io.tideline.proto.v1.TailSignalsResponse;
 import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.OpenStream;
 import io.tideline.server.service.call.Outbound;
 import io.tideline.server.service.error.FieldPath;
@@ -250,13 +251,13 @@ public final class SignalFeed implements Feed {
     }
 
     @Override
-    public Left take(int index, ByteString shown, Consumer<Message> out) {
+    public Left take(int index, ByteString shown, Consumer<Reply> out) {
       Followed conversation = conversations.get(places.get(index));
       SignalPage page = response.getPages(index);
       if (conversation.owesReset || page.getChangesCount() > 0) {
         ChangedSignals.Builder event = event(index).setReset(conversation.owesReset);
         page.getChangesList().forEach(change -> event.addSignals(change.getSignal()));
-        out.accept(TailSignalsResponse.newBuilder().setChanged(event).build());
+        out.accept(Reply.of(TailSignalsResponse.newBuilder().setChanged(event).build()));
         conversation.owesReset = false;
       }
       for (SignalChange change : page.getChangesList()) {

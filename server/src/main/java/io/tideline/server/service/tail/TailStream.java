@@ -3,7 +3,6 @@ package io.tideline.server.service.tail;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Message;
 import io.grpc.Status;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.ItemError;
@@ -281,7 +280,7 @@ final class TailStream implements TimelineWatchers.Watcher {
           } else if (!unreadable.get(place)) {
             // Told once; it is read again now and then.
             unreadable.set(place);
-            send(page.errorEvent(i));
+            send(Reply.of(page.errorEvent(i)));
           }
         }
         if (why == null) {
@@ -370,14 +369,14 @@ final class TailStream implements TimelineWatchers.Watcher {
     };
   }
 
-  private void sendIfRoom(Message event) {
-    out.requireRoom(event.getSerializedSize());
+  private void sendIfRoom(Reply event) {
+    out.requireRoom(event.size());
     send(event);
   }
 
-  private void send(Message event) {
+  private void send(Reply event) {
     sentSinceTick = true;
-    out.send(Reply.of(event));
+    out.send(event);
   }
 
   /** The first heartbeat tells that history is over: all of it, but for what is away. */
@@ -395,7 +394,7 @@ final class TailStream implements TimelineWatchers.Watcher {
     List<CoverageStatus> statuses =
         IntStream.range(0, laneOf.length).mapToObj(this::status).toList();
     ByteString shown = ByteString.copyFrom(lanes.stream().map(lane -> lane.shown).toList());
-    send(feed.heartbeat(node.threads().clock().millis(), statuses, shown));
+    send(Reply.of(feed.heartbeat(node.threads().clock().millis(), statuses, shown)));
   }
 
   private CoverageStatus status(int place) {

@@ -36,6 +36,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -293,7 +294,7 @@ public final class Tails {
 
     @Override
     public Runnable watch(
-        StoreDescriptor store, byte[] timeline, List<byte[]> keys, Runnable onNews) {
+        StoreDescriptor store, byte[] timeline, List<byte[]> keys, IntConsumer onNews) {
       Held own = new Held();
       held.add(own::giveBack);
       take(own, PART_BYTES + keys.size() * (TIMELINE_BYTES + 2L * timeline.length));
@@ -305,8 +306,8 @@ public final class Tails {
           all,
           subject,
           stream,
-          _ -> {
-            onNews.run();
+          key -> {
+            onNews.accept(key);
             stream.wake(0);
           },
           own);

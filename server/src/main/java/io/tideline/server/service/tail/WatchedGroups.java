@@ -88,7 +88,7 @@ final class WatchedGroups {
             new Watch(
                 hasLeft,
                 extras.watch(
-                    pulled.conversations(), key, keysOf(key, hasLeft), () -> news.add(group))));
+                    pulled.conversations(), key, keysOf(key, hasLeft), _ -> news.add(group))));
         news.add(group);
         hasNew = true;
       }

@@ -3,17 +3,44 @@ package io.tideline.server.courier.hint;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.HintBatch;
 import io.tideline.server.replica.TimelineWatchers;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** The bounds of memory. {@code HintedSyncTest} shows which hints count. */
+/** The bounds of memory, and whom hints wake. {@code HintedSyncTest} shows which hints count. */
 final class HeldHintsTest {
   private static final long BYTES_MAX = 100_000;
 
   private final AtomicLong millis = new AtomicLong();
-  private final HeldHints hints = new HeldHints(new TimelineWatchers(), millis::get, BYTES_MAX);
+  private final TimelineWatchers watchers = new TimelineWatchers();
+  private final HeldHints hints = new HeldHints(watchers, millis::get, BYTES_MAX);
+
+  @Test
+  void messagesAndReadMarksWakeDifferentWatchers() {
+    byte[] user = {1};
+    List<Integer> told = new ArrayList<>();
+    watchers.watch(1, TimelineWatchers.stateOf(user), told::add, 0);
+    watchers.watch(1, TimelineWatchers.hintsOf(user), told::add, 1);
+    watchers.watch(1, TimelineWatchers.readMarksOf(user), told::add, 2);
+    HintBatch.Builder batch = HintBatch.newBuilder();
+    Hint.Builder hint =
+        batch
+            .addHintsBuilder()
+            .addUsers(ByteString.copyFrom(user))
+            .addPartitionIds(1)
+            .getHintBuilder();
+
+    hint.getMessageBuilder().setSequenceId(1);
+    hints.receive(batch.build());
+    hint.setCursor(1);
+    hints.receive(batch.build());
+
+    assertThat(told).containsExactly(1, 2);
+  }
 
   @Test
   void aFloodTakesBoundedMemoryAndTimeFreesAll() {

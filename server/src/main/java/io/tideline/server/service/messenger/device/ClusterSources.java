@@ -2,7 +2,9 @@ package io.tideline.server.service.messenger.device;
 
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.MemoryOnly;
+import io.tideline.lsm.ReadView;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.internal.v1.ReadAsMemberRequest;
@@ -12,11 +14,13 @@ import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.Projection;
+import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.SyncResponse;
 import io.tideline.proto.v1.SyncResult;
 import io.tideline.server.command.format.WireFields;
+import io.tideline.server.courier.hint.HeldHints;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.service.call.CallContext;
@@ -31,16 +35,19 @@ import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.routing.Listing;
 import io.tideline.server.service.routing.ManyTimelines;
+import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.validate.Identifiers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a user's inbox, memberships and conversations, wherever their replicas are.
  *
- * <p>Lifetime: one pull. {@link #close} gives back the memory of what was read from conversations.
+ * <p>Lifetime: one pull. {@link #close} gives back its view, and the memory of what was read from
+ * conversations.
  */
 final class ClusterSources implements Sources, AutoCloseable {
   /** How long a conversation that does not answer may delay the rest of a reply. */
@@ -59,9 +66,19 @@ final class ClusterSources implements Sources, AutoCloseable {
   private final Readers readers;
   private final Device device;
   private final CallContext context;
+  private final long hintStamp;
   private final List<CallContext.Part> parts = new ArrayList<>();
 
   private boolean mayLag = true;
+
+  /** That of the log of changes, kept for a read of the inbox that follows at once. */
+  private @Nullable ReadView keptView;
+
+  private boolean readsCursorHints;
+
+  // Numbers of this node's hints: through which they are passed, and were last read.
+  private long passedHint;
+  private long lastHint;
 
   /**
    * @param ofInbox until {@link #endLag}
@@ -70,11 +87,27 @@ final class ClusterSources implements Sources, AutoCloseable {
     this.readers = readers;
     this.device = device;
     this.context = context;
+    this.hintStamp = HeldHints.stampOf(device.stores().conversations(), device.stores().inboxes());
     context.readWith(device.stores().inboxAs(ofInbox));
+  }
+
+  /**
+   * For a tail, before any read.
+   *
+   * @param passed as {@link #passedHint()} of its last pull
+   */
+  void resumeHints(long passed, boolean withCursors) {
+    passedHint = passed;
+    readsCursorHints = withCursors;
+  }
+
+  long passedHint() {
+    return passedHint;
   }
 
   @Override
   public boolean endLag() {
+    closeView();
     boolean mayHaveLagged = mayLag;
     mayLag = false;
     context.readWith(DefaultFreshness.LINEARIZABLE);
@@ -92,7 +125,11 @@ final class ClusterSources implements Sources, AutoCloseable {
             .setLimitPerTimeline(limit)
             .setLimitBytes(bytesMax)
             .build();
-    SyncReads.Result here = readers.inboxes().readHere(request, store, device.user(), context);
+    SyncReads.Result here =
+        keptView == null
+            ? readers.inboxes().readHere(request, store, device.user(), context)
+            : readers.inboxes().readIn(keptView, request, store, device.user(), context);
+    closeView();
     if (here == null) {
       return inboxElsewhere(request.toBuilder(), store);
     }
@@ -184,7 +221,59 @@ final class ClusterSources implements Sources, AutoCloseable {
 
   @Override
   public UserIndexPage index(ReadUserIndexRequest.Builder asked) throws Exception {
-    return readers.indexes().read(device.stores(), device.user(), asked, context);
+    closeView();
+    if (!asked.hasChangesAfter() || !isInboxHere()) {
+      return readers.indexes().read(device.stores(), device.user(), asked, context);
+    }
+    lastHint = readers.indexes().hints().lastNumber(hintStamp, device.user());
+    ReadView view = openView();
+    keptView = view;
+    return UserIndexes.readIn(view, device.user(), asked.build(), hintsIn(view), context);
+  }
+
+  @Override
+  public List<Hint> newHints() throws Exception {
+    lastHint = readers.indexes().hints().lastNumber(hintStamp, device.user());
+    if (lastHint <= passedHint || !isInboxHere()) {
+      return List.of();
+    }
+    try (ReadView view = openView()) {
+      List<Hint> hints = hintsIn(view);
+      hints.forEach(hint -> context.reserve(hint.getSerializedSize()));
+      return hints;
+    }
+  }
+
+  @Override
+  public void passHints() {
+    passedHint = Math.max(passedHint, lastHint);
+  }
+
+  private List<Hint> hintsIn(ReadView view) throws IOException {
+    return readers
+        .indexes()
+        .hints()
+        .after(passedHint, readsCursorHints, hintStamp, device.user(), view);
+  }
+
+  private boolean isInboxHere() {
+    return readers
+        .indexes()
+        .forwarding()
+        .hasReplica(device.stores().inboxes().partitionOf(device.user()));
+  }
+
+  private ReadView openView() throws Exception {
+    return new Reads(ReadOptions.getDefaultInstance(), context)
+        .view(readers.indexes().stores().route(device.stores().inboxes(), device.user()));
+  }
+
+  /** Before anything that may wait. */
+  private void closeView() {
+    if (keptView != null) {
+      keptView.close();
+      keptView = null;
+    }
   }
 
   @Override
@@ -194,6 +283,7 @@ final class ClusterSources implements Sources, AutoCloseable {
 
   /** Without the call's read indexes, which may be older than what has led to this read. */
   private CallContext fresh() {
+    closeView();
     MemoryOnly.beforeWaiting();
     // Waits end at half of a part's time, as PARTITION_UNAVAILABLE.
     parts.add(context.part(2 * CONVERSATION_MILLIS_MAX));
@@ -208,11 +298,13 @@ final class ClusterSources implements Sources, AutoCloseable {
 
   @Override
   public boolean isRepaired() throws Exception {
+    closeView();
     return readers.indexes().areComplete(device.stores().conversations(), context);
   }
 
   @Override
   public void close() {
+    closeView();
     parts.forEach(CallContext.Part::close);
   }
 }

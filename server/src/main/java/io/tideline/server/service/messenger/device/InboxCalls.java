@@ -1,7 +1,8 @@
 package io.tideline.server.service.messenger.device;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.manager.ClusterVersion;
-import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.v1.DeviceEvent;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.Need;
@@ -30,12 +31,7 @@ import io.tideline.server.service.user.UserGate;
 import io.tideline.server.service.validate.UserValidator;
 import java.io.IOException;
 import java.time.InstantSource;
-import java.util.Collections;
-import java.util.HashSet;
 import java.util.OptionalInt;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 
 /** InboxService, for accounts and end users. Holds no state. */
 public final class InboxCalls {
@@ -110,25 +106,15 @@ public final class InboxCalls {
       kept.setPosition(begin(request, device, sources).position().encode());
     }
     long inboxStoreId = device.stores().inboxes().storeId();
-    AtomicReference<Position.@Nullable Parsed> parsed = new AtomicReference<>();
-    Set<Hint> toldCursors = Collections.synchronizedSet(new HashSet<>());
+    TailMemory memory = new TailMemory();
     return new InboxFeed(
             kept.build(),
             device.stores(),
             device.user(),
             (next, groups, isInboxQuiet, isWokenHere, step) ->
-                readOn(
-                    next,
-                    groups,
-                    isInboxQuiet,
-                    isWokenHere,
-                    parsed,
-                    toldCursors,
-                    inboxStoreId,
-                    step),
-            request.getPositionPatches()
-                ? PositionPatch.stream(request.getPosition())
-                : (reply, sink) -> sink.accept(reply))
+                readOn(next, groups, isInboxQuiet, isWokenHere, memory, inboxStoreId, step),
+            request.getPosition(),
+            request.getPositionPatches() ? PositionPatch::replacing : (_, reply) -> reply)
         .open(tails, context, out);
   }
 
@@ -137,8 +123,7 @@ public final class InboxCalls {
       InboxFeed.GroupChoice groups,
       boolean isInboxQuiet,
       boolean isWokenHere,
-      AtomicReference<Position.@Nullable Parsed> parsed,
-      Set<Hint> toldCursors,
+      TailMemory memory,
       long inboxStoreId,
       CallContext context)
       throws Exception {
@@ -146,26 +131,25 @@ public final class InboxCalls {
     var _ = SyncReads.requireSame(device.stores().inboxes(), inboxStoreId);
     Freshness ofInbox = isWokenHere ? Freshness.RECENT : device.stores().delivered();
     try (ClusterSources sources = new ClusterSources(readers, device, ofInbox, context)) {
-      Pull pull = Pull.resume(device, sources, request.getPosition(), parsed.get(), groups);
+      sources.resumeHints(memory.passedHintAt(request.getPosition()), request.getWithState());
+      Pull pull = Pull.resume(device, sources, request.getPosition(), memory.parsed(), groups);
       tellRemovals(pull, request);
-      pull.tellCursors(toldCursors);
+      pull.tellCursors(memory.toldCursors);
       if (isInboxQuiet) {
         pull.skipInboxOnce();
       }
-      byte[] reply =
-          encode(
-              next(
-                  pull,
-                  request,
-                  device,
-                  sources,
-                  new Room(request.getLimit(), TAIL_READ_BYTES_MAX)),
-              request,
-              context);
-      context.reserve(RESPONSE.measure(reply, reply.length));
-      parsed.set(pull.position().followed().isEmpty() ? null : pull.position().parsed());
+      PullReply reply =
+          next(pull, request, device, sources, new Room(request.getLimit(), TAIL_READ_BYTES_MAX));
+      memory.keep(pull.position().parsed(), sources.passedHint());
       return new InboxFeed.Pulled(
-          SyncInboxResponse.parseFrom(reply),
+          reply.events().isEmpty()
+              ? ByteString.EMPTY
+              : UnsafeByteOperations.unsafeWrap(
+                  encode(
+                      new PullReply(reply.events(), SyncInboxResponse.getDefaultInstance()),
+                      request,
+                      context)),
+          reply.rest(),
           device.stores().conversations(),
           pull.position().followed(),
           pull.finishedGroups());

@@ -4,14 +4,11 @@ import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.DevicePosition;
 import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.server.command.format.WireFields;
-import io.tideline.server.service.tail.InboxFeed;
 import java.io.ByteArrayOutputStream;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.ToIntFunction;
 
 /**
@@ -107,15 +104,6 @@ final class PositionPatch {
         .clearPosition()
         .setPositionPatch(between(from, reply.getPosition()))
         .build();
-  }
-
-  /** Sends each reply of a tail with the patch from the one before. */
-  static InboxFeed.Sender stream(ByteString given) {
-    AtomicReference<ByteString> sent = new AtomicReference<>(given);
-    return (reply, out) -> {
-      out.accept(replacing(Objects.requireNonNull(sent.get()), reply));
-      sent.set(reply.getPosition());
-    };
   }
 
   private ByteString make() {

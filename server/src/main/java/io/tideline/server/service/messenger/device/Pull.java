@@ -97,8 +97,8 @@ final class Pull {
   }
 
   /**
-   * Its first step reads only the large groups. For a tail that has everything else: to it, this is
-   * a pull that has read the inbox earlier.
+   * Its first step reads only the large groups and new hints. For a tail that has everything else:
+   * to it, this is a pull that has read the inbox and the log of changes earlier.
    */
   void skipInboxOnce() {
     skipsInbox = true;
@@ -263,7 +263,9 @@ final class Pull {
     Room room = page.room();
     if (skipsInbox) {
       skipsInbox = false;
-      return readGroups(new Room(room.events(), room.bytes()), page);
+      return (position.followed().isEmpty()
+              || readGroups(new Room(room.events(), room.bytes()), page))
+          && takeNewHints(page);
     }
     long after = position.inboxAfter();
     // Nearly all doubted rows are dropped.
@@ -299,10 +301,16 @@ final class Pull {
     return !inbox.coverage().getHasMore() && hasAllGroups && position.followed().size() == groups;
   }
 
+  private boolean takeNewHints(EventPage page) throws Exception {
+    List<Hint> hints =
+        removals == null && position.state() == null ? List.of() : sources.newHints();
+    return hints.isEmpty() || takeHints(hints, page);
+  }
+
   /**
    * After the inbox is read to its end. Whether the device then has all that is hinted.
    *
-   * @param hints were found before that read, so none is missed while its copy arrives
+   * @param hints were found no later than that read, so none is missed while its copy arrives
    */
   boolean takeHints(List<Hint> hints, EventPage page) throws Exception {
     DeviceState state = position.state();
@@ -323,9 +331,14 @@ final class Pull {
     if (toldCursors != null) {
       toldCursors.retainAll(cursors);
     }
-    return lacking.isEmpty()
-        || (!page.room().isFull()
-            && new InboxWalk(device, sources, position, page).takeHinted(lacking));
+    boolean hasAll =
+        lacking.isEmpty()
+            || (!page.room().isFull()
+                && new InboxWalk(device, sources, position, page).takeHinted(lacking));
+    if (hasAll) {
+      sources.passHints();
+    }
+    return hasAll;
   }
 
   /** Half of the room, and what the inbox does not need. */

@@ -1,6 +1,7 @@
 package io.tideline.server.service.messenger.device;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
@@ -37,6 +38,15 @@ interface Sources {
 
   /** The user's index. */
   UserIndexPage index(ReadUserIndexRequest.Builder asked) throws Exception;
+
+  /**
+   * The hints that this node has got since the last {@link #passHints}, as {@link #index} would
+   * give them. None if it has no replica of the inbox.
+   */
+  List<Hint> newHints() throws Exception;
+
+  /** The device has all hints that were last read, so later reads may leave them out. */
+  void passHints();
 
   /** The user's membership records for the first of these conversations, and for at least one. */
   List<Meta> records(List<ByteString> conversations) throws Exception;

@@ -4,6 +4,7 @@ import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.Context;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.HintBatch;
@@ -13,9 +14,11 @@ import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.HideMessagesRequest;
+import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.SetConversationTtlRequest;
 import io.tideline.proto.v1.SyncInboxRequest;
+import io.tideline.proto.v1.SyncInboxResponse;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.courier.SimulatedCourier;
@@ -25,6 +28,7 @@ import io.tideline.server.service.Samples;
 import io.tideline.server.simulation.Transcript;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Iterator;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -105,6 +109,35 @@ final class HintedSyncTest {
     send(name, "six");
     courier.drain();
     assertThat(pull(device)).containsExactly(name + " 6 MESSAGE six");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTailGetsEachMessageOnceFromItsHintOrItsCopy(boolean withState) throws Exception {
+    String name = "tail-" + withState;
+    SyncInboxRequest request = upToDate(name, withState).build();
+    try (Context.CancellableContext call = Context.current().withCancellation()) {
+      Iterator<SyncInboxResponse> tail =
+          call.call(() -> InboxServiceGrpc.newBlockingStub(node.channel()).tailInbox(request));
+      assertThat(tail.next().getEventsList()).as("it has caught up").isEmpty();
+
+      HintBatch two = send(name, "two");
+      destination.accept(two);
+      assertThat(nextMessages(tail)).containsExactly(name + " 2 MESSAGE two");
+      List.of(two, send(name, "three")).forEach(destination);
+      assertThat(nextMessages(tail)).containsExactly(name + " 3 MESSAGE three");
+      send(name, "four");
+      courier.drain();
+      assertThat(nextMessages(tail)).containsExactly(name + " 4 MESSAGE four");
+    }
+  }
+
+  private static List<String> nextMessages(Iterator<SyncInboxResponse> tail) {
+    List<String> events;
+    do {
+      events = Chat.describe(tail.next()).stream().filter(it -> it.contains("MESSAGE")).toList();
+    } while (events.isEmpty());
+    return events;
   }
 
   @Test

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.testing.Seeds;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.MemberEvent;
 import io.tideline.proto.internal.v1.MemberPage;
 import io.tideline.proto.internal.v1.MemberRead;
@@ -250,6 +251,31 @@ final class PullTest {
     assertThat(tail.next(new Room(10, 1 << 20)).events()).isEmpty();
   }
 
+  @Test
+  void aTailThatOnlyAHintHasWokenReadsNeitherLogNorInbox() throws Exception {
+    sources.memberships.add(key("a"));
+    tellsRemovals = true;
+    pullAll();
+    long next = FakeSources.LAST_ID + 1;
+    deliver(ORIGIN_KIND_COPY, "a", next);
+    Hint.Builder hint = Hint.newBuilder().setConversation(key("a"));
+    hint.getMessageBuilder().setSequenceId(next).setEntry(sources.rows.removeLast().toByteString());
+    sources.hints.add(hint.build());
+    sources.away.add(key("a"));
+    deliver(ORIGIN_KIND_FOLLOW, "g", 0);
+    sources.erasedNumber++;
+
+    Pull tail = Pull.resume(DEVICE, sources, position, null, _ -> List.of());
+    tail.tellRemovals(true);
+    tail.skipInboxOnce();
+    SyncInboxResponse reply =
+        SyncInboxResponse.parseFrom(tail.next(new Room(10, 1 << 20)).encode());
+
+    assertThat(Chat.describe(reply)).containsExactly("a " + next + " MESSAGE copy");
+    assertThat(reply.getHasMore()).isFalse();
+    assertThat(sources.hints).isEmpty();
+  }
+
   private List<String> pullAll() throws Exception {
     List<String> events = new ArrayList<>();
     do {
@@ -343,6 +369,18 @@ final class PullTest {
     @Override
     public List<Meta> records(List<ByteString> conversations) {
       throw new AssertionError("only a device with state asks");
+    }
+
+    final List<Hint> hints = new ArrayList<>();
+
+    @Override
+    public List<Hint> newHints() {
+      return List.copyOf(hints);
+    }
+
+    @Override
+    public void passHints() {
+      hints.clear();
     }
 
     @Override

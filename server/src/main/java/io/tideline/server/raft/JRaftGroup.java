@@ -242,20 +242,22 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
 
   @Override
   public boolean isAloneAndCurrent() {
-    return running.node().isCurrent(state.ledTerm(), /* byLease= */ false);
+    return running.node().leadership().isCurrent(state.ledTerm(), /* byLease= */ false);
   }
 
   @Override
   public boolean isCurrentAtOnce(boolean byLease) {
     MemberNode node = running.node();
-    return node.unlessLocked(() -> node.showsAllAnswered(state.ledTerm(), byLease), false);
+    return node.unlessLocked(
+        () -> node.leadership().showsAllAnswered(state.ledTerm(), byLease), false);
   }
 
   @Override
   public boolean isCurrentByShortLease() {
     Incarnation now = running;
     MemberNode node = now.node();
-    boolean isCurrent = node.unlessLocked(() -> node.isCurrentByShortLease(state.ledTerm()), false);
+    boolean isCurrent =
+        node.unlessLocked(() -> node.leadership().isCurrentByShortLease(state.ledTerm()), false);
     now.barrier().shortLeaseWanted(isCurrent);
     return isCurrent;
   }
@@ -266,7 +268,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     long term = state.ledTerm();
     return term != 0
             && node.membership().getConf().size() > 1
-            && node.unlessLocked(() -> node.hasAppliedOwnCommits(term), false)
+            && node.unlessLocked(() -> node.leadership().hasAppliedOwnCommits(term), false)
         ? term
         : 0;
   }

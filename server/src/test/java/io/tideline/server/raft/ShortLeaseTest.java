@@ -84,7 +84,10 @@ final class ShortLeaseTest {
 
     for (int round = 0; round < 2; round++) {
       leaderMillis.addAndGet(LEASE_MILLIS - 1);
-      until(() -> isLeased(leader) && !node(leader).needsShortLeaseRenewed(LEASE_MILLIS - 1));
+      until(
+          () ->
+              isLeased(leader)
+                  && !node(leader).leadership().needsShortLeaseRenewed(LEASE_MILLIS - 1));
     }
 
     for (Host other : others()) {

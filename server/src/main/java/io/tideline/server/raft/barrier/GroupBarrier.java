@@ -175,7 +175,7 @@ public final class GroupBarrier {
   boolean takesRenewal(long millis) {
     return renewalsLeft.get() > 0
         && renewalsLeft.decrementAndGet() >= 0
-        && node.unlessLocked(() -> node.needsShortLeaseRenewed(millis), false);
+        && node.unlessLocked(() -> node.leadership().needsShortLeaseRenewed(millis), false);
   }
 
   /** A member has confirmed a question of this leader. */

@@ -2,14 +2,12 @@ package io.tideline.server.raft.election;
 
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
-import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.EnumOutter.ReadOnlyType;
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.error.RemotingException;
 import com.alipay.sofa.jraft.option.NodeOptions;
@@ -120,6 +118,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
   private final LeaderContact contact;
   private final @Nullable LeaderLease lease;
   private final ShortLease shortLease;
+  private final Leadership leadership;
   private final MonotonicClock clock;
   private final LongUnaryOperator termOf;
 
@@ -183,6 +182,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     this.contact = contact;
     this.lease = lease;
     this.shortLease = shortLease;
+    this.leadership = new Leadership(this, lease, shortLease, () -> handedOverTerm);
     this.clock = clock;
     this.votesFromMillis = votesFromMillis;
     this.termOf = termOf;
@@ -298,7 +298,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
   @Override
   public Message handleAppendEntriesRequest(AppendEntriesRequest sent, RpcRequestClosure done) {
-    AppendEntriesRequest request = after(durable.get(), sent);
+    AppendEntriesRequest request = AppendRequests.after(durable.get(), sent);
     if (request.getTerm() < NodeFacts.of(this).term()) {
       return super.handleAppendEntriesRequest(request, done);
     }
@@ -309,7 +309,7 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     if (request.getEntriesCount() > 0 && !isTermSaved.test(request.getTerm())) {
       return busy("the disk is full or hangs, and has not saved term " + request.getTerm());
     }
-    if (removesFromPairTooEarly(request, getServerId(), this::membership)) {
+    if (AppendRequests.removesFromPairTooEarly(request, getServerId(), this::membership)) {
       return busy("the removal of this member is not committed yet");
     }
     // The leader sends them again and again. JRaft queues each time, and a full queue would hold up
@@ -394,63 +394,6 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     shortLease.asLeader().note(member.toString(), term, sentMillis);
   }
 
-  /**
-   * A request without the entries up to a position that is committed, so that every leader has the
-   * same ones. A repaired member may have more than its leader thinks, and no log of it. JRaft
-   * would refuse, and have the leader go back to the first entry, which ends the node.
-   */
-  static AppendEntriesRequest after(LogPosition committed, AppendEntriesRequest request) {
-    long known = committed.index() - request.getPrevLogIndex();
-    if (known <= 0) {
-      return request;
-    }
-    AppendEntriesRequest.Builder rest =
-        request.toBuilder().setPrevLogIndex(committed.index()).setPrevLogTerm(committed.term());
-    if (request.getEntriesCount() > 0) {
-      List<EntryMeta> entries = request.getEntriesList();
-      int skipped = (int) Math.min(known, entries.size());
-      long bytes = entries.subList(0, skipped).stream().mapToLong(EntryMeta::getDataLen).sum();
-      rest.clearEntries()
-          .addAllEntries(entries.subList(skipped, entries.size()))
-          .setData(request.getData().substring(Math.toIntExact(bytes)));
-    }
-    return rest.build();
-  }
-
-  /**
-   * Whether entries take a member out of a group of two before that is committed. The leader may
-   * stop before its own log has them. It would need this member's vote then, and not get it with a
-   * shorter log; and this one would not stand, being no member. The removal commits without it.
-   *
-   * @param present the member's newest configuration
-   */
-  static boolean removesFromPairTooEarly(
-      AppendEntriesRequest request, PeerId member, Supplier<ConfigurationEntry> present) {
-    List<String> before = null;
-    for (int i = 0; i < request.getEntriesCount(); i++) {
-      EntryMeta entry = request.getEntries(i);
-      if (entry.getType() != EntryType.ENTRY_TYPE_CONFIGURATION) {
-        continue;
-      }
-      if (entry.getOldPeersCount() > 0) {
-        before = entry.getOldPeersList();
-        continue;
-      }
-      if (before == null) {
-        // A change is joint first.
-        before = present.get().getOldConf().getPeers().stream().map(PeerId::toString).toList();
-      }
-      if (before.size() == 2
-          && before.contains(member.toString())
-          && !entry.getPeersList().contains(member.toString())
-          && request.getPrevLogIndex() + 1 + i > request.getCommittedIndex()) {
-        return true;
-      }
-      before = List.of();
-    }
-    return false;
-  }
-
   @Override
   public void shutdown(Closure done) {
     isEnding = true;
@@ -465,73 +408,8 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
   // --- Reads ---
 
-  /**
-   * As {@link io.tideline.server.replica.RaftGroup#isAloneAndCurrent}.
-   *
-   * @param ledTerm in which it has committed an entry; before that its commit index may be too low
-   * @param byLease whether a lease that holds is as good as being alone; only under the lock, so
-   *     that the lease is still of this term and these members when the indexes are compared
-   */
-  public boolean isCurrent(long ledTerm, boolean byLease) {
-    return leadsUnopposed(ledTerm, now -> byLease && holdsLease(now), /* needsCommitted= */ true);
-  }
-
-  /** As {@link io.tideline.server.replica.RaftGroup#isCurrentAtOnce}. Under the lock. */
-  public boolean showsAllAnswered(long ledTerm, boolean byLease) {
-    return leadsUnopposed(ledTerm, now -> byLease && holdsLease(now), /* needsCommitted= */ false);
-  }
-
-  /** Whether it is current, provided that no other member leads by now. Under the lock. */
-  public boolean hasAppliedOwnCommits(long ledTerm) {
-    return leadsUnopposed(ledTerm, _ -> true, /* needsCommitted= */ true);
-  }
-
-  /** As {@link io.tideline.server.replica.RaftGroup#isCurrentByShortLease}. Under the lock. */
-  public boolean isCurrentByShortLease(long ledTerm) {
-    return leadsUnopposed(ledTerm, now -> holdsShortLeaseIn(0, now), /* needsCommitted= */ false);
-  }
-
-  /**
-   * Whether it leads, and needs a message to have its short lease after so long. Under the lock.
-   */
-  public boolean needsShortLeaseRenewed(long millis) {
-    NodeFacts now = NodeFacts.of(this);
-    return getNodeState() == State.STATE_LEADER
-        && handedOverTerm != now.term()
-        && !holdsShortLeaseIn(millis, now);
-  }
-
-  private boolean holdsShortLeaseIn(long millis, NodeFacts facts) {
-    return handedOverTerm != facts.term()
-        && shortLease
-            .asLeader()
-            .isHeldIn(millis, facts.term(), facts.membership().getConf().getPeers(), getServerId());
-  }
-
-  private boolean leadsUnopposed(
-      long ledTerm, Predicate<NodeFacts> isLeased, boolean needsCommitted) {
-    if (getNodeState() != State.STATE_LEADER) {
-      return false;
-    }
-    NodeFacts now = NodeFacts.of(this);
-    Configuration voters = now.membership().getConf();
-    try {
-      return now.term() == ledTerm
-          && now.membership().isStable()
-          && (voters.size() == 1 || isLeased.test(now))
-          && voters.contains(getServerId())
-          && (NodeFacts.committedIndex(this) <= getLastAppliedLogIndex()
-              || (!needsCommitted && hasAppliedAllThatOthersHave(now.membership())));
-    } catch (IllegalStateException stoppedMeanwhile) {
-      return false;
-    }
-  }
-
-  /** What follows the entry that has left this member alone is applied and read only here. */
-  private boolean hasAppliedAllThatOthersHave(ConfigurationEntry membership) {
-    return membership.getConf().size() == 1
-        && membership.getConf().getLearners().isEmpty()
-        && membership.getId().getIndex() <= getLastAppliedLogIndex();
+  public Leadership leadership() {
+    return leadership;
   }
 
   /** What is found under the node's read lock; {@code otherwise} if that is not free. */
@@ -563,7 +441,9 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
     }
     // One that follows passes the question on: the leader knows whether it has a lease.
     ReadIndexRequest sent =
-        leads && asksForLease(request) && !holdsLease(before) ? withoutLease(request) : request;
+        leads && asksForLease(request) && !leadership.holdsLease(before)
+            ? withoutLease(request)
+            : request;
     answerOrPassOn(
         sent,
         new RpcResponseClosureAdapter<>() {
@@ -618,12 +498,6 @@ public final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
   private static ReadIndexRequest withoutLease(ReadIndexRequest request) {
     return request.toBuilder().setReadOnlyOptions(ReadOnlyType.READ_ONLY_SAFE).build();
-  }
-
-  private boolean holdsLease(NodeFacts facts) {
-    return lease != null
-        && handedOverTerm != facts.term()
-        && lease.isHeld(facts.term(), facts.membership().getConf().getPeers(), getServerId());
   }
 
   private static Status membersChange() {

@@ -14,13 +14,13 @@ class KnownEntriesTest {
 
   @Test
   void onlyThoseAfterItsStateAreTaken() {
-    assertThat(MemberNode.after(new LogPosition(17, 4), request(15, 3, "a", "bb", "ccc")))
+    assertThat(AppendRequests.after(new LogPosition(17, 4), request(15, 3, "a", "bb", "ccc")))
         .isEqualTo(request(17, 4, "ccc"));
   }
 
   @Test
   void ifItHasAllOfThemItAgrees() {
-    assertThat(MemberNode.after(new LogPosition(17, 4), request(0, 0, "a", "bb")))
+    assertThat(AppendRequests.after(new LogPosition(17, 4), request(0, 0, "a", "bb")))
         .isEqualTo(request(17, 4));
   }
 

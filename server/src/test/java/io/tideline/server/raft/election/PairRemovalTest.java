@@ -38,7 +38,7 @@ class PairRemovalTest {
               .addAllOldPeers(old(entry))
               .addAllPeers(next(entry)));
     }
-    return MemberNode.removesFromPairTooEarly(
+    return AppendRequests.removesFromPairTooEarly(
         request.buildPartial(),
         Membership.first("a"),
         () ->

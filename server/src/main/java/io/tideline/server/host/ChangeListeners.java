@@ -54,6 +54,11 @@ final class ChangeListeners implements ChangeListener {
 
   @Override
   public boolean isWatching(long partitionId) {
-    return all.stream().anyMatch(listener -> listener.isWatching(partitionId));
+    for (ChangeListener listener : all) {
+      if (listener.isWatching(partitionId)) {
+        return true;
+      }
+    }
+    return false;
   }
 }

@@ -241,9 +241,9 @@ public final class TimelineWatchers implements ChangeListener {
 
   @Override
   public boolean isWatching(long partitionId) {
+    Set<Long> earlier = predecessors.get(partitionId);
     return watchedByPartition.containsKey(partitionId)
-        || predecessors.getOrDefault(partitionId, Set.of()).stream()
-            .anyMatch(watchedByPartition::containsKey);
+        || (earlier != null && earlier.stream().anyMatch(watchedByPartition::containsKey));
   }
 
   /** Watches that have not ended. */

@@ -1,10 +1,13 @@
 package io.tideline.server.handoff;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Holds back what a thread hands to others, until it has finished a batch of its own work.
@@ -26,6 +29,9 @@ public final class HandOffs {
   private static final Executor SAME_THREAD = Runnable::run;
 
   private final Map<Executor, List<Runnable>> held = new LinkedHashMap<>();
+
+  /** The executors whose tasks run before those of the others. */
+  private final Set<Executor> leading = new HashSet<>();
 
   private HandOffs() {}
 
@@ -68,15 +74,41 @@ public final class HandOffs {
     }
   }
 
+  /**
+   * As {@link #execute}, but the batch's other executors get their tasks only once this one has run
+   * its own. So it must be prompt, and never refuse a task.
+   */
+  public static void executeFirst(Executor executor, Runnable task) {
+    if (isGathering()) {
+      GATHERING.get().leading.add(executor);
+    }
+    execute(executor, task);
+  }
+
   /** Runs a task on this thread: at the end of its batch, or now if there is none. */
   public static void run(Runnable task) {
     execute(SAME_THREAD, task);
   }
 
   private void release() {
-    List<Runnable> handOffs = new ArrayList<>(held.size());
-    held.forEach((executor, tasks) -> handOffs.add(() -> executor.execute(() -> runAll(tasks))));
-    runAll(handOffs);
+    List<Runnable> now = new ArrayList<>(held.size());
+    List<Runnable> later = leading.isEmpty() ? now : new ArrayList<>();
+    AtomicInteger unfinished = new AtomicInteger(leading.size());
+    held.forEach(
+        (executor, tasks) -> {
+          boolean leads = leading.contains(executor);
+          if (leads) {
+            tasks.add(
+                () -> {
+                  if (unfinished.decrementAndGet() == 0) {
+                    runAll(later);
+                  }
+                });
+          }
+          (leads || executor.equals(SAME_THREAD) ? now : later)
+              .add(() -> executor.execute(() -> runAll(tasks)));
+        });
+    runAll(now);
   }
 
   /** The tasks belong to different callers, so a failure is thrown only after the last one. */

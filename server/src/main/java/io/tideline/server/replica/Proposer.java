@@ -416,7 +416,7 @@ final class Proposer {
     if (entry.answersAtOnce()) {
       answer(entry);
     } else {
-      answers.execute(() -> answer(entry));
+      HandOffs.execute(answers, () -> answer(entry));
     }
     pump();
   }

@@ -14,6 +14,7 @@ import io.tideline.server.command.CommandTraits;
 import io.tideline.server.command.StateMachine;
 import io.tideline.server.command.result.CommandResult;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.handoff.HandOffs;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.transfer.ArrivedSnapshot;
 import io.tideline.server.transfer.SnapshotFetch;
@@ -221,6 +222,16 @@ final class ReplicaStateMachine implements ReplicatedState {
       tellOthers();
     }
     waiters.applied(position.index(), context.answers());
+    HandOffs.gather(() -> tellOf(position, batch, results, proposal, startNanos));
+  }
+
+  /** In one batch, so that hints leave before replies, and in one write with the next entry. */
+  private void tellOf(
+      LogPosition position,
+      CommandBatch batch,
+      List<CommandResult> results,
+      @Nullable Proposal proposal,
+      long startNanos) {
     context.changes().applied(partitionId, batch.commands());
     context.changes().resulted(partitionId, batch.commands(), results);
     wasOfClients =

@@ -30,6 +30,25 @@ final class HandOffsTest {
   }
 
   @Test
+  void othersGetTheirTasksOnceAllWhoAreFirstHaveRunTheirs() {
+    List<Runnable> first = new ArrayList<>();
+    HandOffs.gather(
+        () -> {
+          HandOffs.execute(other, () -> ran.add("reply"));
+          HandOffs.executeFirst(task -> first.add(task), () -> ran.add("hint"));
+          HandOffs.executeFirst(task -> first.add(task), () -> fail("hint"));
+          HandOffs.run(() -> ran.add("own"));
+        });
+
+    first.getFirst().run();
+    assertThat(handed).isEmpty();
+    assertThatThrownBy(first.getLast()::run).hasMessage("hint");
+    handed.forEach(Runnable::run);
+
+    assertThat(ran).containsExactly("own", "hint", "reply");
+  }
+
+  @Test
   void aBatchThatFailsStillHandsOver() {
     assertThatThrownBy(
             () ->

@@ -101,9 +101,9 @@ public final class FrameCalls {
     }
   }
 
-  /** Sends hints, which have no answer. */
+  /** Sends hints, which have no answer. They leave before the replies of the same batch. */
   public void tell(HintBatch hints) {
-    writer.add(new Frame(0, hints), null);
+    writer.addFirst(new Frame(0, hints));
   }
 
   /** Fails all calls, also later ones. */

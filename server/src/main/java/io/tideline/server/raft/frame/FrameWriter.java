@@ -46,6 +46,14 @@ final class FrameWriter {
     HandOffs.execute(channel.eventLoop(), this::write);
   }
 
+  /** Adds a frame, and tries to write it before this thread's batch wakes any other. */
+  void addFirst(Frame frame) {
+    synchronized (this) {
+      waiting.add(new Waiting(frame, null));
+    }
+    HandOffs.executeFirst(channel.eventLoop(), this::write);
+  }
+
   private synchronized List<Waiting> take() {
     List<Waiting> taken = waiting;
     waiting = new ArrayList<>();
@@ -54,6 +62,9 @@ final class FrameWriter {
 
   private void write() {
     List<Waiting> taken = take();
+    if (taken.isEmpty()) {
+      return;
+    }
     try {
       onWrite.run();
       channel.writeAndFlush(encode(taken)).addListener(end -> ended(taken, end.cause()));

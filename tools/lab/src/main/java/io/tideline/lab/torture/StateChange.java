@@ -55,6 +55,11 @@ enum StateChange {
     return weight == 0;
   }
 
+  /** Whether one write reaches all conversations. */
+  boolean isOfAllConversations() {
+    return this == ERASE_USER;
+  }
+
   boolean keepsMessages() {
     return EnumSet.of(RENAME, MUTE, READ, LOWER_CURSOR).contains(this);
   }

@@ -176,7 +176,9 @@ final class StateWorld implements AutoCloseable {
       if (!findings.isEmpty()) {
         break;
       }
-      talks.forEach(talk -> make(change, talk, user, random));
+      // A second erasure would find nothing, and yet rewrite the stores' files on all nodes.
+      List<Talk> targets = change.isOfAllConversations() ? talks.subList(0, 1) : talks;
+      targets.forEach(talk -> make(change, talk, user, random));
       talks.forEach(talk -> messenger.awaitDelivery(talk.name()));
       findings = awaitEqual(user).stream().map(what -> "after " + change + ", " + what).toList();
     }

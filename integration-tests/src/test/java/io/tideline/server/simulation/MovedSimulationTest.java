@@ -48,7 +48,7 @@ final class MovedSimulationTest {
 
   @Test
   void everyViewOfEveryUserIsEqualAfterACopyALoadAndARestore() throws Exception {
-    Simulation.run(Long.getLong("seed", 1), directory, this::moveAndCompare);
+    Simulation.run(Long.getLong("seed", 1), directory, this::moveAndCompare, Check.OF_LEASES);
   }
 
   @Tag("long")

@@ -26,6 +26,8 @@ public enum SeededBug {
   GUARD_SKIPPED,
   /** A change stream skips an event if its page has ended within a log entry. */
   RESUMED_CHANGES_SKIP_ONE,
+  /** A device that is ahead of a lagging inbox begins anew, without a linearizable read. */
+  LAG_NOT_ENDED,
   /** A read barrier also confirms the group's next read. */
   BARRIER_REUSED,
   /** A commit notice counts although the log ends with entries of another term. */

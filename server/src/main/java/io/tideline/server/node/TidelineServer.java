@@ -11,6 +11,7 @@ import io.tideline.lsm.table.ZstdLibrary;
 import io.tideline.proto.net.HostNames;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.backup.restore.Restores;
+import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.ClusterClock;
@@ -109,6 +110,7 @@ public final class TidelineServer implements AutoCloseable {
   private final CompletableFuture<LocalDoor> localDoor = new CompletableFuture<>();
   private final CompletableFuture<TimelineWatchers> watchers = new CompletableFuture<>();
   private final CompletableFuture<HeldHints> hints = new CompletableFuture<>();
+  private final CompletableFuture<LocalReplicas> replicas = new CompletableFuture<>();
   private final CompletableFuture<Controller> controller = new CompletableFuture<>();
 
   /** Completes with the error that ends this node, if one does. */
@@ -288,6 +290,7 @@ public final class TidelineServer implements AutoCloseable {
     List<String> missing = directory.problems();
     ReplicaHost host = openHost(directory, resources, memory, transport);
     controller.complete(host.controller());
+    replicas.complete(host.localReplicas());
     for (String loss : missing) {
       host.events()
           .add(
@@ -582,6 +585,11 @@ public final class TidelineServer implements AutoCloseable {
   /** Public for tests, which lose and delay hints. */
   public HeldHints hints() {
     return hints.join();
+  }
+
+  /** For tests, which break leases. */
+  public LocalReplicas replicas() {
+    return replicas.join();
   }
 
   private ReplicaHost openHost(

@@ -39,6 +39,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,6 +98,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   private final ReplicaFlushes flushes;
   private final ReplicaPressure pressure;
   private volatile @Nullable Refusal appendRefusal;
+  private volatile @Nullable Function<Freshness, Optional<ReadView>> staleViews;
 
   private PartitionReplica(
       long partitionId,
@@ -647,9 +649,19 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   /** As {@link Partition#read(Freshness, Executor)}. */
   public CompletableFuture<ReadOutcome> read(Freshness freshness, @Nullable Executor reader) {
     wakefulness.wake();
+    Function<Freshness, Optional<ReadView>> diverted = staleViews;
+    ReadView stale = diverted == null ? null : diverted.apply(freshness).orElse(null);
+    if (stale != null) {
+      return CompletableFuture.completedFuture(new ReadOutcome.Ready(stale));
+    }
     return MemoryOnly.isAttempt()
         ? sealedReads.confirmAtOnce(reads.readAtOnce(freshness))
         : sealedReads.confirm(reads.read(freshness, reader == null ? READ_THREADS : reader));
+  }
+
+  /** For tests, which break leases. A read for which they have no view goes its usual way. */
+  public void divertReads(Function<Freshness, Optional<ReadView>> views) {
+    staleViews = views;
   }
 
   /** As {@link Engine#isCompactionBehind}. */

@@ -92,6 +92,7 @@ final class ClusterSteps {
         "split",
         store,
         point.getFieldsList().stream().map(IdentifierValue::getStringValue).toList());
+    run.lease.thaw();
     SplitPartitionRequest request =
         SplitPartitionRequest.newBuilder()
             .setPartitionId(partition.getPartitionId())

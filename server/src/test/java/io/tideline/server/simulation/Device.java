@@ -36,10 +36,12 @@ final class Device {
     SWITCHING
   }
 
+  record Pulled(SyncInboxRequest request, SyncInboxResponse page) {}
+
   static final List<Kind> WITH_STATE = List.of(Kind.STATE, Kind.RECENT, Kind.SWITCHING);
 
   /** A sync that needs more pages counts as stuck. */
-  private static final int PAGES_MAX = 2_000;
+  static final int PAGES_MAX = 2_000;
 
   final String user;
   final Kind kind;
@@ -59,8 +61,8 @@ final class Device {
     this.name = user + "'s " + age + " " + kind;
   }
 
-  void pullPage(Simulation run) {
-    pull(run, drawRequest(run, false));
+  Pulled pullPage(Simulation run) {
+    return pull(run, drawRequest(run, false));
   }
 
   void pullAll(Simulation run) {
@@ -68,7 +70,7 @@ final class Device {
   }
 
   private void pullAll(Simulation run, SyncInboxRequest.Builder request) {
-    for (int pages = 1; pull(run, request); pages++) {
+    for (int pages = 1; pull(run, request).page().getHasMore(); pages++) {
       assertThat(pages).as("the pages of %s", name).isLessThan(PAGES_MAX);
     }
   }
@@ -83,20 +85,35 @@ final class Device {
     };
   }
 
-  /** Returns whether there is more. */
-  private boolean pull(Simulation run, SyncInboxRequest.Builder request) {
-    request
-        .setPosition(position)
-        .setLimit(run.oneIn(3) ? run.random.nextInt(1, 4) : 100)
-        .setPositionPatches(run.oneIn(2));
-    SyncInboxResponse page =
-        InboxServiceGrpc.newBlockingStub(run.node.as(user)).syncInbox(request.build());
+  private Pulled pull(Simulation run, SyncInboxRequest.Builder drawn) {
+    SyncInboxRequest request =
+        drawn
+            .setPosition(position)
+            .setLimit(run.oneIn(3) ? run.random.nextInt(1, 4) : 100)
+            .setPositionPatches(run.oneIn(2))
+            .build();
+    SyncInboxResponse page = InboxServiceGrpc.newBlockingStub(run.node.as(user)).syncInbox(request);
     run.transcript.add(
         request.getWithState() ? "pull with state" : "pull",
         name,
         "limit",
         request.getLimit(),
         page.getEventsList().stream().map(event -> describe(run, event)).toList());
+    take(run, request, page);
+    return new Pulled(request, page);
+  }
+
+  /** For a tail from its position. */
+  SyncInboxRequest tailRequest(Simulation run) {
+    return drawRequest(run, true).setPosition(position).setLimit(100).build();
+  }
+
+  ByteString position() {
+    return position;
+  }
+
+  /** Checks and applies a page of a sync or a tail. */
+  void take(Simulation run, SyncInboxRequest request, SyncInboxResponse page) {
     assertThat(page.getWithState()).isEqualTo(request.getWithState());
     assertThat(page.getEventsCount())
         .as("the events for %s", name)
@@ -116,7 +133,6 @@ final class Device {
     run.transcript.reached(
         Rare.FALL_BACK, !position.isEmpty() && fallBackPlace(position) != fallBackPlace(next));
     position = next;
-    return page.getHasMore();
   }
 
   private ByteString patched(ByteString patch) {
@@ -249,6 +265,13 @@ final class Device {
     return chat != null && chat.messages.containsKey(message.id);
   }
 
+  /** Whether it has a message that its user can no longer read. */
+  boolean hasRemovedOf(ConversationModel conversation) {
+    List<Long> readable = conversation.readableBy(user).stream().map(it -> it.id).toList();
+    DeviceChat chat = chats.get(conversation.name);
+    return chat != null && !readable.containsAll(chat.messages.keySet());
+  }
+
   /** A restored inbox sends them again. */
   void forgetDirectEntries() {
     directEntries.clear();
@@ -280,9 +303,13 @@ final class Device {
 
   /** The inbox's last id when the last fall-back began. */
   private static long fallBackPlace(ByteString position) {
+    return parse(position).getDoubtedThrough();
+  }
+
+  static DevicePosition parse(ByteString position) {
     try {
-      return DevicePosition.parseFrom(position.substring(0, position.size() - Integer.BYTES))
-          .getDoubtedThrough();
+      return DevicePosition.parseFrom(
+          position.substring(0, Math.max(0, position.size() - Integer.BYTES)));
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError("no position of a device", e);
     }

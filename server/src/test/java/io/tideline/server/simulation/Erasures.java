@@ -38,7 +38,7 @@ final class Erasures {
             .setWithMessages(withMessages)
             .setRequestId(run.newText())
             .build();
-    var _ = UserServiceGrpc.newBlockingStub(run.application.channel()).eraseUser(request);
+    call(run, () -> UserServiceGrpc.newBlockingStub(run.application.channel()).eraseUser(request));
     for (ConversationModel conversation : run.conversations.values()) {
       conversation.erase(user);
       for (MessageModel message : conversation.retained()) {
@@ -66,13 +66,19 @@ final class Erasures {
     run.transcript.add("erase", name);
     EraseRequest request =
         EraseRequest.newBuilder().setStore(CONVERSATIONS).addTimelines(timeline(name)).build();
-    var _ = ErasureServiceGrpc.newBlockingStub(run.application.channel()).erase(request);
+    call(run, () -> ErasureServiceGrpc.newBlockingStub(run.application.channel()).erase(request));
     ConversationModel successor = new ConversationModel(name);
     // The erasure finds membership records through the members, so those of strangers stay.
     erased.muted.stream().filter(user -> !erased.isOnRoster(user)).forEach(successor.muted::add);
     run.conversations.put(name, successor);
 
     finish(run);
+  }
+
+  /** An erasure waits for every replica, so no stale view outlasts it. */
+  private static void call(Simulation run, Runnable erasure) {
+    run.lease.thaw();
+    run.lease.requireUnused(erasure);
   }
 
   private static void finish(Simulation run) {

@@ -21,7 +21,7 @@ final class FeedChecks {
           .thenComparing(Post::conversation)
           .thenComparingLong(post -> -post.id);
 
-  private record Post(long timeMillis, String conversation, long id, Content content) {}
+  record Post(long timeMillis, String conversation, long id, Content content) {}
 
   private FeedChecks() {}
 
@@ -30,8 +30,11 @@ final class FeedChecks {
   }
 
   static void check(Simulation run, String user, List<OwnWrite> own) {
-    assertThat(rest(run, user, ByteString.EMPTY, own))
-        .containsExactlyElementsOf(expected(run, user));
+    assertThat(read(run, user, own)).containsExactlyElementsOf(expected(run, user));
+  }
+
+  static List<Post> read(Simulation run, String user, List<OwnWrite> own) {
+    return rest(run, user, ByteString.EMPTY, own);
   }
 
   /**
@@ -103,7 +106,7 @@ final class FeedChecks {
     return posts;
   }
 
-  private static List<Post> expected(Simulation run, String user) {
+  static List<Post> expected(Simulation run, String user) {
     return run.conversations.values().stream()
         .filter(conversation -> conversation.members.contains(user))
         .flatMap(

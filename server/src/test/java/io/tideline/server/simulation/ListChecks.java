@@ -127,7 +127,7 @@ final class ListChecks {
         .build();
   }
 
-  private static List<Conversation> pages(
+  static List<Conversation> pages(
       Simulation run, String user, ListUserConversationsRequest.Builder request) {
     List<Conversation> rows = new ArrayList<>();
     do {

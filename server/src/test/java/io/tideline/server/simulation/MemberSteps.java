@@ -108,7 +108,10 @@ final class MemberSteps {
   }
 
   static void rename(Simulation run) {
-    ConversationModel conversation = run.anyConversation();
+    rename(run, run.anyConversation());
+  }
+
+  static void rename(Simulation run, ConversationModel conversation) {
     conversation.title = run.newText();
     run.transcript.add("rename", conversation, conversation.title);
     PutMetaRequest request =

@@ -198,17 +198,24 @@ final class MessageSteps {
   /** Has the store keep one message of each conversation, and sends to most of them. */
   static void cap(Simulation run) {
     ClusterSteps.rest(run); // A cap spares what is not delivered.
-    run.transcript.add("cap the store");
-    AlterStoreRequest.Builder request =
-        AlterStoreRequest.newBuilder()
-            .setName(CONVERSATIONS)
-            .addUpdateFields("retention_max_entries");
-    request.getOptionsBuilder().setRetentionMaxEntries(1);
-    var _ = run.application.stores().alterStore(request.build());
+    setCap(run, 1);
     for (ConversationModel conversation : run.mostConversations()) {
       send(run, conversation).ifPresent(last -> conversation.trimmedThrough = last.id - 1);
     }
     run.checkDelivered(List.of(run.anyUser(), run.anyUser()));
+  }
+
+  /**
+   * @param entries 0 for no cap
+   */
+  static void setCap(Simulation run, long entries) {
+    run.transcript.add("set the cap of the store to", entries);
+    AlterStoreRequest.Builder request =
+        AlterStoreRequest.newBuilder()
+            .setName(CONVERSATIONS)
+            .addUpdateFields("retention_max_entries");
+    request.getOptionsBuilder().setRetentionMaxEntries(entries);
+    var _ = run.application.stores().alterStore(request.build());
   }
 
   static void deleteTimeline(Simulation run) {

@@ -67,11 +67,16 @@ final class MessengerModelTest {
           case NOTICE_LOST -> "the row of ";
           case ERASURE_KEEPS_REACTIONS -> "the latest stars of ";
           case RESUMED_CHANGES_SKIP_ONE -> "the change stream's copy";
+          case LAG_NOT_ENDED -> "a stale view has set back";
           case BARRIER_REUSED, NOTICE_OF_ANOTHER_TERM ->
               throw new AssertionError("needs a torture");
         };
     SeededBug.plant(bug);
-    assertThatThrownBy(() -> run(GATE_SEEDS, directory)).cause().hasMessageContaining(symptom);
+    // The checks of leases might find another bug first, with a symptom of their own.
+    Set<Check> leftOut = bug == SeededBug.LAG_NOT_ENDED ? Set.of() : Check.OF_LEASES;
+    assertThatThrownBy(() -> run(GATE_SEEDS, directory, leftOut))
+        .cause()
+        .hasMessageContaining(symptom);
   }
 
   private static List<Long> seedsFrom(long first) {
@@ -81,9 +86,14 @@ final class MessengerModelTest {
   }
 
   private static Set<Rare> run(List<Long> seeds, Path directory) throws Exception {
+    return run(seeds, directory, Set.of());
+  }
+
+  private static Set<Rare> run(List<Long> seeds, Path directory, Set<Check> leftOut)
+      throws Exception {
     Set<Rare> reached = EnumSet.noneOf(Rare.class);
     for (long seed : seeds) {
-      reached.addAll(Simulation.run(seed, directory).reached());
+      reached.addAll(Simulation.run(seed, directory, _ -> {}, leftOut).reached());
     }
     return reached;
   }

@@ -10,6 +10,10 @@ public enum Rare {
   LATE_APPEND,
   /** A device has got a message that was not yet delivered. */
   HINTED_MESSAGE,
+  /** A device has pulled from a stale inbox that ends before its position. */
+  AHEAD_OF_A_STALE_INBOX,
+  /** A stale list has shown a former member as a present one, in a conversation that went on. */
+  STALE_MEMBERSHIP,
   LARGE_GROUP,
   REJOIN,
   HISTORY_FOR_A_MEMBER,

@@ -51,6 +51,7 @@ final class Restores {
     // A run has one restore, so consecutive seeds take the stores in turn.
     String store = SimulatedNode.STORES.get(Math.floorMod(run.seed, SimulatedNode.STORES.size()));
     run.transcript.add("restore", store);
+    run.lease.thaw();
     // Repair has its own thread, so no write may be left to race with it.
     run.courier.drain();
     run.courier.applyLateWrites();
@@ -98,10 +99,10 @@ final class Restores {
     }
     if (store.equals(CONVERSATIONS)) {
       Simulation.USERS.forEach(run::inboxHasLostRows);
-      run.devices.forEach(device -> device.doubtMessages(run));
+      run.allDevices().forEach(device -> device.doubtMessages(run));
       run.changes.restart(); // A change stream's position ends.
     } else if (store.equals(INBOXES)) {
-      run.devices.forEach(Device::forgetDirectEntries);
+      run.allDevices().forEach(Device::forgetDirectEntries);
     }
   }
 

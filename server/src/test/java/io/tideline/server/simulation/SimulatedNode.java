@@ -52,6 +52,7 @@ final class SimulatedNode implements AutoCloseable {
   private final Map<String, Channel> userChannels = new HashMap<>();
   private final Callers callers;
   private final TestNode node;
+  private final SimulatedLease lease;
   private final TestIssuer issuer;
 
   SimulatedNode(Path directory, SplittableRandom random, Transcript transcript) throws Exception {
@@ -68,6 +69,7 @@ final class SimulatedNode implements AutoCloseable {
               courier.complete(new SimulatedCourier(real, random.split(), transcript));
               return courier();
             });
+    lease = new SimulatedLease(node);
     try {
       var _ = node.admin().setBalance(SetBalanceRequest.getDefaultInstance());
       createStores(random);
@@ -142,6 +144,10 @@ final class SimulatedNode implements AutoCloseable {
     return courier.join();
   }
 
+  SimulatedLease lease() {
+    return lease;
+  }
+
   /** Calls with all permissions. */
   TestNode application() {
     return node;
@@ -174,6 +180,7 @@ final class SimulatedNode implements AutoCloseable {
 
   @Override
   public void close() {
+    lease.close();
     callers.close();
     node.close();
   }

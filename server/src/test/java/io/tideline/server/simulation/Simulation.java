@@ -56,8 +56,12 @@ final class Simulation {
   final TestNode application;
   final SimulatedCourier courier;
   final SimulatedHints hints;
-  final RandomGenerator random;
+  final SimulatedLease lease;
+  final LeaseFaults leaseFaults;
   final Transcript transcript;
+
+  /** Changes only within {@link #drawingFrom}. */
+  RandomGenerator random;
 
   /** The model, by name. */
   final Map<String, ConversationModel> conversations = new TreeMap<>();
@@ -80,6 +84,7 @@ final class Simulation {
    */
   boolean needsRest;
 
+  private final Set<Check> leftOut;
   private int textCount;
 
   private Simulation(
@@ -87,13 +92,17 @@ final class Simulation {
       Path directory,
       SimulatedNode node,
       RandomGenerator random,
-      Transcript transcript) {
+      Transcript transcript,
+      Set<Check> leftOut) {
+    this.leftOut = leftOut;
     this.seed = seed;
     this.directory = directory;
     this.node = node;
     this.application = node.application();
     this.courier = node.courier();
     this.hints = new SimulatedHints(application.server().hints(), new SplittableRandom(~seed));
+    this.lease = node.lease();
+    this.leaseFaults = new LeaseFaults(this, seed);
     this.random = random;
     this.transcript = transcript;
     this.own = new OwnActions(this, seed);
@@ -113,6 +122,12 @@ final class Simulation {
 
   /** As {@link #run(long, Path)}, with a further step in the middle and before the last ones. */
   static Transcript run(long seed, Path parent, Consumer<Simulation> further) throws Exception {
+    return run(seed, parent, further, Set.of());
+  }
+
+  /** As {@link #run(long, Path, Consumer)}, without some checks. */
+  static Transcript run(long seed, Path parent, Consumer<Simulation> further, Set<Check> leftOut)
+      throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     Transcript transcript = new Transcript();
     Path directory = Files.createTempDirectory(parent, "run");
@@ -120,7 +135,7 @@ final class Simulation {
     transcript.add("limits", limits);
     SmallLimit.lower(limits);
     try (SimulatedNode node = new SimulatedNode(directory, random.split(), transcript)) {
-      new Simulation(seed, directory, node, random, transcript).play(further);
+      new Simulation(seed, directory, node, random, transcript, leftOut).play(further);
       return transcript;
     } catch (RuntimeException | AssertionError e) {
       List<String> lines = transcript.lines();
@@ -175,12 +190,13 @@ final class Simulation {
             Step.CHECK_ALL,
             Step.CHECK_CHANGES,
             Step.CAP));
+    take(Step.ACT_BEHIND_A_BROKEN_LEASE);
   }
 
   private void play(List<Step> deck) {
     for (Step step : deck) {
       take(step);
-
+      leaseFaults.afterStep();
       for (int i = random.nextInt(3); i > 0; i--) {
         courier.step();
       }
@@ -192,6 +208,17 @@ final class Simulation {
       advance(2L * random.nextInt(1, 50));
       hints.deliverSome();
       step.take(this);
+    }
+  }
+
+  /** Runs what must change no other draw of a seed. */
+  void drawingFrom(RandomGenerator dice, Runnable action) {
+    RandomGenerator usual = random;
+    random = dice;
+    try {
+      action.run();
+    } finally {
+      random = usual;
     }
   }
 
@@ -219,14 +246,14 @@ final class Simulation {
     check(user, Check.When.ALWAYS);
   }
 
-  private void check(String user, Check.When when) {
+  void check(String user, Check.When when) {
     Stream.of(Check.values())
         .filter(check -> check.when == when)
         .forEach(check -> check(user, check));
   }
 
   void check(String user, Check check) {
-    if (WITHOUT.contains(check.name())) {
+    if (WITHOUT.contains(check.name()) || leftOut.contains(check)) {
       return;
     }
     try {
@@ -271,6 +298,11 @@ final class Simulation {
 
   Device deviceOf(String user, Device.Kind kind) {
     return devicesOf(user).stream().filter(device -> device.kind == kind).findFirst().orElseThrow();
+  }
+
+  /** Also those that meet broken leases, which no other step draws. */
+  List<Device> allDevices() {
+    return Stream.concat(devices.stream(), leaseFaults.devices().stream()).toList();
   }
 
   List<Device> devicesOf(String user) {

@@ -73,8 +73,9 @@ enum Step {
   CHECK_STARS(4, ReactionSteps::checkListing),
   CHECK_USER(3, run -> run.check(run.anyUser())),
   CHECK_DELIVERED(5, run -> run.checkDelivered(List.of(run.anyUser()))),
-  /** Only at the end, as the next two. */
+  /** Only at the end, as the next three. */
   CAP(0, MessageSteps::cap),
+  ACT_BEHIND_A_BROKEN_LEASE(0, run -> run.leaseFaults.actBehindABrokenLease()),
   RESTORE_IN_PLACE(0, InPlaceRestores::restore),
   CHECK_ALL(0, run -> run.checkDelivered(Simulation.USERS));
 

@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tideline.proto.internal.v1.OwnIds;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
 import io.tideline.proto.internal.v1.UserIndexPage;
 import io.tideline.proto.v1.Meta;
@@ -11,9 +12,11 @@ import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.DefaultFreshness;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Listing;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -25,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Conversations move in the index between two reads. So each read begins at the top, and goes
  * twice as far as the one before.
+ *
+ * <p>Under a broken lease, membership records may lack a conversation that the caller has joined
+ * and written to. So only a linearizable read may find that an own write has no record.
  *
  * <p>Lifetime: one attempt of a call.
  */
@@ -95,6 +101,10 @@ final class IndexedSelection implements Selection {
     if (token.isEmpty() && asked.hasNewest() && readsRecords) {
       // Most users' conversations fit one page. The index would only cost them a round.
       Part few = memberships.part(token, asked.getLimit(), read, context);
+      if (few.nextToken().isEmpty() && !hasAllOwn(few.candidates())) {
+        context.readWith(DefaultFreshness.LINEARIZABLE);
+        few = memberships.part(token, asked.getLimit(), read, context);
+      }
       if (few.nextToken().isEmpty()) {
         return few;
       }
@@ -103,6 +113,9 @@ final class IndexedSelection implements Selection {
       walkToken = ByteString.EMPTY;
     }
     if (walkToken != null) {
+      if (asked.getOwnCount() > 0) {
+        context.readWith(DefaultFreshness.LINEARIZABLE);
+      }
       Part part = memberships.part(walkToken, read, context);
       walkToken = part.nextToken();
       return new Part(
@@ -125,12 +138,7 @@ final class IndexedSelection implements Selection {
           read.getSessionToken());
     }
 
-    List<Meta> records =
-        indexes.memberships(
-            all,
-            user,
-            Lists.transform(waiting, one -> UnsafeByteOperations.unsafeWrap(one.key())),
-            context);
+    List<Meta> records = recordsOfWaiting(context);
     List<MembershipSelection.Membership> found = new ArrayList<>(records.size());
     for (int i = 0; i < records.size(); i++) {
       if (records.get(i).getRevision() != 0) {
@@ -145,6 +153,34 @@ final class IndexedSelection implements Selection {
         new Listing.Page<>(
             found, hasMore || !waiting.isEmpty() ? MORE : ByteString.EMPTY, read.getSessionToken()),
         context);
+  }
+
+  private boolean hasAllOwn(List<Candidate> candidates) {
+    for (OwnIds own : asked.getOwnList()) {
+      byte[] key = own.getConversation().toByteArray();
+      if (candidates.stream().noneMatch(one -> Arrays.equals(one.key(), key))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** As {@link UserIndexes#memberships}. */
+  private List<Meta> recordsOfWaiting(CallContext context) throws Exception {
+    List<ByteString> names =
+        Lists.transform(waiting, one -> UnsafeByteOperations.unsafeWrap(one.key()));
+    List<Meta> records = indexes.memberships(all, user, names, context);
+    for (int i = 0; i < records.size(); i++) {
+      if (records.get(i).getRevision() == 0 && isOwn(names.get(i))) {
+        context.readWith(DefaultFreshness.LINEARIZABLE);
+        return indexes.memberships(all, user, names, context);
+      }
+    }
+    return records;
+  }
+
+  private boolean isOwn(ByteString conversation) {
+    return asked.getOwnList().stream().anyMatch(own -> own.getConversation().equals(conversation));
   }
 
   /** A view of the first that wait. Large groups have no bound, so they do not count. */

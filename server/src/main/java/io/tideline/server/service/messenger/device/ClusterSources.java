@@ -21,6 +21,7 @@ import io.tideline.proto.v1.SyncResponse;
 import io.tideline.proto.v1.SyncResult;
 import io.tideline.server.command.format.WireFields;
 import io.tideline.server.courier.hint.HeldHints;
+import io.tideline.server.failpoint.SeededBug;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.service.call.CallContext;
@@ -108,7 +109,7 @@ final class ClusterSources implements Sources, AutoCloseable {
   @Override
   public boolean endLag() {
     closeView();
-    boolean mayHaveLagged = mayLag;
+    boolean mayHaveLagged = mayLag && !SeededBug.LAG_NOT_ENDED.isPlanted();
     mayLag = false;
     context.readWith(DefaultFreshness.LINEARIZABLE);
     return mayHaveLagged;

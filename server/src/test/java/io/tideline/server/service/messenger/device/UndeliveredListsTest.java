@@ -8,6 +8,8 @@ import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.internal.v1.HintBatch;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.Conversation;
+import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.FeedItem;
 import io.tideline.proto.v1.HideMessagesRequest;
 import io.tideline.proto.v1.IdentifierValue;
@@ -20,6 +22,7 @@ import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.courier.SimulatedCourier;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.simulation.SimulatedLease;
 import io.tideline.server.simulation.Transcript;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -34,6 +37,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Ana's lists, badge and feed while the courier stands still. */
 final class UndeliveredListsTest {
@@ -84,6 +89,34 @@ final class UndeliveredListsTest {
 
     chat.markRead("a", "ana", 2);
     assertExact(own("a", 3, 2));
+  }
+
+  /** After an erasure of the inbox, its index does not serve, and all records are read. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOwnWriteShowsThoughABrokenLeaseHidesItsMembership(boolean isInboxErased) {
+    String inboxes = chat.inboxes();
+    if (isInboxErased) {
+      var _ =
+          ErasureServiceGrpc.newBlockingStub(node.channel())
+              .erase(
+                  EraseRequest.newBuilder()
+                      .setStore(inboxes)
+                      .addTimelines(TestNode.timeline("ana"))
+                      .build());
+    }
+    try (SimulatedLease lease = new SimulatedLease(node)) {
+      lease.freeze(List.of(inboxes, chat.memberships()), () -> true);
+      chat.join("e", "ana");
+      List<OwnWrite> own = List.of(own("e", send("e", "ana"), 0));
+      List<Conversation> exact = list(ListUserConversationsRequest.newBuilder());
+
+      assertThat(lease.whileBroken(() -> list(fromInbox(List.of())))).hasSize(exact.size() - 1);
+      assertThat(lease.whileBroken(() -> list(fromInbox(own)))).isEqualTo(exact);
+      assertThat(lease.whileBroken(() -> firstRow(own))).isEqualTo(exact.getFirst());
+      assertThat(lease.whileBroken(() -> feed(own)).getEntry())
+          .isEqualTo(exact.getFirst().getLastMessage());
+    }
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.server.failpoint.SeededBug;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -50,6 +51,23 @@ final class MessengerModelTest {
     long seed = GATE_SEEDS.getFirst();
     assertThat(Simulation.run(seed, directory).lines())
         .containsExactlyElementsOf(Simulation.run(seed, directory).lines());
+  }
+
+  @Test
+  @Tag("long")
+  void aRestoreBringsDevicesWhatTheStoresTtlHadEnded(@TempDir Path directory) throws Exception {
+    long seed = SimulatedNode.STORES.size(); // It restores the conversations.
+    Simulation.run(
+        seed,
+        directory,
+        run -> {
+          run.take(Step.SEND);
+          run.advance(Duration.ofMinutes(2).toMillis());
+          Restores.backUp(run);
+          run.take(Step.STORE_TTL);
+          run.take(Step.CHECK_ALL);
+          Restores.backUpOrRestore(run);
+        });
   }
 
   @ParameterizedTest

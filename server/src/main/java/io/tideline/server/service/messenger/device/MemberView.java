@@ -350,10 +350,12 @@ final class MemberView {
   }
 
   /** A device that keeps what it has got misses only what goes before it reads. */
-  private boolean missesRemoved(MemberRead read) {
+  private boolean missesRemoved(MemberRead read) throws IOException {
     long kept = dropsRemoved(read) ? 0 : read.getAfter();
+    long owedAfter = Math.max(kept, member.getPeriods(0).getAfter());
     var head = facts.head();
-    return (head != null && head.trimmedThrough() > Math.max(kept, member.getPeriods(0).getAfter()))
+    return (head != null && head.trimmedThrough() > owedAfter)
+        || (facts.expireBeforeMillis() > 0 && facts.hasGone(owedAfter + 1, Long.MAX_VALUE))
         || member.getHiddenList().stream().anyMatch(range -> range.getThrough() > kept)
         || state.getTtlMs() != 0;
   }

@@ -60,6 +60,7 @@ final class CompactionQueue {
   private CompactionThreads.@Nullable Ticket ticket;
   private boolean running;
   private boolean reclaimedLast;
+  private long walkLoadsSeen;
 
   /** Damaged tables by file id. Some may have been merged before their damage was known. */
   private final Map<Long, CorruptionException> damage = new HashMap<>();
@@ -332,12 +333,15 @@ final class CompactionQueue {
     giveUpMergeAll(cause);
   }
 
-  /** Counts time, and tries again what failed if it is time. */
+  /** Counts time, tries again what failed if it is time, and looks at what reads have cost. */
   void tick() {
     lock.lock();
     try {
       boolean mayCoolAgain = compactor.tier().tick();
-      if (retries.tick() || mayCoolAgain) {
+      long walkLoads = runs().stream().mapToLong(run -> run.rows().walkLoads()).sum();
+      boolean haveWalksLoaded = walkLoads > walkLoadsSeen;
+      walkLoadsSeen = walkLoads;
+      if (retries.tick() || mayCoolAgain || haveWalksLoaded) {
         schedule();
         changed.signalAll();
       }

@@ -122,7 +122,8 @@ final class Compactor {
         run.liveBytes(),
         run.newestMillis(),
         durable.expireBeforeMillis() >= run.reclaimableAtMillis(),
-        run.oldestWarmMillis() < restingBeforeMillis(durable));
+        run.oldestWarmMillis() < restingBeforeMillis(durable),
+        run.rows().walkLoads());
   }
 
   /**

@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /**
  * Chooses what to compact next. Only neighbours in age are ever merged, so runs stay ordered by
- * age. Pure: a function of sizes and times.
+ * age. Pure: a function of sizes, times and counts.
  *
  * <p>Both kinds of {@link CompactionScheme} gather runs by size: when {@code runsPerTier}
  * neighbours are of one tier, they become one run of the next. With {@code SHORT_TTL} that stops at
@@ -17,6 +17,10 @@ import java.util.Optional;
  * a run says which window it belongs to. With {@code LONG_LIVED} the gathered runs are folded into
  * the last run when together they are as large as it: each fold doubles it, so a row is rewritten
  * by folds about twice, however large the last run becomes.
+ *
+ * <p>A walk over a range of keys looks into every run, because filters know only single keys. So
+ * when nothing else is due, the newest runs are merged once walks have spent as much on their
+ * blocks as the merge costs. LevelDB's seek compaction has the same reason.
  */
 public final class CompactionPicker {
 
@@ -50,6 +54,12 @@ public final class CompactionPicker {
 
   /** Size of a residue that is not worth looking at, as a share of a flush. */
   private static final int RESIDUE_UNIT_SHARE = 64;
+
+  /** Merging so many stored bytes takes about as long as loading a block from the page cache. */
+  private static final int MERGED_BYTES_PER_LOAD = 1 << 10;
+
+  /** Fewer loads are only a cache that fills, and do not pay for the syncs of a merge. */
+  public static final int SPARED_LOADS_MIN = 10_000;
 
   /** What a plan does with its runs. */
   public enum Work {
@@ -86,8 +96,10 @@ public final class CompactionPicker {
    * @param newestMillis largest timestamp of a row, {@code Long.MIN_VALUE} if it has no row
    * @param reclaimable whether some file of it has mostly expired
    * @param coolable whether some file of it rests and is not in that style yet
+   * @param walkLoads walks over keys that had to load a block of it
    */
-  public record Candidate(long bytes, long newestMillis, boolean reclaimable, boolean coolable) {
+  public record Candidate(
+      long bytes, long newestMillis, boolean reclaimable, boolean coolable, long walkLoads) {
     /** Whether it holds only heads and records. */
     boolean isResidue() {
       return newestMillis == Long.MIN_VALUE;
@@ -131,7 +143,40 @@ public final class CompactionPicker {
           case SHORT_TTL -> pickInWindows(runs, clock);
           case LONG_LIVED -> pickBySize(runs, clock);
         };
+    if (choice.count() == 0) {
+      choice = merge(0, paidByWalks(newestThatMayMerge(runs)), Urgency.MERGE);
+    }
     return Optional.ofNullable(choice.count() == 0 ? null : choice);
+  }
+
+  /** Windows stay apart, so that each can be dropped unread. */
+  private List<Candidate> newestThatMayMerge(List<Candidate> runs) {
+    return switch (scheme.kind()) {
+      case SHORT_TTL -> {
+        List<Stretch> windows = windows(runs.subList(0, oldestWithRows(runs) + 1));
+        yield windows.isEmpty() ? runs : runs.subList(0, windows.getLast().to());
+      }
+      case LONG_LIVED -> runs;
+    };
+  }
+
+  /** As many of the newest runs as the loads pay for that one run in their place had spared. */
+  private static Stretch paidByWalks(List<Candidate> runs) {
+    Stretch paid = Stretch.NONE;
+    long bytes = 0;
+    long loads = 0;
+    long loadsOfOneRun = 0;
+    for (int i = 0; i < runs.size(); i++) {
+      Candidate run = runs.get(i);
+      bytes += run.bytes();
+      loads += run.walkLoads();
+      loadsOfOneRun = Math.max(loadsOfOneRun, run.walkLoads());
+      long price = Math.max(SPARED_LOADS_MIN, bytes / MERGED_BYTES_PER_LOAD);
+      if (run.walkLoads() > 0 && loads - loadsOfOneRun >= price) {
+        paid = new Stretch(0, i + 1);
+      }
+    }
+    return paid;
   }
 
   /**

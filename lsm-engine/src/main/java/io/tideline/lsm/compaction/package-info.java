@@ -90,6 +90,9 @@
  *       {@code LONG_LIVED}: The last run gets a fuse filter. Files unchanged for {@code
  *       coldAfterMillis} get zstd and 64 KiB blocks.
  * </ul>
+ *
+ * <p>Beyond that, both merge their newest runs once walks over keys have paid for it; see {@code
+ * CompactionPicker}.
  */
 @NullMarked
 package io.tideline.lsm.compaction;

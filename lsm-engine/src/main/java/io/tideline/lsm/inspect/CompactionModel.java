@@ -95,7 +95,7 @@ public final class CompactionModel {
   }
 
   private void flush(long now) {
-    runs.addFirst(new Candidate(flushBytes, now, false, false));
+    runs.addFirst(new Candidate(flushBytes, now, false, false, 0));
     written += flushBytes;
     Clock clock = new Clock(now, ttlMillis == 0 ? 0 : now - ttlMillis);
     for (Optional<Choice> choice = picker.pick(runs, clock);
@@ -118,6 +118,6 @@ public final class CompactionModel {
             : rowsGo ? (long) (bytes * RESIDUE_SHARE) : bytes;
     written += left;
     inputs.clear();
-    runs.add(choice.from(), new Candidate(left, rowsGo ? Long.MIN_VALUE : newest, false, false));
+    runs.add(choice.from(), new Candidate(left, rowsGo ? Long.MIN_VALUE : newest, false, false, 0));
   }
 }

@@ -154,6 +154,9 @@ final class RunGroups implements GroupSource {
 
   @Override
   public void close() {
+    if (at.hasMissedCache()) {
+      run.noteWalkLoad();
+    }
     rows.close();
     at.close();
   }

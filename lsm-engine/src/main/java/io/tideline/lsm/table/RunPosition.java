@@ -35,6 +35,8 @@ final class RunPosition implements AutoCloseable {
   /** Made when a walk turns out to be long. */
   private @Nullable ReadAhead window;
 
+  private boolean hasMissedCache;
+
   RunPosition(TableRun run, boolean cached) {
     this.run = run;
     this.cached = cached;
@@ -42,6 +44,11 @@ final class RunPosition implements AutoCloseable {
 
   Fragment fragment() {
     return fragment;
+  }
+
+  /** Whether it has looked for a block in the cache in vain. */
+  boolean hasMissedCache() {
+    return hasMissedCache;
   }
 
   /** Index of the present table. */
@@ -179,21 +186,26 @@ final class RunPosition implements AutoCloseable {
   }
 
   private PinnedBlock read(TableReader reader, int b) throws IOException {
-    int steps = Math.abs(neighbours);
-    if (cached && steps < READ_AHEAD_AFTER) {
-      return reader.block(b);
-    }
     PinnedBlock known = cached ? reader.cachedBlock(b) : null;
     if (known != null) {
       return known;
     }
+    int steps = Math.abs(neighbours);
+    PinnedBlock loaded =
+        cached && steps < READ_AHEAD_AFTER
+            ? reader.load(b)
+            : reader.load(b, window(reader), neighbours < 0);
+    hasMissedCache = cached;
+    return cached && steps < CACHE_MAX ? reader.addToCache(b, loaded) : loaded;
+  }
+
+  private ReadAhead window(TableReader reader) {
     ReadAhead ahead = window;
     if (ahead == null) {
       ahead = new ReadAhead(reader.memory());
       window = ahead;
     }
-    PinnedBlock loaded = reader.load(b, ahead, neighbours < 0);
-    return cached && steps < CACHE_MAX ? reader.addToCache(b, loaded) : loaded;
+    return ahead;
   }
 
   /** Moves to a fragment of the present block. */

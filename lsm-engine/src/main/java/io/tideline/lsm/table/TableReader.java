@@ -178,13 +178,6 @@ public final class TableReader implements AutoCloseable {
     return sections;
   }
 
-  /** A decoded block, held for the caller, from the cache. */
-  PinnedBlock block(int number) throws IOException {
-    Shelf shelf = sections.get().shelf();
-    PinnedBlock cached = cache.getIfPresent(shelf, number);
-    return cached != null ? cached : cache.put(shelf, number, load(number));
-  }
-
   /** A decoded block, held for the caller, if the cache has it. */
   @Nullable PinnedBlock cachedBlock(int number) throws IOException {
     return cache.getIfPresent(sections.get().shelf(), number);

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #mayContain} and {@link #groups} honour the bounds; who asks for one key asks {@link
  * #mayContain} first.
  *
- * <p>Threading: immutable and safe; the sources it makes are confined.
+ * <p>Threading: immutable but for a count, and safe; the sources it makes are confined.
  */
 public final class TableRun {
 
@@ -29,6 +30,8 @@ public final class TableRun {
   private final List<KeyRanges> bounds;
 
   private final boolean virtual;
+
+  private final AtomicLong walkLoads = new AtomicLong();
 
   /** A run of whole tables. */
   public TableRun(List<TableReader> tables) {
@@ -149,5 +152,14 @@ public final class TableRun {
    */
   public GroupSource groups(boolean cached) {
     return new RunGroups(this, cached);
+  }
+
+  /** Walks over its {@link #groups} that went through the cache, and had to load a block. */
+  public long walkLoads() {
+    return walkLoads.get();
+  }
+
+  void noteWalkLoad() {
+    walkLoads.incrementAndGet();
   }
 }

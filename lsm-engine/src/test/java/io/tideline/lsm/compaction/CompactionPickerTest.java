@@ -6,6 +6,7 @@ import io.tideline.lsm.CompactionScheme;
 import io.tideline.lsm.compaction.CompactionPicker.Candidate;
 import io.tideline.lsm.compaction.CompactionPicker.Clock;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -114,10 +115,36 @@ class CompactionPickerTest {
   void mergesUnequalNeighboursRatherThanKeepTooManyRuns(int runs, boolean merges) {
     List<Candidate> staircase = new ArrayList<>();
     for (int i = 0; i < runs; i++) {
-      staircase.add(new Candidate((long) Math.pow(5, i) * 1_000, 10, false, false));
+      staircase.add(new Candidate((long) Math.pow(5, i) * 1_000, 10, false, false, 0));
     }
     CompactionPicker picker = new CompactionPicker(CompactionScheme.LONG_LIVED, 4, UNIT_BYTES);
     assertThat(!describe(picker, staircase, new Clock(10, 0)).equals("none")).isEqualTo(merges);
+  }
+
+  /** Each run is its size in MiB, its time, and after a colon thousands of walks that loaded it. */
+  @ParameterizedTest(name = "{0}, windows {1}: {2}")
+  @CsvSource({
+    // One load a walk stays, so those of the busiest run pay for nothing.
+    "1@25:9 1@24:900, false, none",
+    "1@25:10 1@24:900, false, MERGE 0..2",
+    // A large run joins only when that is paid too, and one that no walk loads never does.
+    "1@25:20 1@24:20 50@23:20, false, MERGE 0..2",
+    "1@25:30 1@24:30 50@23:30, false, MERGE 0..3",
+    "1@25:30 1@24:30 9@23:0, false, MERGE 0..2",
+    // Only the newest window.
+    "1@25:90 1@24:90 9@15:90, true, MERGE 0..2",
+    "1@25:90 9@15:90 9@5:90, true, none",
+  })
+  void mergesTheRunsThatWalksHavePaidFor(String runs, boolean hasWindows, String expected) {
+    List<Candidate> walked = new ArrayList<>();
+    for (String run : runs.split(" ")) {
+      long[] parts = Arrays.stream(run.split("[@:]")).mapToLong(Long::parseLong).toArray();
+      walked.add(new Candidate(parts[0] << 20, parts[1], false, false, parts[2] * 1_000));
+    }
+    CompactionScheme scheme =
+        hasWindows ? CompactionScheme.shortTtl(10) : CompactionScheme.LONG_LIVED;
+    CompactionPicker picker = new CompactionPicker(scheme, 4, 64 << 20);
+    assertThat(describe(picker, walked, new Clock(25, 0))).isEqualTo(expected);
   }
 
   private static List<Candidate> candidates(String text) {
@@ -131,7 +158,8 @@ class CompactionPickerTest {
               units * UNIT_BYTES,
               run.contains("h") ? Long.MIN_VALUE : newest,
               run.contains("r"),
-              run.contains("c")));
+              run.contains("c"),
+              0));
     }
     return runs;
   }

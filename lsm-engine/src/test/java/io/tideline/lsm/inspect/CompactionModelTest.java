@@ -87,7 +87,7 @@ class CompactionModelTest {
         for (int flushes = 1 + random.nextInt(20); flushes > 0; flushes--) {
           now += 20_000;
           long bytes = random.nextLong(unitBytes / 4, unitBytes);
-          runs.addFirst(new Candidate(bytes, now, false, false));
+          runs.addFirst(new Candidate(bytes, now, false, false, 0));
         }
         Clock clock = new Clock(now, 0);
         mergeAllThatIsDue(picker, runs, clock);
@@ -103,7 +103,7 @@ class CompactionModelTest {
     for (var due = picker.pick(runs, clock); due.isPresent(); due = picker.pick(runs, clock)) {
       List<Candidate> inputs = runs.subList(due.get().from(), due.get().to());
       long bytes = inputs.stream().mapToLong(Candidate::bytes).sum();
-      Candidate merged = new Candidate(bytes, inputs.getFirst().newestMillis(), false, false);
+      Candidate merged = new Candidate(bytes, inputs.getFirst().newestMillis(), false, false, 0);
       inputs.clear();
       inputs.add(merged);
     }

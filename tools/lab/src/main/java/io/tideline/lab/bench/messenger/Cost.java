@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.Locale;
 
 /**
- * Something whose cost should not grow with an account's past. They run in this order, because
- * later ones change the {@link Chats} that earlier ones read.
+ * Something whose cost should not grow with an account's past, or with the choice of a client. They
+ * run in this order, because later ones change the {@link Chats} that earlier ones read.
  */
 enum Cost {
   BADGE,
@@ -19,6 +19,7 @@ enum Cost {
   EXPIRY,
   GUARD,
   LIKE,
+  CLIENTS,
   FEED;
 
   void measure(CostStage stage, Chats chats, CostRounds rounds)
@@ -35,6 +36,7 @@ enum Cost {
       case EXPIRY -> new ExpiryCost(stage, chats, rounds).measure();
       case GUARD -> new StepCosts(stage, rounds).guard();
       case LIKE -> new StepCosts(stage, rounds).like();
+      case CLIENTS -> new ClientCost(stage, rounds).measure();
       case FEED -> new FeedCost(stage, rounds).measure();
     }
   }

@@ -45,6 +45,7 @@ import picocli.CommandLine.Option;
       "With --costs, Tideline runs alone, and a small and a large case take turns of a quarter of",
       "--seconds. All --rounds count, after a warm-up. A --scale below 1 shrinks the cases.",
       "Only the cost 'feed' takes --warm-up, and has a peer if --peers names it.",
+      "The cases of 'clients' are Java, TypeScript, Python and HTTP, with fixed numbers of calls.",
       "",
       "Examples:",
       "  tideline bench messenger --peers postgres",

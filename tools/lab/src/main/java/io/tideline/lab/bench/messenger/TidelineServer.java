@@ -110,6 +110,10 @@ final class TidelineServer implements Server {
     return cluster.endpoint(0);
   }
 
+  List<String> endpoints() {
+    return cluster.endpoints();
+  }
+
   String httpEndpoint() {
     return cluster.httpEndpoint(0);
   }

@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,20 +36,48 @@ class MessengerBenchCommandTest {
         cluster.isEmpty() || PostgresPrograms.find(path).isPresent(),
         "no postgres; " + PostgresPrograms.INSTALL);
     TestSurroundings surroundings = new TestSurroundings(false, Map.of("PATH", path));
-    String options =
-        "--costs --scale 0.05 --seconds 0.1 --rounds 1 --jvm-option=-XX:TieredStopAtLevel=1";
 
+    assertThat(costsWithARatio("--costs" + cluster, surroundings))
+        .map(row -> row.path("cost").asText())
+        .hasSameElementsAs(Stream.of(Cost.values()).map(Cost::toString).toList());
+    // No checkout is named.
+    assertThat(surroundings.err()).containsPattern("skipping typescript: there is no .*npm ci");
+  }
+
+  /** The clients must be built, as {@code .ci/long} does. */
+  @Test
+  void everyClientAnswersEveryCallRightly() {
+    TestSurroundings surroundings = new TestSurroundings(false, Map.of());
+    System.setProperty(ClientCost.CHECKOUT, "../..");
+    List<ObjectNode> rows;
+    try {
+      rows = costsWithARatio("--costs clients", surroundings);
+    } finally {
+      System.clearProperty(ClientCost.CHECKOUT);
+    }
+
+    assumeFalse(surroundings.err().contains("skipping"), surroundings::err);
+    for (ClientPath.Call call : ClientPath.Call.values()) {
+      assertThat(rows)
+          .filteredOn(row -> row.path("figure").asText().equals(call + "_server_cpu_us"))
+          .map(row -> row.path("case").asText())
+          .containsExactly("typescript", "python-threads", "python-asyncio", "http");
+    }
+  }
+
+  private static List<ObjectNode> costsWithARatio(String costs, TestSurroundings surroundings) {
+    String options =
+        " --scale 0.05 --seconds 0.1 --rounds 1 --jvm-option=-XX:TieredStopAtLevel=1 --output json";
     int exitCode =
         new CommandLine(new MessengerBenchCommand(surroundings.contextWithRunningClock()))
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setErr(surroundings.context().err())
-            .execute((options + " --output json" + cluster).split(" "));
+            .execute((costs + options).split(" "));
 
     assertThat(exitCode).as(surroundings.err()).isEqualTo(ExitCode.OK);
-    assertThat(Json.objects(Json.parseObject(surroundings.out()), "costs"))
-        .filteredOn(row -> row.path("ratio_median").asDouble() > 0)
-        .map(row -> row.path("cost").asText())
-        .hasSameElementsAs(Stream.of(Cost.values()).map(Cost::toString).toList());
+    return Json.objects(Json.parseObject(surroundings.out()), "costs")
+        .filter(row -> row.path("ratio_median").asDouble() > 0)
+        .toList();
   }
 
   @ParameterizedTest

@@ -32,10 +32,11 @@ function answer(call: MultiplexCall, isFirst: boolean) {
   return { case: "append" as const, value: { sequenceId: SHARED } };
 }
 
-/** A client with an open stream to a node that treats each append as its key says. */
-async function onStream(t: TestContext, methods = "") {
+/** A client of a node that treats each append as its key says. */
+async function withNode(t: TestContext, methods = "") {
   // The stream does not age, however slow the machine is.
-  t.mock.method(performance, "now", () => 0);
+  const clock = { ms: 0 };
+  t.mock.method(performance, "now", () => clock.ms);
   const realTimeout = setTimeout;
   t.mock.method(globalThis, "setTimeout", (run: () => void, ms: number) => realTimeout(run, ms < 1000 ? ms : 600_000));
   const events = new EventEmitter();
@@ -63,10 +64,24 @@ async function onStream(t: TestContext, methods = "") {
   const tideline = connect(t, node);
   const rooms = tideline.store("rooms");
   const append = (key?: string, options = {}) => rooms.append("team", { text: "hi" }, { key, ...options });
-  while ((await many(3, () => append())).some(({ id }) => id === PLAIN));
-  messages.length = 0;
-  return { tideline, rooms, append, messages, events };
+  return { tideline, rooms, append, messages, events, clock };
 }
+
+async function onStream(t: TestContext, methods = "") {
+  const client = await withNode(t, methods);
+  while ((await many(3, () => client.append())).some(({ id }) => id === PLAIN));
+  client.messages.length = 0;
+  return client;
+}
+
+test("a lone caller gets a stream only once it calls steadily", { timeout: 120_000 }, async (t) => {
+  const { append, messages, clock } = await withNode(t);
+
+  for (let calls = 0; calls < 120; calls++, clock.ms += 200) assert.equal((await append()).id, PLAIN);
+  assert.deepEqual(messages, []);
+
+  while ((await append()).id === PLAIN) t.signal.throwIfAborted();
+});
 
 test("calls leave in one message, and each has its own result, error, retry, deadline and signal", async (t) => {
   const { tideline, append, messages, events } = await onStream(t);

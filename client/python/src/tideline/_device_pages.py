@@ -40,7 +40,8 @@ _DEPARTURES: dict[int, Departure] = {
 
 
 def device_page(request: wire.SyncInboxRequest, reply: wire.SyncInboxResponse) -> DevicePage:
-    events = [_event(request.user.string_value, each) for each in reply.events]
+    user = request.user.string_value
+    events = [_event(user, each) for each in reply.events]
     return DevicePage(events, _position(request, reply), reply.has_more)
 
 
@@ -49,8 +50,9 @@ def state_page(request: wire.SyncInboxRequest, reply: wire.SyncInboxResponse) ->
         raise _errors.older_node("the option state", "0.6")
     if request.HasField("message_filter") and not reply.is_filtered:
         raise _errors.older_node("the option where_message", "0.7")
+    user = request.user.string_value
     events = [
-        _state_event(each) if each.kind in _STATE_KINDS else _event(request.user.string_value, each)
+        _state_event(each) if each.kind in _STATE_KINDS else _event(user, each)
         for each in reply.events
     ]
     return StatePage(events, _position(request, reply), reply.has_more)

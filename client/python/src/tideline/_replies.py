@@ -44,14 +44,15 @@ def entry(timeline: TimelineId, wire: types_pb2.Entry) -> Entry:
         additions_withheld=wire.additions_withheld,
         ttl=decode_retention(wire.ttl_ms),
         target_expired=wire.target_expired,
-        earlier=[
-            EarlierVersion(
-                each.revision, decode_time(each.edit_time_ms), decode_message(each.fields)
-            )
-            for each in wire.earlier
-        ],
-        reactions={each.kind: _reaction_count(each) for each in wire.reactions},
+        # Iterating an empty repeated field costs several times as much as testing it.
+        earlier=[_earlier(each) for each in wire.earlier] if wire.earlier else [],
+        reactions={it.kind: _reaction_count(it) for it in wire.reactions} if wire.reactions else {},
     )
+
+
+def _earlier(wire: types_pb2.EarlierVersion) -> EarlierVersion:
+    edit_time = decode_time(wire.edit_time_ms)
+    return EarlierVersion(wire.revision, edit_time, decode_message(wire.fields))
 
 
 def _reaction_count(wire: types_pb2.ReactionCount) -> ReactionCount:

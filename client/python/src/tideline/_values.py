@@ -128,8 +128,8 @@ def _plain(value: object, field: str, depth: int) -> object:
 
 def decode_value(value: types_pb2.Value) -> Any:
     match value.WhichOneof("kind"):
-        case "string_value" if value.is_json:
-            return json.loads(value.string_value)
+        case "string_value":
+            return json.loads(value.string_value) if value.is_json else value.string_value
         case "string_list_value":
             return list(value.string_list_value.values)
         case "geo_point_value":
@@ -181,7 +181,8 @@ def fill_message(target: types_pb2.Message, message: Mapping[str, object]) -> No
 
 def decode_message(message: types_pb2.Message) -> dict[str, Any]:
     """The fields by name: protobuf's own order changes from one process to the next."""
-    return {name: decode_value(message.fields[name]) for name in sorted(message.fields)}
+    fields = message.fields
+    return {name: decode_value(fields[name]) for name in sorted(fields)} if fields else {}
 
 
 def encode_id(timeline: TimelineLike) -> identifier_pb2.TimelineId:
@@ -215,7 +216,9 @@ def encode_ids(timelines: Iterable[TimelineLike]) -> list[identifier_pb2.Timelin
 
 
 def decode_id(timeline: identifier_pb2.TimelineId) -> TimelineId:
-    return canonical(tuple(getattr(f, f.WhichOneof("kind") or "") for f in timeline.fields))
+    # The slice spares the IndexError that ends each iteration of a repeated field.
+    fields = [getattr(field, field.WhichOneof("kind") or "") for field in timeline.fields[:]]
+    return fields[0] if len(fields) == 1 else tuple(fields)
 
 
 def canonical(timeline: TimelineLike) -> TimelineId:

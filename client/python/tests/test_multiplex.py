@@ -166,6 +166,28 @@ def test_each_call_has_its_own_result_error_retry_and_deadline(form, node):
 
 
 @both_forms
+def test_a_lone_caller_gets_a_stream_only_once_it_calls_steadily(form, node, monkeypatch):
+    def steady_within(seconds):
+        for folder in ("_async", "_sync"):
+            monkeypatch.setattr(f"tideline.{folder}.link._STEADY_SECONDS", seconds)
+
+    async def run():
+        lone = Busy(form, node)
+        try:
+            steady_within(0)
+            assert {(await lone.append()).id for _ in range(110)} == {PLAIN}
+            assert node.keys == []
+            steady_within(3600)
+            async with asyncio.timeout(240):
+                while (await lone.append()).id == PLAIN:
+                    pass
+        finally:
+            await lone.start(lone.client.close)
+
+    asyncio.run(run())
+
+
+@both_forms
 def test_a_call_whose_token_expires_on_the_stream_is_repeated_with_the_next(form, node):
     async def run():
         async with on_stream(form, node) as busy:

@@ -1,8 +1,8 @@
 """Chooses for each request to a node between a shared stream and a call of its own.
 
-A gRPC call costs several times the rest of an append. So a busy client opens a Multiplex stream,
-and uses it once the node has answered on it. An old node, or a proxy that does not stream, needs no
-case of its own: calls stay plain. A client that is not busy has no stream, thread or task.
+A gRPC call costs several times the rest of an append. So a busy or steady client opens a Multiplex
+stream, and uses it once the node has answered on it. An old node, or a proxy that does not stream,
+needs no case of its own: calls stay plain. Any other client has no stream, thread or task.
 """
 
 import threading
@@ -24,6 +24,10 @@ R = TypeVar("R", bound=Message)
 # With so many calls in flight, a stream pays.
 _BUSY_CALLS = 3
 
+# It also pays for calls that come one at a time, if so many come within so many seconds.
+_STEADY_CALLS = 100
+_STEADY_SECONDS = 10
+
 # Behind so many, a call is done sooner if it waits for a stream that is opening.
 _CROWD_CALLS = 64
 
@@ -41,6 +45,7 @@ class Link:
         self.channel = channel
         self._nodes = nodes
         self._in_flight: deque[None] = deque()  # A counter that needs no lock.
+        self._starts: deque[float] = deque(maxlen=_STEADY_CALLS)  # Of the last calls.
         self._lock = threading.Lock()  # Guards changes of the fields below.
         # A stream that has failed stays for its life, which is the pause before the next.
         self._streams: dict[Headers, SharedStream] = {}
@@ -69,7 +74,10 @@ class Link:
         self._in_flight.append(None)
         try:
             calls, begun = len(self._in_flight), time.monotonic()
-            if calls >= _BUSY_CALLS and (stream := self._stream(headers, begun)):
+            self._starts.append(begun)
+            if (calls >= _BUSY_CALLS or self._is_steady(begun)) and (
+                stream := self._stream(headers, begun)
+            ):
                 may_wait = calls > _CROWD_CALLS and seconds > 2 * PATIENCE
                 reply = await stream.call(method, request, trace, seconds, may_wait)
                 if reply is not None:
@@ -78,6 +86,9 @@ class Link:
             return reply_type.FromString(await self._alone(method, request, own, seconds))
         finally:
             self._in_flight.pop()
+
+    def _is_steady(self, now: float) -> bool:
+        return len(self._starts) == _STEADY_CALLS and now - self._starts[0] < _STEADY_SECONDS
 
     async def _alone(self, method: str, request: bytes, headers: Headers, seconds: float) -> bytes:
         if self._is_closed:

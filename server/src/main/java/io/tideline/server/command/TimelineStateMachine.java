@@ -68,7 +68,7 @@ public final class TimelineStateMachine implements StateMachine {
   private volatile IdFloor floor;
   private volatile long newestRowMillis;
 
-  /** Restored and loaded copies have conversations with TTLs, but no delivery. */
+  /** Set before a view can show one. Restored and loaded copies have them without delivery. */
   private volatile boolean hasExpiries;
 
   /** Of an entry that is applied, but whose trims could not be completed yet. */
@@ -142,7 +142,7 @@ public final class TimelineStateMachine implements StateMachine {
     PartitionState present = state;
     boolean hasDelivery = present != null && present.options().store().hasDelivery();
     return floor.attachTo(
-        hasDelivery || hasExpiries ? new UnexpiredView(view, passed.millis()) : view);
+        hasDelivery || hasExpiries ? new UnexpiredView(view, passed.millis(), hasExpiries) : view);
   }
 
   @Override

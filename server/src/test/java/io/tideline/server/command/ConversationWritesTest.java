@@ -244,8 +244,8 @@ final class ConversationWritesTest {
 
     assertThat(team.due()).isEmpty();
     try (ReadView view = team.machine.engine.view()) {
-      assertThat(new UnexpiredView(view, 60_999).firstRetainedSequenceId(TEAM)).contains(1L);
-      assertThat(new UnexpiredView(view, 61_000).firstRetainedSequenceId(TEAM)).contains(2L);
+      assertThat(new UnexpiredView(view, 60_999, true).firstRetainedSequenceId(TEAM)).contains(1L);
+      assertThat(new UnexpiredView(view, 61_000, true).firstRetainedSequenceId(TEAM)).contains(2L);
     }
   }
 

@@ -26,13 +26,15 @@ import org.jspecify.annotations.Nullable;
 public final class UnexpiredView implements ReadView {
   private final ReadView view;
   private final long nowMillis;
+  private final boolean mayExpire;
 
-  /** As {@link ExpiryRecords#areUsed}; null until it is needed. */
-  private volatile @Nullable Boolean mayExpire;
-
-  public UnexpiredView(ReadView view, long nowMillis) {
+  /**
+   * @param mayExpire false only if it {@linkplain #isNeededFor is not needed} for the view
+   */
+  public UnexpiredView(ReadView view, long nowMillis, boolean mayExpire) {
     this.view = view;
     this.nowMillis = nowMillis;
+    this.mayExpire = mayExpire;
   }
 
   /** False if no conversation of the partition has ever had an expiry. */
@@ -54,14 +56,14 @@ public final class UnexpiredView implements ReadView {
     return nowMillis;
   }
 
+  /** Whether it may leave out any rows. */
+  public boolean mayExpire() {
+    return mayExpire;
+  }
+
   /** Whether it may leave out rows of a timeline. */
   public boolean hasEnded(byte[] timeline) throws IOException {
-    Boolean known = mayExpire;
-    if (known == null) {
-      known = ExpiryRecords.areUsed(view);
-      mayExpire = known;
-    }
-    return known && ExpiryRecords.next(view, timeline) <= nowMillis;
+    return mayExpire && ExpiryRecords.next(view, timeline) <= nowMillis;
   }
 
   @Override

@@ -9,7 +9,6 @@ import io.tideline.proto.internal.v1.SortValue;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.SearchPage;
-import io.tideline.server.command.delivery.ExpiryRecords;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.search.index.Fields;
@@ -188,16 +187,12 @@ public final class CompiledSearch {
               clauses.count(),
               isOver);
       searcher.requireTime();
-      boolean mayExpire =
-          nowMillis != NO_EXPIRY
-              && plan.getKind() != IndexKind.INDEX_KIND_META
-              && ExpiryRecords.areUsed(index.rows());
       SightQuery ofUser =
           new SightQuery(
               sights,
               plan.getMember().toByteArray(),
               index.rows(),
-              mayExpire ? nowMillis : NO_EXPIRY);
+              plan.getKind() == IndexKind.INDEX_KIND_META ? NO_EXPIRY : nowMillis);
       List<SightQuery> visible = visible(index, ofUser);
       for (WholeNumbers keys : fields.whole()) {
         keys.requireIn(searcher, () -> scoped(timelines, visible));

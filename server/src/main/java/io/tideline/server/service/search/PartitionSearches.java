@@ -261,7 +261,7 @@ public final class PartitionSearches {
         long nowMillis = CompiledSearch.NO_EXPIRY;
         if (IdFloor.detached(rows) instanceof UnexpiredView unexpired) {
           rows = unexpired.stored(); // The index must find the rows of all its documents.
-          nowMillis = unexpired.nowMillis();
+          nowMillis = unexpired.mayExpire() ? unexpired.nowMillis() : nowMillis;
         }
         CompletableFuture<IndexView> view =
             indexes.view(

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** Tells from their stamps which partitions have yet to be repaired. Safe for many threads. */
@@ -21,7 +22,15 @@ public final class RepairStatus {
   /** How long a partition that does not answer may delay a user's call. */
   private static final long LOOK_MILLIS_MAX = 500;
 
-  private record Stamped(CatalogImage image, StoreDescriptor conversations, long stamp) {}
+  /**
+   * @param order null if the store has none
+   * @param isSettled set once no partition has to be asked about the order any more
+   */
+  private record Known(
+      StoreDescriptor conversations, @Nullable RepairOrder order, AtomicBoolean isSettled) {}
+
+  /** What is known while the catalog has this image, by store. */
+  private record Orders(CatalogImage image, Map<Long, Known> byStore) {}
 
   private final Catalog catalog;
   private final Inspections inspections;
@@ -29,8 +38,8 @@ public final class RepairStatus {
   /** By partition, the stamp of the last order for which it was seen to need nothing. */
   private final Map<Long, Long> stamps = new ConcurrentHashMap<>();
 
-  /** Each pull of a device asks for the stamp. */
-  private volatile @Nullable Stamped lastStamped;
+  /** Each pull, list and home page asks, and a store may have thousands of partitions. */
+  private volatile @Nullable Orders orders;
 
   public RepairStatus(Catalog catalog, Inspections inspections) {
     this.catalog = catalog;
@@ -61,29 +70,20 @@ public final class RepairStatus {
 
   /** Differs after whatever needs a repair. */
   public long stamp(StoreDescriptor conversations) {
-    CatalogImage image = catalog.image();
-    Stamped last = lastStamped;
-    if (last == null || !last.image.equals(image) || !last.conversations.equals(conversations)) {
-      last =
-          new Stamped(
-              image,
-              conversations,
-              RepairOrder.of(conversations, catalog)
-                  .map(RepairOrder::stamp)
-                  .orElse(RepairStamp.NONE));
-      lastStamped = last;
-    }
-    return last.stamp;
+    RepairOrder order = known(conversations).order();
+    return order == null ? RepairStamp.NONE : order.stamp();
   }
 
   /**
    * Whether {@link #unrepaired} would be empty. It soon gives up, and once true it reads nothing.
    */
   public boolean isRepaired(StoreDescriptor conversations, CallContext context) throws Exception {
-    RepairOrder order = RepairOrder.of(conversations, catalog).orElse(null);
-    if (order == null) {
-      return false;
+    Known known = known(conversations);
+    RepairOrder order = known.order();
+    if (order == null || known.isSettled().get()) {
+      return order != null;
     }
+    boolean isSettled = true;
     try (CallContext.Part part =
         context.part(Math.min(LOOK_MILLIS_MAX, context.millisLeft() / 2))) {
       for (StoreDescriptor store : order.stores()) {
@@ -91,10 +91,30 @@ public final class RepairStatus {
           if (isUnrepaired(order, store, partition, part.context())) {
             return false;
           }
+          isSettled &= !mayNeedRepair(order, store, partition);
         }
       }
     }
+    known.isSettled().set(isSettled);
     return true;
+  }
+
+  /** The image is read first, so an order is never older than the image that it is kept for. */
+  @SuppressWarnings("ReferenceEquality") // Each change makes a new image, and a new descriptor.
+  private Known known(StoreDescriptor conversations) {
+    CatalogImage image = catalog.image();
+    Orders present = orders;
+    if (present == null || present.image() != image) {
+      present = new Orders(image, new ConcurrentHashMap<>());
+      orders = present;
+    }
+    Known known = present.byStore().get(conversations.storeId());
+    if (known == null || known.conversations() != conversations) {
+      RepairOrder order = RepairOrder.of(conversations, catalog).orElse(null);
+      known = new Known(conversations, order, new AtomicBoolean());
+      present.byStore().put(conversations.storeId(), known);
+    }
+    return known;
   }
 
   private boolean isUnrepaired(

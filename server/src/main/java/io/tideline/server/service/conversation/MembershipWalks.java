@@ -1,7 +1,6 @@
 package io.tideline.server.service.conversation;
 
 import com.google.protobuf.ByteString;
-import io.tideline.lsm.ReadView;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.proto.internal.v1.OwnIds;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
@@ -13,23 +12,21 @@ import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.TotalUnreadResponse;
 import io.tideline.proto.v1.UserMemberships;
 import io.tideline.server.messenger.Sight;
+import io.tideline.server.replica.Freshness;
 import io.tideline.server.service.call.CallContext;
-import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Forwarding;
-import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.SortedMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Goes through all memberships of a user, linearizably and in bounded memory. Holds no state. */
+/** Goes through all memberships of a user, in bounded memory. Holds no state. */
 public final class MembershipWalks {
   /** More than a summary without content has. */
   private static final int COUNTS_BYTES_MAX = 1 << 10;
@@ -53,39 +50,34 @@ public final class MembershipWalks {
   /**
    * Tells the encoded identifier of each conversation, and what the user may see of it.
    *
-   * @return for {@link #isUnchanged}
+   * @param mayLag whether the replica on this node answers without a barrier
    */
-  public ByteString forEach(
+  public WalkedLog forEach(
       DeliveryStores all,
       UserMemberships asked,
+      boolean mayLag,
       BiConsumer<byte[], Sight> each,
       CallContext context)
       throws Exception {
-    return walk(
-        selection(all, asked),
-        (candidates, _) -> candidates.forEach(one -> each.accept(one.key(), one.sight())),
-        context);
+    try (CallContext.Part part = context.part()) {
+      if (mayLag) {
+        part.context().readWith(_ -> Freshness.AS_APPLIED);
+      }
+      ByteString token =
+          walk(
+              selection(all, asked),
+              (candidates, _) -> candidates.forEach(one -> each.accept(one.key(), one.sight())),
+              part.context());
+      return new WalkedLog(stores, forwarding, all.memberships(), token, context);
+    }
   }
 
-  /**
-   * Whether a walk would certainly find the same again: its one partition has applied nothing
-   * since.
-   */
-  public boolean isUnchanged(DeliveryStores all, ByteString walked, CallContext context)
-      throws Exception {
-    SortedMap<Long, Long> seen = SessionToken.decode(FieldPath.of("memberships"), walked).seen();
-    PartitionDescriptor partition =
-        seen.size() == 1 ? all.memberships().partition(seen.firstKey()).orElse(null) : null;
-    if (partition == null || !forwarding.hasReplica(partition)) {
-      return false;
-    }
-    // A part does not share the call's read index, which is from before the walk.
-    try (CallContext.Part now = context.part();
-        ReadView view =
-            new Reads(LINEARIZABLE, now.context())
-                .view(stores.partition(all.memberships(), partition))) {
-      return view.state().position().index() == seen.firstEntry().getValue();
-    }
+  /** Whether a walk for an encoded user would read a replica on this node, after a barrier. */
+  public boolean needsBarrierHere(DeliveryStores all, byte[] user, CallContext context) {
+    PartitionDescriptor partition = all.memberships().partitionOf(user);
+    return partition.replicas().size() > 1
+        && forwarding.hasReplica(partition)
+        && !context.mayUseLeases();
   }
 
   /**
@@ -160,11 +152,11 @@ public final class MembershipWalks {
     }
   }
 
-  /** Returns the session token of what it has read; empty if that took several parts. */
+  /** Returns the session token of what it has read; empty if that differs between its parts. */
   private ByteString walk(Selection selection, Visitor visitor, CallContext context)
       throws Exception {
     ByteString token = ByteString.EMPTY;
-    ByteString seen;
+    ByteString seen = ByteString.EMPTY;
     int examined = 0;
     do {
       context.refuseIfOver();
@@ -173,7 +165,10 @@ public final class MembershipWalks {
         examined += part.examined();
         requireUsable(part, examined);
         visitor.visit(part.candidates(), work.context());
-        seen = token.isEmpty() ? part.sessionToken() : ByteString.EMPTY;
+        seen =
+            token.isEmpty() || seen.equals(part.sessionToken())
+                ? part.sessionToken()
+                : ByteString.EMPTY;
         token = part.nextToken();
       }
     } while (!token.isEmpty());

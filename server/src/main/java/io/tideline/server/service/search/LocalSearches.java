@@ -10,7 +10,6 @@ import io.tideline.server.search.query.CompiledSearch;
 import io.tideline.server.service.call.CallContext;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
@@ -47,7 +46,6 @@ final class LocalSearches {
   private final List<PartitionSearches.Begun> begun = new CopyOnWriteArrayList<>();
 
   // Guarded by this.
-  private final BitSet answered = new BitSet();
   private boolean isOver;
 
   /**
@@ -68,8 +66,11 @@ final class LocalSearches {
     this.results = results;
   }
 
-  /** Returns the places of the shares that it has searched. */
-  BitSet run(Predicate<PartitionDescriptor> isHere, CallContext call) throws InterruptedException {
+  /**
+   * @param alongside asks for what else is to share the barrier; runs at most once
+   */
+  void run(Predicate<PartitionDescriptor> isHere, Runnable alongside, CallContext call)
+      throws InterruptedException {
     List<Integer> places = new ArrayList<>();
     for (int i = 0; i < shares.size() && places.size() < PARTITIONS_MAX; i++) {
       if (takes(store, search, shares.get(i)) && isHere.test(shares.get(i).partition())) {
@@ -77,11 +78,11 @@ final class LocalSearches {
       }
     }
     if (places.isEmpty()) {
-      return new BitSet();
+      return;
     }
     // Not on this thread, which must be free to go on if a disk hangs.
     try (Context.CancellableContext attempt = Context.current().withCancellation()) {
-      Thread.startVirtualThread(attempt.wrap(() -> searchInTurn(places, call)))
+      Thread.startVirtualThread(attempt.wrap(() -> searchInTurn(places, alongside, call)))
           .join(Duration.ofMillis(Math.min(PATIENCE_MILLIS, call.millisLeft() / 4)));
     } finally {
       synchronized (this) {
@@ -90,7 +91,6 @@ final class LocalSearches {
       // A partition that hangs must not keep the views of those behind it.
       begun.forEach(PartitionSearches.Begun::close);
     }
-    return answered;
   }
 
   /** Whether a share is searched this way. Not on HDDs, whose reads should overlap. */
@@ -99,13 +99,13 @@ final class LocalSearches {
         && store.options().getStorageType() != StorageType.STORAGE_TYPE_HDD;
   }
 
-  private void searchInTurn(List<Integer> places, CallContext call) {
-
+  private void searchInTurn(List<Integer> places, Runnable alongside, CallContext call) {
     try (CallContext.Part part = call.part(call.millisLeft())) {
       for (int place : places) {
         Scope.Share share = shares.get(place);
         begun.add(here.begin(store, share.partition(), search, share.timelines(), part.context()));
       }
+      alongside.run();
       for (int i = 0; i < places.size(); i++) {
         if (!add(places.get(i), begun.get(i).run(horizon.get()))) {
           return;
@@ -121,7 +121,6 @@ final class LocalSearches {
   private synchronized boolean add(int place, PartitionResult result) {
     if (!isOver) {
       results.accept(place, result);
-      answered.set(place);
     }
     return !isOver;
   }

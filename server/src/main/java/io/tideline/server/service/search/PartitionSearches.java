@@ -35,6 +35,7 @@ import io.tideline.server.search.index.IndexUnavailableException;
 import io.tideline.server.search.index.IndexView;
 import io.tideline.server.search.index.PartitionIndexes;
 import io.tideline.server.search.query.CompiledSearch;
+import io.tideline.server.search.query.HitPage;
 import io.tideline.server.search.query.SearchLimits;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -63,6 +64,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** PartitionSearchService: searches and describes the indexes of this node's replicas. */
 public final class PartitionSearches {
@@ -180,17 +182,21 @@ public final class PartitionSearches {
     }
     Map<Long, PartitionResult> found = new HashMap<>();
     AtomicLong room = new AtomicLong(SearchLimits.PAGE_BYTES_MAX);
+    // Its horizon is no nearer than that of the node that asks, which gets all of these hits.
+    HitPage page = search.newPage();
     BiConsumer<Integer, PartitionResult> keep =
         (place, result) -> {
           if (room.addAndGet(-result.getSerializedSize()) >= 0) {
             context.reserve(result.getSerializedSize());
             found.put(shares.get(place).partition().partitionId(), result);
+            page.add(result);
           }
         };
+    Supplier<List<SortValue>> horizon =
+        () -> page.horizon().isEmpty() ? request.getBeforeList() : page.horizon();
     if (shares.size() > 1) {
-      var _ =
-          new LocalSearches(this, store, search, shares, request::getBeforeList, keep)
-              .run(partition -> partition.isOn(members.self().nodeId()), context);
+      new LocalSearches(this, store, search, shares, horizon, keep)
+          .run(partition -> partition.isOn(members.self().nodeId()), () -> {}, context);
     }
     return found;
   }

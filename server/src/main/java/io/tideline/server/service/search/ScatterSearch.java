@@ -23,6 +23,7 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
@@ -75,6 +76,7 @@ public final class ScatterSearch {
 
   // Guarded by this; by the place of the share.
   private final long[] positions;
+  private final BitSet answered = new BitSet();
   private final SortedMap<Integer, Failure> failures = new TreeMap<>();
   private long reservedBytes;
 
@@ -102,39 +104,80 @@ public final class ScatterSearch {
     this.positions = new long[shares.size()];
   }
 
-  /** Returns when all partitions have answered or failed; throws unless the search goes on then. */
-  void run() throws InterruptedException {
+  /**
+   * Returns when all partitions have answered or failed; throws unless the search goes on then.
+   *
+   * @param guessed null unless the scope is a guess
+   */
+  void run(@Nullable GuessedScope guessed) throws InterruptedException {
     context.reserve(search.heapBytes());
-    if (shares.size() == 1) {
-      search(0);
-    } else {
-      searchAll();
+    if (shares.size() > 1 || guessed != null) {
+      searchTogether(guessed == null ? () -> {} : guessed::ask);
     }
+    if (guessed != null) {
+      confirm(guessed);
+    }
+    searchOneByOne(unanswered());
     Failure failure = fatal;
     if (failure != null) {
       throw failure.withStore(store.name()).toException();
     }
   }
 
-  private void searchAll() throws InterruptedException {
-    BitSet answered =
-        new LocalSearches(ways.here(), store, search, shares, this::horizon, this::add)
-            .run(ways.replicas()::beginsHere, context);
-    if (answered.cardinality() < shares.size()) {
-      searchByNode(answered);
-    }
-    if (answered.cardinality() < shares.size()) {
-      searchOneByOne(answered);
+  /** Only tries: the short searches of each node share a barrier, and all nodes begin at once. */
+  private void searchTogether(Runnable alongside) throws InterruptedException {
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      byOtherNode().entrySet().stream()
+          .limit(PARALLEL)
+          .forEach(
+              node ->
+                  threads.execute(
+                      Context.current().wrap(() -> searchOn(node.getKey(), node.getValue()))));
+      new LocalSearches(ways.here(), store, search, shares, this::horizon, this::add)
+          .run(ways.replicas()::beginsHere, alongside, context);
     }
   }
 
-  private void searchOneByOne(BitSet answered) throws InterruptedException {
+  /** The places of short searches that can share a call to another node. */
+  private Map<Member, List<Integer>> byOtherNode() {
+    List<Integer> places =
+        IntStream.range(0, shares.size())
+            .filter(i -> !ways.replicas().beginsHere(shares.get(i).partition()))
+            .filter(i -> LocalSearches.takes(store, search, shares.get(i)))
+            .limit(LocalSearches.PARTITIONS_MAX)
+            .boxed()
+            .toList();
+    return places.size() < 2
+        ? Map.of()
+        : ways.replicas().cover().of(places, i -> shares.get(i).partition());
+  }
+
+  /** Before any long wait, so that a node that is cut off soon sends its caller to another. */
+  private void confirm(GuessedScope guessed) throws InterruptedException {
+    try {
+      var _ = guessed.confirm();
+    } catch (InterruptedException e) {
+      throw e;
+    } catch (Exception e) {
+      throw CallErrors.toFailure(e).toException();
+    }
+  }
+
+  private synchronized int[] unanswered() {
+    return IntStream.range(0, shares.size()).filter(place -> !answered.get(place)).toArray();
+  }
+
+  private void searchOneByOne(int[] left) throws InterruptedException {
+    if (left.length <= 1) {
+      if (left.length == 1 && fatal == null) {
+        search(left[0]);
+      }
+      return;
+    }
     Semaphore places = new Semaphore(PARALLEL);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (int i = answered.nextClearBit(0);
-          i < shares.size() && fatal == null;
-          i = answered.nextClearBit(i + 1)) {
-        int place = i;
+      for (int i = 0; i < left.length && fatal == null; i++) {
+        int place = left[i];
         boolean hasPlace =
             places.tryAcquire(allowsPartial ? PLACE_MILLIS : Long.MAX_VALUE, TimeUnit.MILLISECONDS);
         // With the call's context, its calls to other nodes end when it does.
@@ -149,38 +192,12 @@ public final class ScatterSearch {
     }
   }
 
-  /** Only tries, as {@link LocalSearches} does: short searches on one node share a call. */
-  private void searchByNode(BitSet answered) {
-    List<Integer> places =
-        IntStream.range(0, shares.size())
-            .filter(i -> !answered.get(i) && LocalSearches.takes(store, search, shares.get(i)))
-            .filter(i -> !ways.replicas().beginsHere(shares.get(i).partition()))
-            .limit(LocalSearches.PARTITIONS_MAX)
-            .boxed()
-            .toList();
-    if (places.size() < 2) {
-      return;
-    }
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      ways.replicas().cover().of(places, i -> shares.get(i).partition()).entrySet().stream()
-          .limit(PARALLEL)
-          .forEach(
-              node ->
-                  threads.execute(
-                      Context.current()
-                          .wrap(() -> searchOn(node.getKey(), node.getValue(), answered))));
-    }
-  }
-
-  private void searchOn(Member node, List<Integer> places, BitSet answered) {
+  private void searchOn(Member node, List<Integer> places) {
     PartitionSearch request = request(places.stream().map(shares::get).toList(), horizon());
-    ways.replicas()
-        .attempt(node, request, context)
-        .ifPresent(answer -> addAll(places, answer, answered));
+    ways.replicas().attempt(node, request, context).ifPresent(answer -> addAll(places, answer));
   }
 
-  private synchronized void addAll(
-      List<Integer> places, ReplicaSearches.Result answer, BitSet answered) {
+  private synchronized void addAll(List<Integer> places, ReplicaSearches.Result answer) {
     try {
       PartitionResult first = answer.take();
       for (int place : places) {
@@ -190,7 +207,6 @@ public final class ScatterSearch {
                 : first.getFurtherMap().get(shares.get(place).partition().partitionId());
         if (result != null) {
           add(place, result);
-          answered.set(place);
         }
       }
     } catch (InvalidProtocolBufferException e) {
@@ -260,6 +276,7 @@ public final class ScatterSearch {
 
   private synchronized void add(int place, PartitionResult result) {
     positions[place] = result.getPosition();
+    answered.set(place);
     try {
       long bytes = result.getSerializedSize() + gather.add(result);
       if (bytes > reservedBytes) {

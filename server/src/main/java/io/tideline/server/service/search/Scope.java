@@ -45,6 +45,17 @@ record Scope(byte[] prefix, @Nullable List<byte[]> timelines, List<TimelineSight
     return timelines.stream().mapToLong(timeline -> timeline.length).sum();
   }
 
+  /** For two that list their timelines in the same order. */
+  boolean isSameAs(Scope other) {
+    return Arrays.equals(prefix, other.prefix)
+        && sights.equals(other.sights)
+        && Arrays.deepEquals(listed(), other.listed());
+  }
+
+  private Object @Nullable [] listed() {
+    return timelines == null ? null : timelines.toArray();
+  }
+
   /** The partitions that have timelines of it, in key order. */
   List<Share> shares(StoreDescriptor store) {
     if (timelines == null) {

@@ -63,11 +63,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * SearchService: checks a search, finds its scope, and has {@link ScatterSearch} ask partitions.
  */
 public final class SearchCalls {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SearchCalls.class);
 
   private static final FieldPath PAGE = FieldPath.of("page");
   private static final FieldPath SCOPE = FieldPath.of("scope");
@@ -127,26 +132,50 @@ public final class SearchCalls {
             request.getScope(),
             request.getQuery(),
             request.getAllowPartial()),
-        round -> {
-          if (!request.hasUser()) {
-            return page(round, request.getPage(), hits, context);
-          }
-          round.narrowTo(request.getUser(), context);
-          if (!round.member.isEmpty() && gate.isActiveHere(ClusterVersion.V0_6)) {
-            return page(round, request.getPage(), hits, context);
-          }
-          // Partitions may go by the membership records.
-          Reply reply;
-          List<TimelineSight> searched;
-          do {
-            searched = round.scope.sights();
-            reply = page(round, request.getPage(), hits, context);
-            // The user may have left meanwhile, and a hit may be from after that.
-            round.narrowTo(request.getUser(), context);
-          } while (!searched.equals(round.scope.sights()));
-          return reply;
-        },
+        round ->
+            request.hasUser()
+                ? pageOfUser(round, request, hits, context)
+                : page(round, request.getPage(), hits, context),
         context);
+  }
+
+  private Reply pageOfUser(
+      Round round, SearchMessagesRequest request, HitsPlan hits, CallContext context)
+      throws Exception {
+    IdentifierValue user = request.getUser();
+    DeliveryStores all = stores.requireDelivery(round.store.name(), context);
+    byte[] encoded = all.user(FieldPath.of("user"), user);
+    round.isForUser = true;
+    if (MemberStatus.decidesIn(all.conversations().options())) {
+      round.member = ByteString.copyFrom(encoded);
+    }
+    boolean rostersDecide = !round.member.isEmpty() && gate.isActiveHere(ClusterVersion.V0_6);
+    GuessedScope guessed =
+        rostersDecide && memberships.needsBarrierHere(all, encoded, context)
+            ? round.guess(all, user, context)
+            : null;
+    if (guessed != null) {
+      Reply reply = page(round, request.getPage(), hits, context);
+      Scope confirmed = guessed.confirm();
+      if (confirmed.isSameAs(round.scope)) {
+        return reply;
+      }
+      round.scope = confirmed;
+      return page(round, request.getPage(), hits, context);
+    }
+    UserScope walk = round.narrowTo(all, user, false, context);
+    while (true) {
+      Reply reply = page(round, request.getPage(), hits, context);
+      // Partitions may go by the membership records, and the user may have left before a hit.
+      if (rostersDecide || walk.isUnchanged()) {
+        return reply;
+      }
+      List<TimelineSight> searched = round.scope.sights();
+      walk = round.narrowTo(all, user, false, context);
+      if (searched.equals(round.scope.sights())) {
+        return reply;
+      }
+    }
   }
 
   public Reply searchMeta(SearchMetaRequest request, CallContext context) throws Exception {
@@ -356,7 +385,7 @@ public final class SearchCalls {
     private Scope scope;
     private boolean isForUser;
     private ByteString member = ByteString.EMPTY;
-    private ByteString walked = ByteString.EMPTY;
+    private @Nullable GuessedScope guessed;
     private SearchCoverage coverage = SearchCoverage.getDefaultInstance();
 
     /**
@@ -371,18 +400,28 @@ public final class SearchCalls {
       this.scope = scope(asked.scope());
     }
 
-    void narrowTo(IdentifierValue user, CallContext call) throws Exception {
-      DeliveryStores all = stores.requireDelivery(store.name(), call);
-      if (isForUser && memberships.isUnchanged(all, walked, call)) {
-        return;
+    UserScope narrowTo(DeliveryStores all, IdentifierValue user, boolean mayLag, CallContext call)
+        throws Exception {
+      UserScope walk = new UserScope(scope, call);
+      scope = walk.narrow(all, user, memberships, mayLag);
+      return walk;
+    }
+
+    /** Narrows the scope without a barrier. Null if that fails, as it may by an outdated record. */
+    @Nullable GuessedScope guess(DeliveryStores all, IdentifierValue user, CallContext call)
+        throws Exception {
+      Scope whole = scope;
+      try {
+        UserScope walk = narrowTo(all, user, true, call);
+        guessed =
+            new GuessedScope(
+                scope,
+                walk,
+                () -> new UserScope(whole, call).narrow(all, user, memberships, false));
+      } catch (FailureException e) {
+        LOG.debug("a search reads memberships again after {}", e.failure().reason());
       }
-      UserScope ofUser = new UserScope(scope, call);
-      scope = ofUser.narrow(all, user, memberships);
-      walked = ofUser.walked();
-      isForUser = true;
-      if (MemberStatus.decidesIn(all.conversations().options())) {
-        member = ByteString.copyFrom(all.user(FieldPath.of("user"), user));
-      }
+      return guessed;
     }
 
     SearchPlan.Builder plan() {
@@ -406,7 +445,7 @@ public final class SearchCalls {
         throws InterruptedException {
       ScatterSearch scatter =
           new ScatterSearch(ways, store, scope, search, gather, asked.allowsPartial(), within);
-      scatter.run();
+      scatter.run(guessed);
       failures.addAll(scatter.failures());
       SearchCoverage now = scatter.coverage();
       coverage = coverage.getPartial() && !now.getPartial() ? coverage : now;

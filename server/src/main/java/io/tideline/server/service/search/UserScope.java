@@ -9,6 +9,7 @@ import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.messenger.Sight;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.conversation.MembershipWalks;
+import io.tideline.server.service.conversation.WalkedLog;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
@@ -19,7 +20,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Narrows the scope of a search to what a user may see. Lifetime: one round of a search. */
+/** Narrows the scope of a search to what a user may see. Lifetime: one walk of the memberships. */
 final class UserScope {
   private static final FieldPath USER = FieldPath.of("user");
 
@@ -34,7 +35,7 @@ final class UserScope {
   private final List<byte[]> timelines = new ArrayList<>();
   private final List<TimelineSight> sights = new ArrayList<>();
   private long bytes;
-  private ByteString walked = ByteString.EMPTY;
+  private @Nullable WalkedLog walked;
 
   UserScope(Scope asked, CallContext context) {
     List<byte[]> listed = asked.timelines();
@@ -46,21 +47,32 @@ final class UserScope {
     this.context = context;
   }
 
-  Scope narrow(DeliveryStores all, IdentifierValue user, MembershipWalks walks) throws Exception {
+  /**
+   * @param mayLag as in {@link MembershipWalks#forEach}
+   */
+  Scope narrow(DeliveryStores all, IdentifierValue user, MembershipWalks walks, boolean mayLag)
+      throws Exception {
     // No membership has a longer identifier.
     if (all.user(USER, user).length + prefix.length <= Limits.IDENTIFIER_BYTES_MAX) {
       UserMemberships.Builder records = UserMemberships.newBuilder().addPrefix(user);
       if (prefix.length > 0) {
         records.addAllPrefix(IdentifierCodec.decode(prefix));
       }
-      walked = walks.forEach(all, records.build(), this::add, context);
+      walked = walks.forEach(all, records.build(), mayLag, this::add, context);
     }
     return new Scope(new byte[0], timelines, sights);
   }
 
-  /** For {@link MembershipWalks#isUnchanged}. */
-  ByteString walked() {
-    return walked;
+  /** As {@link WalkedLog#ask}. */
+  void askIfUnchanged() {
+    if (walked != null) {
+      walked.ask();
+    }
+  }
+
+  /** Whether another walk would certainly find the same. */
+  boolean isUnchanged() throws Exception {
+    return walked == null || walked.isUnchanged();
   }
 
   private void add(byte[] timeline, Sight sight) {

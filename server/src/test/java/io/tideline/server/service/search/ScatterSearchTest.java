@@ -53,7 +53,7 @@ final class ScatterSearchTest {
                 10_000,
                 new CallMemory(1 << 20, MonotonicClock.SYSTEM)));
 
-    scatter.run();
+    scatter.run(null);
 
     assertThat(scatter.failures()).hasSize(HANGING);
     assertThat(scatter.coverage().getPartitions(HANGING).getAnswer())

@@ -87,7 +87,11 @@ public final class CallContext {
   private final @Nullable String account;
 
   private final PassedOn passedOn = new PassedOn();
-  private final SharedReadIndex readIndex = new SharedReadIndex();
+
+  /** Both are set before another thread knows of it, or by the call's thread between its reads. */
+  private SharedReadIndex readIndex = new SharedReadIndex();
+
+  private boolean partsShareReadIndex;
 
   /** Held while a large request is parsed, checked and encoded. */
   private final AtomicReference<@Nullable Pace> heavyWork = new AtomicReference<>();
@@ -340,6 +344,10 @@ public final class CallContext {
     part.claim = claim;
     part.mayUseLeases = mayUseLeases;
     part.freshness = freshness;
+    if (partsShareReadIndex) {
+      part.readIndex = readIndex;
+      part.partsShareReadIndex = true;
+    }
     part.watch = watch;
     part.ofRequest = ofRequest;
     part.connection = connection;
@@ -596,6 +604,14 @@ public final class CallContext {
   /** The read index that the call may share with others. */
   public SharedReadIndex readIndex() {
     return readIndex;
+  }
+
+  /**
+   * Lets the parts that it begins from now on use its {@link #readIndex}. For a call that mostly
+   * lacks at most one: any other would be attempted twice, and still need a thread.
+   */
+  public void shareReadIndexWithParts() {
+    partsShareReadIndex = true;
   }
 
   /** As {@link SharedReadIndex#readsAhead}. */

@@ -126,6 +126,10 @@ public final class ConversationCalls {
             && request.getCountsCount() == 0
             && all.conversations().facts().getClusterVersion() >= ClusterVersion.V0_7.number()
             && indexes.areComplete(all.conversations(), context);
+    if (takesPreviews) {
+      // The inbox's leader lacks only the read index of the memberships, if it follows those.
+      context.shareReadIndexWithParts();
+    }
     int limit = request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT;
     return page(
         request,

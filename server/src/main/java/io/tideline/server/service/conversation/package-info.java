@@ -41,6 +41,10 @@
  *       and after a change of meta or members that meets 64 unread messages or races with a send.
  * </ul>
  *
+ * <p>The list takes a barrier if another node leads the user's memberships. A join, a removal and a
+ * write of a record return before the inbox hears of them, so only the barrier lets the next list
+ * show them. The call waits for it without a thread.
+ *
  * <p>A store's TTL sends no notice. So a row's coverage may still name a first message that has
  * since expired. If an unread one has expired, the row comes from the conversation, and says
  * TRIMMED.

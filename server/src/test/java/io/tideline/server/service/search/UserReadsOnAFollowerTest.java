@@ -3,20 +3,27 @@ package io.tideline.server.service.search;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.v1.ChangeMembersRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.DeliveryOptions;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.ListConversationsResponse;
+import io.tideline.proto.v1.ListUserConversationsRequest;
 import io.tideline.proto.v1.MemberServiceGrpc;
+import io.tideline.proto.v1.MultiplexCall;
+import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.proto.v1.SearchMessagesRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TransferLeaderRequest;
+import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
 import io.tideline.server.service.Samples;
+import io.tideline.server.service.multiplex.TestStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class UserReadsOnAFollowerTest {
   private static final String STORE = "chat";
   private static final String MEMBERSHIPS = "memberships";
+  private static final String AT_ONCE = "tideline_calls_at_once_total";
 
   private static TestCluster cluster;
   private static TestNode leader;
@@ -71,8 +79,9 @@ final class UserReadsOnAFollowerTest {
                         .setInboxStore("inboxes")
                         .setMembershipStore(MEMBERSHIPS)));
     cluster.awaitSettled();
-    lead(STORE);
-    lead(MEMBERSHIPS);
+    lead(leader, STORE);
+    lead(leader, MEMBERSHIPS);
+    lead(follower, "inboxes");
   }
 
   @AfterAll
@@ -114,6 +123,44 @@ final class UserReadsOnAFollowerTest {
     }
   }
 
+  @Test
+  void aListFromTheInboxNeedsNoThreadAndShowsEachJoinAtOnce() {
+    MultiplexCall list =
+        TestStream.of(
+            UserServiceGrpc.getListUserConversationsMethod(),
+            ListUserConversationsRequest.newBuilder()
+                .setStore(STORE)
+                .setUser(user("cy"))
+                .setFromInbox(true)
+                .build());
+    try (TestStream stream = TestStream.open(follower.channel())) {
+      for (int count = 1; count <= 3; count++) {
+        change("x" + count, ChangeMembersRequest.newBuilder().addJoin(user("cy")));
+        assertThat(rows(stream.call(list))).isEqualTo(count);
+        var _ = writes.append("x" + count, "text", "hello", "sender", "cy");
+      }
+
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .pollInterval(Duration.ofMillis(1))
+          .until(
+              () -> {
+                long before = Searches.metric(follower, AT_ONCE);
+                assertThat(rows(stream.call(list))).isEqualTo(3);
+                return Searches.metric(follower, AT_ONCE) > before;
+              });
+    }
+  }
+
+  private static int rows(MultiplexReply reply) {
+    assertThat(reply.hasError()).as("%s", reply).isFalse();
+    try {
+      return ListConversationsResponse.parseFrom(reply.getResponse()).getConversationsCount();
+    } catch (InvalidProtocolBufferException e) {
+      throw new AssertionError(e);
+    }
+  }
+
   private static List<String> found(String name) {
     Searches searches = new Searches(follower, STORE);
     SearchMessagesRequest.Builder request = searches.request(Searches.match("lunch"));
@@ -131,13 +178,13 @@ final class UserReadsOnAFollowerTest {
     var _ = Refusals.retried(() -> members.changeMembers(request.build()));
   }
 
-  private static void lead(String store) {
+  private static void lead(TestNode node, String store) {
     TransferLeaderRequest request =
         TransferLeaderRequest.newBuilder()
-            .setPartitionId(leader.partitions(store).getFirst().getPartition().getPartitionId())
-            .setTargetNodeId(leader.server().info().address().nodeId())
+            .setPartitionId(node.partitions(store).getFirst().getPartition().getPartitionId())
+            .setTargetNodeId(node.server().info().address().nodeId())
             .build();
-    var _ = Refusals.retried(() -> leader.admin().transferLeader(request));
+    var _ = Refusals.retried(() -> node.admin().transferLeader(request));
   }
 
   private static IdentifierValue user(String name) {

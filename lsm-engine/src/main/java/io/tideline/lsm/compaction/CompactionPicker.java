@@ -144,7 +144,7 @@ public final class CompactionPicker {
           case LONG_LIVED -> pickBySize(runs, clock);
         };
     if (choice.count() == 0) {
-      choice = merge(0, paidByWalks(newestThatMayMerge(runs)), Urgency.MERGE);
+      choice = merge(0, paidByWalks(newestThatMayMerge(runs)), Urgency.COLD);
     }
     return Optional.ofNullable(choice.count() == 0 ? null : choice);
   }

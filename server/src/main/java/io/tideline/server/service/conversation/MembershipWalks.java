@@ -31,7 +31,7 @@ public final class MembershipWalks {
   /** More than a summary without content has. */
   private static final int COUNTS_BYTES_MAX = 1 << 10;
 
-  private static final ReadOptions LINEARIZABLE = ReadOptions.getDefaultInstance();
+  private static final ReadOptions AS_THE_CALL = ReadOptions.getDefaultInstance();
 
   private interface Visitor {
     void visit(List<Candidate> candidates, CallContext context) throws Exception;
@@ -135,8 +135,7 @@ public final class MembershipWalks {
     }
     Summaries.Batch batch =
         new Summaries.Batch(present, OptionalLong.empty(), _ -> COUNTS_BYTES_MAX);
-    for (TimelineSummary summary :
-        summaries.read(query, batch, LINEARIZABLE, context).summaries()) {
+    for (TimelineSummary summary : summaries.read(query, batch, AS_THE_CALL, context).summaries()) {
       if (summary.hasError()) {
         throw ErrorMapper.fromItemError(summary.getError()).toException();
       }
@@ -161,7 +160,7 @@ public final class MembershipWalks {
     do {
       context.refuseIfOver();
       try (CallContext.Part work = context.part()) {
-        Selection.Part part = selection.part(token, LINEARIZABLE, work.context());
+        Selection.Part part = selection.part(token, AS_THE_CALL, work.context());
         examined += part.examined();
         requireUsable(part, examined);
         visitor.visit(part.candidates(), work.context());

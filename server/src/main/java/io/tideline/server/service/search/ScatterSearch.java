@@ -3,6 +3,7 @@ package io.tideline.server.service.search;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Context;
+import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.FurtherSearch;
 import io.tideline.proto.internal.v1.PartitionResult;
@@ -24,12 +25,15 @@ import io.tideline.server.service.error.Texts;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -126,23 +130,31 @@ public final class ScatterSearch {
 
   /** Only tries: the short searches of each node share a barrier, and all nodes begin at once. */
   private void searchTogether(Runnable alongside) throws InterruptedException {
+    // Asked once for each partition, because the answer changes with time.
+    Set<Long> here =
+        shares.stream()
+            .map(Scope.Share::partition)
+            .filter(ways.replicas()::beginsHere)
+            .map(PartitionDescriptor::partitionId)
+            .collect(Collectors.toSet());
+    Predicate<PartitionDescriptor> isHere = partition -> here.contains(partition.partitionId());
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      byOtherNode().entrySet().stream()
+      byOtherNode(isHere).entrySet().stream()
           .limit(PARALLEL)
           .forEach(
               node ->
                   threads.execute(
                       Context.current().wrap(() -> searchOn(node.getKey(), node.getValue()))));
       new LocalSearches(ways.here(), store, search, shares, this::horizon, this::add)
-          .run(ways.replicas()::beginsHere, alongside, context);
+          .run(isHere, alongside, context);
     }
   }
 
   /** The places of short searches that can share a call to another node. */
-  private Map<Member, List<Integer>> byOtherNode() {
+  private Map<Member, List<Integer>> byOtherNode(Predicate<PartitionDescriptor> isHere) {
     List<Integer> places =
         IntStream.range(0, shares.size())
-            .filter(i -> !ways.replicas().beginsHere(shares.get(i).partition()))
+            .filter(i -> !isHere.test(shares.get(i).partition()))
             .filter(i -> LocalSearches.takes(store, search, shares.get(i)))
             .limit(LocalSearches.PARTITIONS_MAX)
             .boxed()

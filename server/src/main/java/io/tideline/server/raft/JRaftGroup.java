@@ -242,7 +242,8 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
 
   @Override
   public boolean isAloneAndCurrent() {
-    return running.node().leadership().isCurrent(state.ledTerm(), /* byLease= */ false);
+    MemberNode node = running.node();
+    return node.unlessLocked(() -> node.leadership().isAloneAndCurrent(state.ledTerm()), false);
   }
 
   @Override
@@ -266,9 +267,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
   public long termIfCurrent() {
     MemberNode node = running.node();
     long term = state.ledTerm();
-    return term != 0
-            && node.membership().getConf().size() > 1
-            && node.unlessLocked(() -> node.leadership().hasAppliedOwnCommits(term), false)
+    return node.unlessLocked(() -> node.leadership().leadsOthersAndIsCurrent(term), false)
         ? term
         : 0;
   }

@@ -42,13 +42,13 @@ public interface RaftGroup extends AutoCloseable {
 
   /**
    * Whether {@link #readIndex} would have nobody to ask and nothing to wait for: this member leads,
-   * is the only voter, and has applied all that is committed. Cheap.
+   * is the only voter, and has applied all that is committed. False if it would have to wait for a
+   * lock, which the group may hold while it writes to a disk.
    */
   boolean isAloneAndCurrent();
 
   /**
-   * As {@link #isAloneAndCurrent}, but false if it would have to wait for a lock, which the group
-   * may hold while it writes to a disk. A group's only member need not have applied all that is
+   * As {@link #isAloneAndCurrent}, but a group's only member need not have applied all that is
    * committed: nobody has been told of the rest, so a read may come before it.
    *
    * @param byLease whether a leader that holds its lease counts as one that is alone

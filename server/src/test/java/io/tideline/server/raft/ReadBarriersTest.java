@@ -3,9 +3,11 @@ package io.tideline.server.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.alipay.sofa.jraft.core.NodeImpl;
 import io.tideline.server.FreePorts;
 import io.tideline.server.raft.RaftHosts.Host;
 import io.tideline.server.tls.PeerTransport;
+import java.lang.reflect.Field;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +78,35 @@ final class ReadBarriersTest {
       assertThat(problemOfRead(followers.getFirst(), 1)).isNull();
       assertThat(RaftHosts.applied(followers.getFirst(), 1)).isEqualTo(all);
       await().atMost(LONG).until(() -> RaftHosts.applied(followers.getLast(), 1).equals(all));
+    }
+  }
+
+  @Test
+  void aReaderNeverWaitsForTheLockOfALeader() throws Exception {
+    try (RaftHosts cluster = new RaftHosts(directory, 3, 1, RaftHosts.ENDLESS_TIMEOUT)) {
+      cluster.write(1, "first", LONG);
+      Host leader = cluster.leader(1, LONG);
+      JRaftGroup group = (JRaftGroup) leader.groups.get(1L);
+      await().atMost(LONG).until(() -> group.termIfCurrent() == leader.states.get(1L).term);
+      Field field = NodeImpl.class.getDeclaredField("writeLock");
+      field.setAccessible(true);
+      Lock lock = (Lock) field.get(group.node());
+      CompletableFuture<String> problem = new CompletableFuture<>();
+
+      lock.lock();
+      try {
+        CompletableFuture.runAsync(
+                () -> {
+                  assertThat(group.termIfCurrent()).isZero();
+                  assertThat(group.isAloneAndCurrent()).isFalse();
+                  group.readIndex(problem::complete);
+                })
+            .get(LONG.toSeconds(), TimeUnit.SECONDS);
+      } finally {
+        lock.unlock();
+      }
+
+      assertThat(problem.get(LONG.toSeconds(), TimeUnit.SECONDS)).isNull();
     }
   }
 

@@ -27,8 +27,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One JRaft node's part in {@link ReadBarriers}. It never waits for the node's lock, which may be
- * held for as long as a disk hangs.
+ * One JRaft node's part in {@link ReadBarriers}. Reads and answers never wait for the node's lock,
+ * which may be held for as long as a disk hangs.
  *
  * <p>Threading: safe for many threads. No lock is held while calling back.
  */

@@ -36,14 +36,12 @@ public final class Leadership {
   }
 
   /**
-   * As {@link io.tideline.server.replica.RaftGroup#isAloneAndCurrent}.
+   * As {@link io.tideline.server.replica.RaftGroup#isAloneAndCurrent}. Under the lock.
    *
    * @param ledTerm in which it has committed an entry; before that its commit index may be too low
-   * @param byLease whether a lease that holds is as good as being alone; only under the lock, so
-   *     that the lease is still of this term and these members when the indexes are compared
    */
-  public boolean isCurrent(long ledTerm, boolean byLease) {
-    return leadsUnopposed(ledTerm, now -> byLease && holdsLease(now), /* needsCommitted= */ true);
+  public boolean isAloneAndCurrent(long ledTerm) {
+    return leadsUnopposed(ledTerm, _ -> false, /* needsCommitted= */ true);
   }
 
   /** As {@link io.tideline.server.replica.RaftGroup#isCurrentAtOnce}. Under the lock. */
@@ -51,9 +49,12 @@ public final class Leadership {
     return leadsUnopposed(ledTerm, now -> byLease && holdsLease(now), /* needsCommitted= */ false);
   }
 
-  /** Whether it is current, provided that no other member leads by now. Under the lock. */
-  public boolean hasAppliedOwnCommits(long ledTerm) {
-    return leadsUnopposed(ledTerm, _ -> true, /* needsCommitted= */ true);
+  /**
+   * Whether it has other voters, and is current unless one of them leads by now. Under the lock.
+   */
+  public boolean leadsOthersAndIsCurrent(long ledTerm) {
+    return node.getConf().getConf().size() > 1
+        && leadsUnopposed(ledTerm, _ -> true, /* needsCommitted= */ true);
   }
 
   /** As {@link io.tideline.server.replica.RaftGroup#isCurrentByShortLease}. Under the lock. */

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a linearizable read use a read index that was asked for on its behalf, together with other
- * calls. A call does that once, and only if it is about one partition.
+ * calls. A call does that once, for one partition.
  *
  * <p>On a leader that has applied all its commits, the call may <i>read ahead</i>: it makes its
  * reply first. The reply holds if the read index then finds the leader in the same term, because no

@@ -1,7 +1,6 @@
 package io.tideline.server.command.delivery;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.IdentifierValue;
@@ -11,7 +10,6 @@ import io.tideline.proto.v1.OriginKind;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.command.format.WireEntry;
-import io.tideline.server.command.format.WireFields;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.identifier.IdentifierTooLargeException;
 import java.io.IOException;
@@ -157,7 +155,9 @@ public record InboxRows(List<String> identifierFields) {
    */
   public static ByteString senderOf(byte[] stored, String senderField) throws IOException {
     Value sender =
-        stored.length > COPY_BYTES_MAX ? Value.getDefaultInstance() : field(stored, senderField);
+        stored.length > COPY_BYTES_MAX
+            ? Value.getDefaultInstance()
+            : field(Entry.parseFrom(stored), senderField);
     try {
       return identifierOf(sender)
           .map(user -> ByteString.copyFrom(IdentifierCodec.encode(List.of(user))))
@@ -190,44 +190,6 @@ public record InboxRows(List<String> identifierFields) {
     return value.hasBytesValue()
         ? Optional.of(field.setBytesValue(value.getBytesValue()).build())
         : Optional.empty();
-  }
-
-  /** Parses only that field. As in a parsed entry, the last of a repeated name counts. */
-  private static Value field(byte[] stored, String name) throws IOException {
-    byte[] wanted = name.getBytes(StandardCharsets.UTF_8);
-    ByteString found = ByteString.EMPTY;
-    try {
-      for (WireFields row = new WireFields(stored); row.next(); ) {
-        if (row.number() == Entry.MESSAGE_FIELD_NUMBER && row.hasLength()) {
-          found = found.concat(fieldsWith(wanted, row.inner()));
-        }
-      }
-    } catch (IllegalStateException damaged) {
-      throw new InvalidProtocolBufferException(damaged);
-    }
-    return Message.parseFrom(found).getFieldsOrDefault(name, Value.getDefaultInstance());
-  }
-
-  /** The encoded fields of a message that may have this name. */
-  private static ByteString fieldsWith(byte[] name, WireFields message) {
-    ByteString found = ByteString.EMPTY;
-    while (message.next()) {
-      if (message.number() == Message.FIELDS_FIELD_NUMBER
-          && message.hasLength()
-          && hasPart(name, message.inner())) {
-        found = found.concat(message.field());
-      }
-    }
-    return found;
-  }
-
-  private static boolean hasPart(byte[] part, WireFields field) {
-    while (field.next()) {
-      if (field.compareValue(part) == 0) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private static Value field(Entry row, String name) {

@@ -1,10 +1,8 @@
 package io.tideline.server.command.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.IdentifierValue;
@@ -15,7 +13,6 @@ import io.tideline.server.command.format.ProtoFormat;
 import io.tideline.server.identifier.IdentifierCodec;
 import java.io.IOException;
 import java.util.List;
-import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -39,37 +36,6 @@ final class InboxRowsTest {
           List.of(
               IdentifierValue.newBuilder().setStringValue("red").build(),
               IdentifierValue.newBuilder().setInt64Value(0).build()));
-
-  @Test
-  void theSenderIsThatOfTheParsedEntry() throws IOException {
-    Random random = new Random(Long.getLong("seed", 1));
-    List<String> texts = List.of("sender", "send", "text", "");
-    for (int round = 0; round < 200; round++) {
-      // Protobuf merges entries that follow each other.
-      ByteString stored = ByteString.EMPTY;
-      for (int parts = random.nextInt(4); parts > 0; parts--) {
-        Entry.Builder part = Entry.newBuilder().setRevision(parts);
-        for (int fields = random.nextInt(3); fields > 0; fields--) {
-          part.getMessageBuilder()
-              .putFields(
-                  texts.get(random.nextInt(texts.size())),
-                  Value.newBuilder().setStringValue(texts.get(random.nextInt(3))).build());
-        }
-        stored = stored.concat(part.build().toByteString());
-      }
-      Value sender =
-          Entry.parseFrom(stored)
-              .getMessage()
-              .getFieldsOrDefault("sender", Value.getDefaultInstance());
-      assertThat(InboxRows.senderOf(stored.toByteArray(), "sender").toByteArray())
-          .isEqualTo(
-              InboxRows.identifierOf(sender)
-                  .map(it -> IdentifierCodec.encode(List.of(it)))
-                  .orElse(new byte[0]));
-    }
-    assertThatThrownBy(() -> InboxRows.senderOf(new byte[] {0x22, 9}, "sender"))
-        .isInstanceOf(InvalidProtocolBufferException.class);
-  }
 
   @Test
   void aCopyInWireFormHasTheBytesOfAParsedOne() throws IOException {

@@ -75,6 +75,8 @@ final class LaggingReplicaTest {
           await().atMost(LONG).until(gate::isHolding);
           var _ = any.delete(ROOM, 1, false);
           var _ = any.append(AppendItem.of(ROOM, HELLO).withMessageKey("key"));
+          // The node that is ahead may follow too, and a new session takes what it has applied.
+          await().atMost(LONG).until(() -> any.withSession(new byte[0]).get(ROOM, 1).isEmpty());
 
           assertThat(goingBack(any, behind)).containsExactly("nothing");
         }

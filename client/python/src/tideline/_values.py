@@ -217,8 +217,7 @@ def encode_ids(timelines: Iterable[TimelineLike]) -> list[identifier_pb2.Timelin
 
 def decode_id(timeline: identifier_pb2.TimelineId) -> TimelineId:
     # The slice spares the IndexError that ends each iteration of a repeated field.
-    fields = [getattr(field, field.WhichOneof("kind") or "") for field in timeline.fields[:]]
-    return fields[0] if len(fields) == 1 else tuple(fields)
+    return canonical(tuple(getattr(f, f.WhichOneof("kind") or "") for f in timeline.fields[:]))
 
 
 def canonical(timeline: TimelineLike) -> TimelineId:

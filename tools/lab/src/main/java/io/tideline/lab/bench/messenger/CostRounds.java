@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.messenger;
 
 import io.tideline.lab.bench.ThreadTimes;
+import io.tideline.lab.bench.peers.Tally;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -74,7 +75,7 @@ record CostRounds(
       stage
           .progress()
           .accept("warm-up: %d operations, JIT %d%%".formatted(operations.getAsLong(), percent));
-      if (percent < Side.WARM_COMPILING_PERCENT) {
+      if (percent < Tally.WARM_COMPILING_PERCENT) {
         return;
       }
     }

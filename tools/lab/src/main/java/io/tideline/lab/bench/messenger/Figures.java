@@ -68,9 +68,7 @@ final class Figures {
   }
 
   long compilingPercent() {
-    ObjectNode json = tally.json();
-    double cpu = json.path("server_cpu_us").asDouble();
-    return cpu == 0 ? 0 : Math.round(100 * json.path("compiling_cpu_us").asDouble() / cpu);
+    return tally.compilingPercent();
   }
 
   ObjectNode json() {

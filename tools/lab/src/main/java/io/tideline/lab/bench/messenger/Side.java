@@ -4,6 +4,7 @@ import io.tideline.lab.bench.DeviceWrites;
 import io.tideline.lab.bench.ProcessSample;
 import io.tideline.lab.bench.ProcessUse;
 import io.tideline.lab.bench.peers.Callers;
+import io.tideline.lab.bench.peers.Tally;
 import io.tideline.lab.bench.peers.Turn;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One system with its messenger and its turns so far. Its server is halted between these calls. */
 final class Side {
-  static final int WARM_COMPILING_PERCENT = 5;
 
   /** What a system holds, and what it has written since its first {@link #settleOnDisk}. */
   record Disk(long messages, long storedBytes, long writtenBytes) {}
@@ -154,7 +154,8 @@ final class Side {
   boolean isWarm(Workload workload, long operationsMax) {
     List<Figures.Measured> all = turns(workload);
     return all.stream().mapToLong(turn -> turn.calls().operations()).sum() >= operationsMax
-        || (!all.isEmpty() && ofLastTurns(workload, 1).compilingPercent() < WARM_COMPILING_PERCENT);
+        || (!all.isEmpty()
+            && ofLastTurns(workload, 1).compilingPercent() < Tally.WARM_COMPILING_PERCENT);
   }
 
   /** 0 before the first. */

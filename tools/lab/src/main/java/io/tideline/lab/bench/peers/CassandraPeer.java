@@ -86,11 +86,6 @@ record CassandraPeer(Path javaHome, Path jars, Path agent, String version) imple
   }
 
   @Override
-  public boolean compiles() {
-    return true;
-  }
-
-  @Override
   public Started start(Site site, Rows rows, Shape shape) throws IOException, InterruptedException {
     Entrant.Sampler servers = site.run((node, directory) -> prepare(site, node, directory));
     return new Started(new CassandraContender(site, rows, shape), servers);

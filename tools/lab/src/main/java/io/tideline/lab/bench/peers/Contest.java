@@ -3,11 +3,9 @@ package io.tideline.lab.bench.peers;
 import io.tideline.tools.cli.Humans;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -15,18 +13,12 @@ import org.jspecify.annotations.Nullable;
 /** Gives the systems their turns, A B C A B C. Only the one whose turn it is runs. */
 final class Contest {
 
-  /**
-   * A server that compiles nothing, or has run the workload, warms up for this part of the time.
-   */
-  private static final int SHORT_WARM_UP_DIVISOR = 3;
-
   private final Duration warmUp;
   private final Duration turn;
   private final int rounds;
   private final LongSupplier nanoClock;
   private final Consumer<String> progress;
   private final Map<String, Entrant> entrants = new LinkedHashMap<>();
-  private final Set<Workload> warmed = EnumSet.noneOf(Workload.class);
   private @Nullable Entrant running;
 
   Contest(
@@ -54,16 +46,13 @@ final class Contest {
   /** The figures of each system, in the order in which they entered. */
   Map<String, Tally> measure(Workload workload, int inFlight)
       throws IOException, InterruptedException {
-    boolean isCold = warmed.add(workload);
     Map<Entrant, List<Turn.Caller>> callers = new LinkedHashMap<>();
     for (Entrant entrant : entrants.values()) {
       List<Turn.Caller> own = entrant.load().callers(workload, inFlight);
       callers.put(entrant, own);
       progress.accept(workload + ": warming " + entrant.name() + " up ...");
       letRun(entrant);
-      Duration length =
-          entrant.compiles() && isCold ? warmUp : warmUp.dividedBy(SHORT_WARM_UP_DIVISOR);
-      var _ = entrant.run(own, length, nanoClock);
+      entrant.warmUp(own, warmUp, nanoClock);
     }
     Map<String, Tally> tallies = new LinkedHashMap<>();
     for (int round = 1; round <= rounds; round++) {

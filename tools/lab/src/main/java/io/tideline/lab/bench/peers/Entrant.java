@@ -7,6 +7,7 @@ import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -18,17 +19,13 @@ import org.jspecify.annotations.Nullable;
  * A system in the contest: its servers' processes, and its load.
  *
  * @param name in figures, lower case
- * @param compiles whether the server runs on a JVM
  * @param blocks whether each caller is a thread that waits for its answer
  * @param reins null for a cluster: after a halt, its nodes would hold elections
  */
-record Entrant(
-    String name,
-    boolean compiles,
-    boolean blocks,
-    Sampler servers,
-    @Nullable Reins reins,
-    Load load) {
+record Entrant(String name, boolean blocks, Sampler servers, @Nullable Reins reins, Load load) {
+
+  /** Also the shortest warm-up, in which the client's code is compiled. */
+  private static final Duration WARM_UP_TURN = Duration.ofSeconds(6);
 
   interface Sampler {
     /** Of each server. */
@@ -74,6 +71,20 @@ record Entrant(
           "Run again with --directory, which keeps the servers' logs.",
           failed);
     }
+  }
+
+  /** Runs turns until the servers' JIT compilers leave one alone, but not for longer than this. */
+  void warmUp(List<Turn.Caller> callers, Duration longest, LongSupplier nanoClock)
+      throws IOException, InterruptedException {
+    Duration left = longest;
+    Tally last;
+    do {
+      List<ProcessSample> before = servers.sample();
+      Turn.Result turn = run(callers, Collections.min(List.of(left, WARM_UP_TURN)), nanoClock);
+      last = new Tally();
+      last.add(turn, before, servers.sample(), 0, load.entries());
+      left = left.minus(WARM_UP_TURN);
+    } while (left.isPositive() && last.compilingPercent() >= Tally.WARM_COMPILING_PERCENT);
   }
 
   private static Turn.Caller blocking(Turn.Caller caller) {

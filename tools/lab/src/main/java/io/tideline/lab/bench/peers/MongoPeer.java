@@ -27,11 +27,6 @@ record MongoPeer(Path program, String version) implements Peer {
   }
 
   @Override
-  public boolean compiles() {
-    return false;
-  }
-
-  @Override
   public Started start(Site site, Rows rows, Shape shape) throws IOException, InterruptedException {
     Entrant.Sampler servers = site.run((node, directory) -> command(directory, site.port(node)));
     initiate(site);

@@ -21,9 +21,6 @@ interface Peer {
   /** As the server itself, or the name of its files, tells it. */
   String version();
 
-  /** Whether the server runs on a JVM. */
-  boolean compiles();
-
   /** A system that answers. */
   record Started(Contender client, Entrant.Sampler servers) {}
 

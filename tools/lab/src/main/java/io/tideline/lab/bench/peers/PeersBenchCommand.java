@@ -136,9 +136,9 @@ public final class PeersBenchCommand extends BenchCommand {
   @Option(
       names = "--warm-up",
       paramLabel = "SECONDS",
-      defaultValue = "18",
+      defaultValue = "120",
       description =
-          "For each workload and system; a third of it for a server without a JVM (default: ${DEFAULT-VALUE}).")
+          "The longest for each workload and system. It ends once the servers' JIT compilers rest (default: ${DEFAULT-VALUE}).")
   private double warmUpSeconds;
 
   @Option(

@@ -22,11 +22,6 @@ record PostgresPeer(PostgresPrograms programs, String version, int connections) 
   }
 
   @Override
-  public boolean compiles() {
-    return false;
-  }
-
-  @Override
   public Started start(Site site, Rows rows, Shape shape) throws IOException, InterruptedException {
     PostgresCluster cluster = new PostgresCluster(programs, site.directory(), site.nodes() - 1);
     site.closeLater(cluster);

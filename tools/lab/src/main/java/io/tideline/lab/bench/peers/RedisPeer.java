@@ -40,11 +40,6 @@ record RedisPeer(Path program, String version) implements Peer {
   }
 
   @Override
-  public boolean compiles() {
-    return false;
-  }
-
-  @Override
   public Started start(Site site, Rows rows, Shape shape) throws IOException, InterruptedException {
     Entrant.Sampler server = site.run((node, directory) -> prepare(directory, site.port(node)));
     return new Started(new RedisContender(site.port(0), rows, shape), server);

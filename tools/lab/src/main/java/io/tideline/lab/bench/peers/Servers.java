@@ -108,7 +108,6 @@ final class Servers implements Closeable {
     List<Long> pids = IntStream.range(0, nodes.size()).mapToObj(nodes::pid).toList();
     return new Entrant(
         name,
-        true,
         setup.blocks(),
         Entrant.Sampler.of(pids),
         reins(pids),
@@ -121,7 +120,6 @@ final class Servers implements Closeable {
     opened.push(started.client()::close);
     return new Entrant(
         name,
-        peer.compiles(),
         setup.blocks(),
         started.servers(),
         reins(site.pids()),

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Tally {
 
+  /** Servers are warm once their JIT compilers take less than this of a turn's CPU. */
+  public static final int WARM_COMPILING_PERCENT = 5;
+
   /** What Linux leaves of "C1 CompilerThread0" and "C2 CompilerThread0" ends with this. */
   private static final String COMPILER = " CompilerThre";
 
@@ -76,6 +79,11 @@ public final class Tally {
   /** Of the servers for an operation, without their JIT compilers, whose work comes to an end. */
   double lastingCpuMicros() {
     return (serverCpuMillis - compilingMillis()) * 1e3 / operations;
+  }
+
+  /** The JIT compilers' share of the servers' CPU. */
+  public long compilingPercent() {
+    return serverCpuMillis == 0 ? 0 : Math.round(100.0 * compilingMillis() / serverCpuMillis);
   }
 
   /** Of the server that has used most, for an operation. */

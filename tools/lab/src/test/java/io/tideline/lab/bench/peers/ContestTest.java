@@ -16,12 +16,15 @@ import java.util.Map;
 import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @EnabledOnOs(OS.LINUX)
 @Timeout(60)
@@ -56,6 +59,27 @@ class ContestTest {
     assertThat(report.json().path("poll_ratio_redis").asDouble()).isEqualTo(4);
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 60, 6", "15, 60, 24", "100, 20, 20"})
+  void aWarmUpEndsWithTheFirstTurnWithoutCompilingOrAtItsLimit(
+      long compilingSeconds, long limitSeconds, long expectedSeconds)
+      throws IOException, InterruptedException {
+    Entrant.Sampler compiling =
+        () -> {
+          long millis = nanos / 1_000_000;
+          Map<String, Long> threads =
+              Map.of("C2 CompilerThre", Math.min(millis, 1_000 * compilingSeconds));
+          return List.of(new ProcessSample(1, 0, millis, threads, Map.of()));
+        };
+    Entrant entrant = entrant("tideline", Duration.ofSeconds(1), _ -> compiling);
+    new Contest(Duration.ZERO, Duration.ZERO, 1, () -> nanos, _ -> {}).enter(entrant);
+
+    entrant.warmUp(
+        entrant.load().callers(Workload.POLL, 1), Duration.ofSeconds(limitSeconds), () -> nanos);
+
+    assertThat(Duration.ofNanos(nanos)).hasSeconds(expectedSeconds);
+  }
+
   @Test
   void aPeakComparesEachSystemAtItsOwnBestNumberOfCalls() {
     SequencedMap<Integer, Map<String, Tally>> tallies = new LinkedHashMap<>();
@@ -86,12 +110,16 @@ class ContestTest {
   }
 
   private Entrant entrant(String name, Duration poll) throws IOException {
+    return entrant(name, poll, server -> Entrant.Sampler.of(List.of(server.pid())));
+  }
+
+  private Entrant entrant(String name, Duration poll, Function<Process, Entrant.Sampler> sampler)
+      throws IOException {
     Process server = new ProcessBuilder("cat").start();
     servers.add(server);
     reins.add(new Reins(server.pid()));
     Load load = new Load(new Polled(name, server, poll), new Rows(SHAPE.valueBytes()), SHAPE);
-    return new Entrant(
-        name, true, false, Entrant.Sampler.of(List.of(server.pid())), reins.getLast(), load);
+    return new Entrant(name, false, sampler.apply(server), reins.getLast(), load);
   }
 
   /** A signal takes a moment to arrive. */

@@ -31,7 +31,11 @@ public final class JitOption {
     if (asked != null) {
       return asked;
     }
-    return nodes > Runtime.getRuntime().availableProcessors() ? Jit.QUICK : Jit.FULL;
+    return isQuickByDefault(nodes) ? Jit.QUICK : Jit.FULL;
+  }
+
+  public static boolean isQuickByDefault(int nodes) {
+    return nodes > Runtime.getRuntime().availableProcessors();
   }
 
   /** For reports: "full" or "quick". */

@@ -7,6 +7,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TidelineException;
 import io.tideline.lab.LabMain;
+import io.tideline.lab.bench.JitOption;
 import io.tideline.lab.bench.Shell;
 import io.tideline.server.tls.CertificateAuthority;
 import io.tideline.server.tls.CertificateFolder;
@@ -142,7 +143,9 @@ final class TortureCluster implements AutoCloseable {
     }
     this.processes =
         new LocalCluster(
-            pace.isForHours() ? launch.withQuickCompiler() : launch,
+            pace.isForHours() || JitOption.isQuickByDefault(nodes)
+                ? launch.withQuickCompiler()
+                : launch,
             directory,
             hosts,
             ports,

@@ -11,6 +11,7 @@ import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.DelegatingFileSystem;
 import io.tideline.proto.v1.AppendResponse;
+import io.tideline.proto.v1.CancelMoveRequest;
 import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.MergePartitionsRequest;
@@ -20,6 +21,7 @@ import io.tideline.proto.v1.ReadConsistency;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestCluster;
@@ -29,6 +31,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,6 +62,29 @@ final class MergeEndToEndTest {
             var _ = node.admin().mergePartitions(request(1, 2).toBuilder().setMergeId(9).build());
           });
       assertThat(node.partitions("im")).hasSize(3);
+    }
+  }
+
+  /** The catalog keeps a merged partition for some seconds. */
+  @Test
+  void aPartitionThatWasJustMergedIsNotFound() throws Exception {
+    try (TestNode node = TestNode.start(directory)) {
+      node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE, "g");
+      retried(() -> node.admin().mergePartitions(request(1, 2)).hasMerged() ? true : null);
+      SplitPartitionRequest split = SplitPartitionRequest.newBuilder().setPartitionId(1).build();
+      List<Supplier<?>> calls =
+          List.of(
+              () -> node.admin().splitPartition(split),
+              () ->
+                  node.admin()
+                      .splitPartition(split.toBuilder().setSplitPoint(timeline("c")).build()),
+              () ->
+                  node.admin().cancelMove(CancelMoveRequest.newBuilder().setPartitionId(1).build()),
+              () -> node.admin().mergePartitions(request(1, 3)));
+
+      for (Supplier<?> call : calls) {
+        Refusals.assertRefused(ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND, call::get);
+      }
     }
   }
 

@@ -85,8 +85,10 @@ public final class SplitCalls {
       requireSplitThere(store, former.get(), request);
       return parts(store, former.get().successors());
     }
-    Optional<PartitionSplit> planned =
-        store.partition(id).flatMap(part -> Optional.ofNullable(part.split()));
+    // The store also keeps merged partitions for a while.
+    io.tideline.manager.PartitionDescriptor whole =
+        store.partition(id).orElseThrow(() -> PartitionFailures.notFound(id).toException());
+    Optional<PartitionSplit> planned = Optional.ofNullable(whole.split());
     if (planned.isEmpty()) {
       cluster.requireNoFailedOnlyCopy(store, id, "partition_id", "split");
       requireNoDamagedOnlyCopy(store, id);
@@ -119,8 +121,7 @@ public final class SplitCalls {
                           "names a partition with too little data, a table's single partition key, or"
                               + " a single timeline, which is never divided; name a split point"));
     }
-    requireInside(store, id, request, point);
-    byte[] start = store.partition(id).orElseThrow().start();
+    requireInside(whole, request, point);
     StoreDescriptor split =
         StoreCalls.change(
             controller.splitPartition(
@@ -136,7 +137,7 @@ public final class SplitCalls {
         split
             .formerPartition(id)
             .map(io.tideline.manager.PartitionDescriptor::successors)
-            .orElseGet(() -> List.of(split.partitionOf(start), split.partitionOf(point))));
+            .orElseGet(() -> List.of(split.partitionOf(whole.start()), split.partitionOf(point))));
   }
 
   private Reply parts(
@@ -195,18 +196,15 @@ public final class SplitCalls {
   }
 
   private static void requireInside(
-      StoreDescriptor store, long id, SplitPartitionRequest request, byte[] point) {
-    store
-        .partition(id)
-        .filter(part -> !part.contains(point) || Arrays.equals(part.start(), point))
-        .ifPresent(
-            part -> {
-              throw Check.refuse(
-                  ERROR_REASON_OUT_OF_RANGE,
-                  SPLIT_POINT,
-                  told(request.getSplitPoint()),
-                  "a timeline after the first one that partition " + id + " may have",
-                  "is not inside partition " + id + "; list the partitions to find the right one");
-            });
+      io.tideline.manager.PartitionDescriptor whole, SplitPartitionRequest request, byte[] point) {
+    if (!whole.contains(point) || Arrays.equals(whole.start(), point)) {
+      long id = whole.partitionId();
+      throw Check.refuse(
+          ERROR_REASON_OUT_OF_RANGE,
+          SPLIT_POINT,
+          told(request.getSplitPoint()),
+          "a timeline after the first one that partition " + id + " may have",
+          "is not inside partition " + id + "; list the partitions to find the right one");
+    }
   }
 }

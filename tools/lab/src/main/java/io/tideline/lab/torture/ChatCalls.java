@@ -143,8 +143,10 @@ final class ChatCalls {
   /** Whether nodes in trouble explain it. */
   static boolean isTrouble(TidelineException e) {
     // A write without a key is not retryable when its leader has died with it.
+    // A node that stops cuts it off with the status CANCELLED, which the client calls UNAVAILABLE.
     return e.isRetryable()
         || e.code() == ErrorCode.OUTCOME_UNKNOWN
+        || e.code() == ErrorCode.UNAVAILABLE
         || (TROUBLE.contains(e.status()) && e.code() != ErrorCode.MESSAGE_KEY_REUSED);
   }
 

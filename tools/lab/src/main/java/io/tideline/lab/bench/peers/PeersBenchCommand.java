@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
       "Tideline's rate divided by the peer's. A peer that is not installed is skipped, with a hint.",
       "Takes seven minutes. Linux only. With --baseline, another build of Tideline takes turns too.",
       "With --core-job, each system has three servers, which are not halted, and a write waits",
-      "until two have synced it. That takes a quarter of an hour.",
+      "until two have synced it. That takes ten minutes with one peer.",
       "",
       "Examples:",
       "  tideline bench peers",

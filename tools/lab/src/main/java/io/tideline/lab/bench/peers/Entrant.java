@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Entrant(String name, boolean blocks, Sampler servers, @Nullable Reins reins, Load load) {
 
-  /** Also the shortest warm-up, in which the client's code is compiled. */
+  /** A turn of the warm-up. The first is long enough for the client's code to be compiled. */
   private static final Duration WARM_UP_TURN = Duration.ofSeconds(6);
 
   interface Sampler {

@@ -6,7 +6,6 @@ import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.List;
 
 /**
@@ -15,8 +14,6 @@ import java.util.List;
  */
 final class ReleaseBuild {
 
-  private static final Duration BUILD_MAX = Duration.ofMinutes(30);
-
   /**
    * The name that a run finds is given last, so half a build is never taken for a whole one. Error
    * Prone and the tests are left out, because they change no class and take much of the time. The
@@ -24,7 +21,6 @@ final class ReleaseBuild {
    */
   private static final String BUILD =
       """
-      cd "$0"
       rm -rf source && mkdir source
       git -C "$1" archive --output "$PWD/source.tar" "$2"
       tar -xf source.tar -C source
@@ -68,7 +64,7 @@ final class ReleaseBuild {
                 cache.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         FileLock _ = channel.lock()) {
       if (!isDone(commit)) {
-        build(checkout, commit, cache);
+        BuildScript.run(commit, cache, BUILD, checkout.toString(), commit);
       }
     }
     return cache.resolve("dist");
@@ -80,38 +76,5 @@ final class ReleaseBuild {
         given.isEmpty() ? Path.of(System.getProperty("user.home"), ".cache") : Path.of(given);
     String name = commit + "-jdk" + Runtime.version().feature();
     return caches.resolve("tideline-ci/releases").resolve(name).toAbsolutePath();
-  }
-
-  private static void build(Path checkout, String commit, Path cache) throws IOException {
-    Path log = cache.resolve("build.log");
-    ProcessBuilder command =
-        new ProcessBuilder("sh", "-ec", BUILD, cache.toString(), checkout.toString(), commit)
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile());
-    command.environment().put("JAVA_HOME", System.getProperty("java.home"));
-    Process build = command.start();
-    // The lock ends with this JVM, so the build must not go on.
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> kill(build), "kill-release-build"));
-    try {
-      build.getOutputStream().close();
-      if (!build.waitFor(BUILD_MAX) || build.exitValue() != 0) {
-        String outcome = build.isAlive() ? "still runs after " + BUILD_MAX : "has failed";
-        throw new IOException(
-            "the build of %s %s:%n%s".formatted(commit, outcome, Files.readString(log)));
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted during the build of " + commit, e);
-    } finally {
-      kill(build);
-    }
-  }
-
-  private static void kill(Process build) {
-    if (build.isAlive()) {
-      List<ProcessHandle> children = build.descendants().toList();
-      build.destroyForcibly();
-      children.forEach(ProcessHandle::destroyForcibly);
-    }
   }
 }

@@ -3,7 +3,6 @@ package io.tideline.it.harness;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -11,7 +10,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -33,14 +31,16 @@ public final class TypeScriptPackage {
 
   private TypeScriptPackage() {}
 
+  /** Builds it ahead of the tests, in the folder {@code integration-tests}. */
+  public static void main(String[] unused) throws IOException {
+    buildIfChanged();
+  }
+
   /** The top of the copy, which has the packed archive. Skips the test without Node.js. */
   public static synchronized Path checkout() {
     try {
-      Files.createDirectories(COPY);
-      try (FileChannel lock = FileChannel.open(Path.of(COPY + ".lock"), CREATE, WRITE);
-          var _ = lock.lock()) {
-        buildIfChanged();
-      }
+      new Programs(COPY.getParent()).requireNodeJs();
+      buildIfChanged();
       return COPY;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -67,23 +67,19 @@ public final class TypeScriptPackage {
   }
 
   private static void buildIfChanged() throws IOException {
-    String checksum = checksum(allSources());
-    Path stamp = COPY.resolve("built");
-    if (Files.exists(stamp) && Files.readString(stamp).equals(checksum)) {
-      return;
+    try (FileChannel lock = FileChannel.open(Path.of(COPY + ".lock"), CREATE, WRITE);
+        var _ = lock.lock()) {
+      String checksum = checksum(allSources());
+      Path stamp = COPY.resolve("built");
+      if (Files.exists(stamp) && Files.readString(stamp).equals(checksum)) {
+        return;
+      }
+      BuildScript.run(PACKAGE, COPY.getParent(), "rm -rf \"$1\"", COPY.toString());
+      copySources(COPY);
+      BuildScript.run(
+          PACKAGE, COPY, String.join("\n", COMMANDS) + "\nnpm run build:tests --prefix " + PACKAGE);
+      Files.writeString(stamp, checksum);
     }
-    Nodes.deleteTree(COPY);
-    copySources(COPY);
-    Programs programs = new Programs(COPY);
-    programs.requireNodeJs();
-    COMMANDS.forEach(command -> run(programs, command));
-    run(programs, "npm run build:tests --prefix " + PACKAGE);
-    Files.writeString(stamp, checksum);
-  }
-
-  private static void run(Programs programs, String command) {
-    Programs.Ran ran = programs.run(command, Map.of());
-    assertThat(ran.exit()).as("$ %s%n%s", command, ran.output()).isZero();
   }
 
   private static List<Path> allSources() {

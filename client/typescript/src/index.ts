@@ -42,8 +42,6 @@ export type { Int64 } from "./data/scalars.js";
 export type { Timeline } from "./data/timelines.js";
 export type { Fields, Stored, Typed } from "./data/values.js";
 export type { Reason } from "./errors.js";
-export type { InboxBatch, InboxEvent, InboxOptions, InboxReference, Membership } from "./inbox/events.js";
-export type { InboxSync } from "./inbox/sync.js";
 export type { AnswerOptions } from "./messenger/answers.js";
 export type { DeviceEvent, DeviceOptions, DevicePage, StateOptions, StatePage } from "./messenger/devices.js";
 export type { Feed, Posted, PostOptions } from "./messenger/feed.js";

@@ -202,12 +202,3 @@ export const UNREAD = {
   counts: ["each", "filter"],
 } as const;
 export const USER_LIST = { ...UNREAD, ...PAGE } as const;
-
-export const INBOX = {
-  inbox: { store: true, timeline: true },
-  conversationStore: true,
-  reference: true,
-  memberships: true,
-  state: true,
-  limit: true,
-} as const;

@@ -2,8 +2,6 @@ import { createStore, dropStore, type StoreOptions } from "./calls/stores.js";
 import { ChangeStream } from "./changes/stream.js";
 import { checkOptions } from "./data/options.js";
 import type { Fields } from "./data/values.js";
-import type { InboxOptions } from "./inbox/events.js";
-import { InboxSync } from "./inbox/sync.js";
 import { Feed } from "./messenger/feed.js";
 import { Messenger } from "./messenger/messenger.js";
 import * as names from "./option-names.js";
@@ -50,17 +48,6 @@ export class Tideline {
   /** The change stream of a store. Makes no call. */
   changes<M extends object = Fields>(store: string): ChangeStream<M> {
     return new ChangeStream({ caller: this.#caller, store });
-  }
-
-  /**
-   * Brings one device of a user up to date, from an inbox that the application writes.
-   *
-   * @deprecated Use a messenger's `sync` or `tail`, and let the cluster write the inboxes. Its `createStores` takes over
-   *   existing stores.
-   */
-  inboxSync(options: InboxOptions): InboxSync {
-    checkOptions(options, names.INBOX);
-    return new InboxSync(this.#caller, options);
   }
 
   /** Ends the tails, and fails running calls with CLIENT_CLOSED. */

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import * as client from "@tideline/client";
-import type { Changes, Cursor, Entry, Fields, Int64, Membership, MetaItem, Position, Timeline } from "@tideline/client";
+import type { Changes, Cursor, Entry, Fields, Int64, MetaItem, Position, Timeline } from "@tideline/client";
 
 const { double, filter, GeoPoint, json, query, Tideline, TidelineError } = client;
 
@@ -43,15 +43,12 @@ interface Request extends Omit<Changes, "increment"> {
   field: string;
   text: string;
   count: number;
-  conversationStore: string;
-  conversations: Membership[];
   calls: Request[];
 }
 
 let tideline = new Tideline("127.0.0.1");
 let entries: AsyncIterator<Entry>;
 let cursors: AsyncIterator<Cursor>;
-let inboxState: string | undefined;
 
 const listed = (timeline: Timeline): unknown => (Array.isArray(timeline) ? timeline : [timeline]);
 const shown = (entry: Entry) => ({ ...entry, timeline: listed(entry.timeline), target: entry.change?.target ?? 0 });
@@ -77,7 +74,6 @@ async function run(request: Request): Promise<unknown> {
       const { addresses, ca, tokenFile, timeoutMs } = request;
       const token = tokenFile === undefined ? request.token : () => readFileSync(tokenFile, "utf8");
       tideline.close();
-      inboxState = undefined;
       tideline = new Tideline(addresses, { tls: ca !== undefined && { ca: readFileSync(ca) }, token, timeoutMs });
       return null;
     }
@@ -150,8 +146,6 @@ async function run(request: Request): Promise<unknown> {
         if (cursor.reader === reader && cursor.id === BigInt(id))
           return { ...cursor, timeline: listed(cursor.timeline) };
       }
-    case "inbox":
-      return inbox(request);
     case "parallel":
       return Promise.all(request.calls.map(run));
     default:
@@ -177,29 +171,6 @@ async function conversations(request: Request) {
       meta,
     };
   });
-}
-
-async function inbox({ store, timeline, conversationStore, conversations, pageSize }: Request) {
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older programs call it
-  const sync = tideline.inboxSync({
-    inbox: { store, timeline },
-    conversationStore,
-    reference: ({ message }) => ({
-      conversation: message.conversation as string,
-      id: message.conversation_sequence_id as Int64,
-      notice: !("text" in message),
-    }),
-    memberships: () => conversations,
-    state: inboxState,
-    limit: pageSize,
-  });
-  const events = [];
-  for await (const batch of sync.catchUp()) {
-    events.push(...batch.events);
-    inboxState = batch.state;
-  }
-  const delivered = events.flatMap((event) => (event.type === "delivered" ? [shown(event.entry)] : []));
-  return { delivered, fellBack: events.some((event) => event.type === "fell-back") };
 }
 
 function revive(_: string, value: unknown): unknown {

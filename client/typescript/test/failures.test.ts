@@ -198,11 +198,8 @@ test("a quiet tail ends when its reader leaves", async (t) => {
     },
   });
   const tideline = connect(t, node);
-  const inbox = { store: "inboxes", timeline: "ana" };
-  const options = { inbox, conversationStore: "rooms", reference: () => undefined, memberships: () => [], state: null };
 
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older programs call it
-  const following = tideline.inboxSync(options).follow();
+  const following = tideline.store("rooms").tail([{ timeline: "team" }]);
   const waiting = following.next();
   await once(events, "open");
   await Promise.all([once(events, "closed"), following.return()]);

@@ -18,7 +18,6 @@ const PLACES: Record<string, number | null> = {
   "Tideline.changes": null,
   "Tideline.close": null,
   "Tideline.createStore": 1,
-  "Tideline.inboxSync": 0,
   "Messenger.awaitDelivery": 2,
 };
 

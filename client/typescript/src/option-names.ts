@@ -82,11 +82,10 @@ export const CONVERSATIONS = {
   ...LIST,
   fields: true,
   timelines: true,
-  memberships: { store: true, user: true, where: "filter", fields: true },
+  memberships: { store: true, user: true, fields: true },
   whereMember: "filter",
   reader: true,
   whereMessage: "filter",
-  where: "filter",
   unreadWhere: "filter",
   unreadLimit: true,
   meta: true,
@@ -154,9 +153,6 @@ export const STEP = {
   ban: true,
   end: true,
   key: true,
-  members: ["each", CHANGES],
-  purge: TARGET,
-  reaction: { ...REACTION, remove: "boolean" },
 } as const;
 
 export const POST = { ...KEYED, ttlMs: true } as const;
@@ -172,7 +168,6 @@ export const ROSTER = {
   ...PAGE,
   at: true,
   whereMember: "filter",
-  where: "filter",
   whereShared: "filter",
   unread: "boolean",
   withoutSender: "boolean",
@@ -189,10 +184,10 @@ export const DEVICE_TAIL = {
   whereMessage: "filter",
 } as const;
 export const DEVICE_SYNC = { ...DEVICE_TAIL, ...CALL } as const;
-export const AROUND = { ...PAGE, whereMessage: "filter", where: "filter", asVisitor: "boolean" } as const;
+export const AROUND = { ...PAGE, whereMessage: "filter", asVisitor: "boolean" } as const;
 export const HISTORY = { ...AROUND, before: true, from: true } as const;
 
-const SELECTION = { whereMessage: "filter", whereMember: "filter", where: "filter" } as const;
+const SELECTION = { whereMessage: "filter", whereMember: "filter" } as const;
 export const FEED = { ...PAGE, ...SELECTION } as const;
 export const UNREAD = {
   ...CALL,

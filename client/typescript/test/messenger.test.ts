@@ -58,10 +58,8 @@ test("a message reaches a device once, and so does its recall", async () => {
     (await chat.conversations("bob").toArray()).map(({ timeline, unread }) => [timeline, unread]),
     [["team", 0]],
   );
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older programs call it
-  assert.deepEqual((await chat.react("team", id, "bob", "👍")).values, { "reaction:👍": ["bob"] });
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- older programs call it
-  assert.deepEqual((await chat.unreact("team", id, "bob", "👍")).values["reaction:👍"] ?? [], []);
+  assert.equal((await chat.addReaction("team", id, "bob", "👍")).reactionCount, 1);
+  assert.equal((await chat.removeReaction("team", id, "bob", "👍")).reactionCount, 0);
 
   await chat.recall("team", id);
   await chat.awaitDelivery("team");

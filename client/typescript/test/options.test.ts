@@ -5,6 +5,8 @@ import { DeviceState, filter, type Query, query, Tideline } from "@tideline/clie
 import { TidelineStreams } from "@tideline/client/resumable-stream";
 import { checkOptions } from "../dist/data/options.js";
 import { UserService } from "../dist/gen/tideline/v1/inbox_pb.js";
+import { MemberService } from "../dist/gen/tideline/v1/members_pb.js";
+import { TimelineService } from "../dist/gen/tideline/v1/timeline_pb.js";
 import { openLink } from "../dist/rpc/web-link.js";
 import { connect, fakeNode, fakeServices } from "./fake-node.js";
 
@@ -160,31 +162,72 @@ test("the compiler takes only the rule that has just the names of a type", () =>
   checkOptions(options, { key: true, tls: { ca: true, cert: true } });
 });
 
-test("a user's reads obey each name of a filter", async (t) => {
+test("reads send each filter in its own place", async (t) => {
   const asked: unknown[] = [];
   const answering = <R>(reply: R, ...filters: unknown[]) => {
     asked.push(filters);
     return reply;
   };
   const node = await fakeServices(t, (router) =>
-    router.service(UserService, {
-      readHistory: (request) => answering({ isAnchored: true }, request.filter),
-      readFeed: (request) => answering({}, request.filter, request.membershipFilter),
-      totalUnread: (request) => answering({}, request.membershipFilter),
-      listUserConversations: (request) => answering({}, request.membershipFilter),
-    }),
+    router
+      .service(UserService, {
+        readHistory: (request) => answering({ isAnchored: true }, request.filter),
+        readFeed: (request) => answering({}, request.filter, request.membershipFilter),
+        totalUnread: (request) => answering({}, request.membershipFilter),
+        listUserConversations: (request) => answering({}, request.membershipFilter),
+      })
+      .service(MemberService, { queryMembers: (request) => answering({}, request.filter) })
+      .service(TimelineService, {
+        listConversations: ({ messageFilter, selection }) =>
+          answering({}, messageFilter, selection.case === "memberships" && selection.value.filter),
+      }),
   );
-  const chat = connect(t, node).messenger("chat");
+  const tideline = connect(t, node);
+  const [rooms, chat] = [tideline.store("rooms"), tideline.messenger("chat")];
+  const memberships = { store: "joined", user: "ana" };
   const [one, other] = [filter.exists("one"), filter.exists("other")];
 
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-  await chat.history("ana", "team", { where: one }).toArray();
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-  await chat.around("ana", "team", 1, { where: one, whereMessage: other });
+  await chat.history("ana", "team", { whereMessage: one }).toArray();
+  await chat.around("ana", "team", 1, { whereMessage: other });
   await chat.feed("ana", { whereMessage: one, whereMember: other }).toArray();
   await chat.unread("ana", { whereMember: one });
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-  await chat.conversations("ana", { where: one, whereMember: other }).toArray();
+  await chat.conversations("ana", { whereMember: other }).toArray();
+  await chat.roster("team", { whereMember: one }).toArray();
+  await rooms.conversations({ whereMessage: one, whereMember: other, memberships }).toArray();
 
-  assert.deepEqual(asked, [[one], [filter.and(other, one)], [one, other], [one], [filter.and(one, other)]]);
+  assert.deepEqual(asked, [[one], [other], [one, other], [one], [other], [one], [one, other]]);
+  assert.throws(() => rooms.conversations({ whereMember: one }), { field: "memberships" });
+});
+
+test("only a scan takes where, because other reads would return unfiltered data", async (t) => {
+  const tideline = connect(t, await fakeNode(t, {}));
+  const [rooms, chat, feed] = [tideline.store("rooms"), tideline.messenger("chat"), tideline.feed("social")];
+  const o = { where: filter.exists("pinned") } as object;
+  const calls = [
+    () => rooms.conversations(o),
+    () => chat.history("ana", "team", o),
+    () => chat.around("ana", "team", 1, o),
+    () => chat.feed("ana", o),
+    () => chat.conversations("ana", o),
+    () => chat.unread("ana", o),
+    () => chat.roster("team", o),
+    () => chat.sync("ana", o),
+    () => feed.home("ana", o),
+    () => feed.posts("ana", "bob", o),
+  ];
+
+  for (const call of calls) await assert.rejects(async () => await call(), unknown("where"));
+  const memberships = { store: "joined", user: "ana", ...o };
+  assert.throws(() => rooms.conversations({ memberships }), unknown("where", "options.memberships"));
+});
+
+test("a step with a part that it cannot take is refused as a whole", async (t) => {
+  const chat = connect(t, await fakeNode(t, {})).messenger("chat");
+  const like = { id: 1, kind: "like" };
+
+  for (const part of ["members", "purge", "reaction"]) {
+    await assert.rejects(chat.change("team", { join: ["ana"], [part]: {} }), unknown(part, "change"));
+  }
+  const twice = { addReaction: like, removeReaction: like };
+  await assert.rejects(chat.change("team", twice), { reason: "MALFORMED_REQUEST", field: "change" });
 });

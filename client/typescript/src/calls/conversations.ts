@@ -1,6 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type Coverage, decodeCoverage, decodeEntry, type Entry } from "../data/entries.js";
-import { both, type Filter } from "../data/filters.js";
+import type { Filter } from "../data/filters.js";
 import { encodeText } from "../data/scalars.js";
 import { decodeTimeline, encodeTimeline, encodeTimelines, type Timeline } from "../data/timelines.js";
 import { decodeMessage, encodeProjection, type Fields, type Projection } from "../data/values.js";
@@ -17,21 +17,13 @@ export interface ConversationOptions extends PageOptions, Projection {
   timelines?: readonly Timeline[];
   prefix?: Timeline;
   /** The meta records of another store whose identifier begins with `user`, and ends with that of a conversation. */
-  memberships?: {
-    store: string;
-    user: Timeline;
-    /** @deprecated Use `whereMember`, beside `memberships`. */
-    where?: Filter;
-    fields?: true | readonly string[];
-  };
+  memberships?: { store: string; user: Timeline; fields?: true | readonly string[] };
   /** Only conversations whose record in `memberships` matches. */
   whereMember?: Filter;
   /** Whose cursors tell what is unread. Without it, nothing is counted. */
   reader?: string;
   /** Only entries that match count as messages. */
   whereMessage?: Filter;
-  /** @deprecated Use `whereMessage`. */
-  where?: Filter;
   /** Only messages that match count as unread. */
   unreadWhere?: Filter;
   /** Counting stops here: by default at 100, at most at 1,000. */
@@ -65,8 +57,7 @@ export function conversations<M>({ caller, store }: Target, options: Conversatio
     store,
     selection: encodeSelection(options),
     reader: encodeText(options.reader ?? "", "reader"),
-    // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-    messageFilter: both(options.whereMessage, options.where),
+    messageFilter: options.whereMessage,
     unreadFilter: options.unreadWhere,
     unreadLimit: options.unreadLimit,
     projection: encodeProjection(options.fields),
@@ -135,9 +126,8 @@ function encodeSelection({ timelines, prefix, memberships, whereMember }: Conver
   if (whereMember && !memberships) throw invalid("REQUIRED", "memberships", "missing", "given with whereMember");
   if (timelines) return { case: "named", value: { timelines: encodeTimelines(timelines, "named.timelines") } };
   if (!memberships) return { case: "prefix", value: { fields: encodeTimeline(prefix ?? [], "prefix").fields } };
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-  const { store, user, where, fields } = memberships;
-  const value = { store, prefix: encodeTimeline(user, "memberships.prefix").fields, filter: both(whereMember, where) };
+  const { store, user, fields } = memberships;
+  const value = { store, prefix: encodeTimeline(user, "memberships.prefix").fields, filter: whereMember };
   return { case: "memberships", value: { ...value, projection: encodeWanted(fields) } };
 }
 

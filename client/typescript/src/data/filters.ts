@@ -57,28 +57,4 @@ export const filter = {
   and: (...filters: Filter[]) => create(FilterSchema, { condition: { case: "and", value: { filters } } }),
   or: (...filters: Filter[]) => create(FilterSchema, { condition: { case: "or", value: { filters } } }),
   not: (value: Filter) => create(FilterSchema, { condition: { case: "not", value } }),
-
-  /** @deprecated Use `equal`. */
-  eq: comparingNumbers(EQUAL),
-  /** @deprecated Use `notEqual`. */
-  ne: comparingNumbers(NOT_EQUAL),
-  /** @deprecated Use `less`. */
-  lt: comparingNumbers(LESS),
-  /** @deprecated Use `lessOrEqual`. */
-  lte: comparingNumbers(LESS_OR_EQUAL),
-  /** @deprecated Use `greater`. */
-  gt: comparingNumbers(GREATER),
-  /** @deprecated Use `greaterOrEqual`. */
-  gte: comparingNumbers(GREATER_OR_EQUAL),
-  /** @deprecated Use `contains`. */
-  includes: comparing(ComparisonOperator.CONTAINS),
 };
-
-/**
- * The filter that holds if both do.
- *
- * @internal
- */
-export function both(one: Filter | undefined, other: Filter | undefined): Filter | undefined {
-  return one && other ? filter.and(one, other) : (one ?? other);
-}

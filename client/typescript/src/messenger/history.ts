@@ -1,14 +1,14 @@
 // A user's reads of old messages: of one conversation, of all at once, and of the reactions to one.
 import type { Target } from "../calls/target.js";
 import { decodeEntry, type Entry } from "../data/entries.js";
-import { both, type Filter } from "../data/filters.js";
+import type { Filter } from "../data/filters.js";
 import { decodeTime, encodeInt64, encodeOptionalInt64, encodeText, encodeTime, type Int64 } from "../data/scalars.js";
 import { decodeTimeline, encodeTimeline, encodeUser } from "../data/timelines.js";
 import { invalid, ofOlderNode, promised } from "../errors.js";
 import { UserService } from "../gen/tideline/v1/inbox_pb.js";
 import { decodePageToken, encodePageToken, invalidPageToken, type Page, type PageOptions, Pages } from "../pages.js";
 import { ownWritesOf } from "./own-writes.js";
-import type { MemberFilters, MessageFilters } from "./selection.js";
+import type { MembershipFilter } from "./users.js";
 
 export interface HistoryOptions extends PageOptions {
   /** Only smaller ids. */
@@ -17,8 +17,6 @@ export interface HistoryOptions extends PageOptions {
   from?: Int64;
   /** Only messages that match, such as a thread. A page may then be short, and not be the last. */
   whereMessage?: Filter;
-  /** @deprecated Use `whereMessage`. */
-  where?: Filter;
   /** All messages, whether the user is a member or not, as on a public page. For accounts; needs cluster version 0.7. */
   asVisitor?: boolean;
 }
@@ -33,9 +31,9 @@ export interface HistoryWindow<M> {
   from: bigint | undefined;
 }
 
-export interface FeedOptions extends PageOptions, MessageFilters, MemberFilters {
-  /** @deprecated Use `whereMessage`. */
-  where?: Filter;
+export interface FeedOptions extends PageOptions, MembershipFilter {
+  /** Only messages that match. A page may then be short, and not be the last. */
+  whereMessage?: Filter;
 }
 
 export interface ReactionOptions extends PageOptions {
@@ -64,10 +62,8 @@ async function read<M>(
   place: { start?: Start; beforeSequenceId?: bigint },
   options: AroundOptions,
 ): Promise<HistoryWindow<M>> {
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-  const [filter, limit] = [both(options.whereMessage, options.where), options.pageSize];
+  const { whereMessage: filter, pageSize: limit, asVisitor } = options;
   const request = { store, user: encodeUser(user), timeline: encodeTimeline(conversation), limit, filter, ...place };
-  const { asVisitor } = options;
   const reply = await caller.call("read", method.readHistory, { ...request, asVisitor }, options);
   if (asVisitor && !reply.asVisitor) throw ofOlderNode("the option asVisitor", undefined, "0.7");
   if ((place.start ?? filter) && !reply.isAnchored) {
@@ -117,9 +113,7 @@ export function around<M>(
 }
 
 export function feed<M>({ caller, store }: Target, user: string, options: FeedOptions): Pages<Entry<M>> {
-  const { whereMember: membershipFilter, pageSize: limit } = options;
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-  const filter = both(options.where, options.whereMessage);
+  const { whereMessage: filter, whereMember: membershipFilter, pageSize: limit } = options;
   const request = { store, user: encodeUser(user), filter, membershipFilter, limit };
   return new Pages(async (token) => {
     const reply = await caller.call(

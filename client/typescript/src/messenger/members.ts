@@ -1,6 +1,6 @@
 import type { Target } from "../calls/target.js";
 import { type Changes, encodeChanges } from "../data/changes.js";
-import { both, type Filter } from "../data/filters.js";
+import type { Filter } from "../data/filters.js";
 import { encodeInt64, encodeOptionalInt64, encodeTexts, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { decodeMessage, encodeMessage, type Fields } from "../data/values.js";
@@ -44,8 +44,6 @@ export interface RosterOptions extends PageOptions {
   whereShared?: Filter;
   /** Only members whose own fields match, such as "muted". */
   whereMember?: Filter;
-  /** @deprecated Use `whereMember`. */
-  where?: Filter;
   /** Only members who got the message `at`, or else the newest, and have not read it. */
   unread?: boolean;
   /** Leaves out who has sent the message `at`, which gives its recipients. */
@@ -163,8 +161,7 @@ export function roster({ caller, store }: Target, conversation: string, options:
     store,
     timeline: encodeTimeline(conversation),
     atSequenceId: encodeOptionalInt64(options.at, "at"),
-    // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-    filter: both(options.whereMember, options.where),
+    filter: options.whereMember,
     sharedFilter: options.whereShared,
     unreadOnly: options.unread,
     withoutSender: options.withoutSender,

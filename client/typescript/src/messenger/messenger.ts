@@ -33,7 +33,6 @@ type EditOptions = Omit<UpdateOptions, "announce">;
 /** For a first overload, so that options of the type `any` do not choose the one with state. */
 type WithoutState = devices.DeviceOptions & { state?: false };
 
-const REACTION_PREFIX = "reaction:";
 const TYPING_TTL_MS = 6000;
 
 /**
@@ -227,37 +226,6 @@ export class Messenger<M extends object = Fields> {
   reactions(conversation: string, id: Int64, options: history.ReactionOptions = {}): Pages<history.Reaction> {
     checkOptions(options, names.REACTIONS);
     return history.reactions(this.#target, conversation, id, options);
-  }
-
-  /**
-   * Adds the user to the set in the message's field "reaction:REACTION". That takes 10,000 users, and each read carries
-   * them.
-   *
-   * @deprecated Use `addReaction`. It does not count the users of a set, so messages that have sets must keep them.
-   */
-  async react(
-    conversation: string,
-    id: Int64,
-    user: string,
-    reaction: string,
-    options: EditOptions = {},
-  ): Promise<Updated> {
-    checkOptions(options, names.MESSAGE_EDIT);
-    const addToSet = { [REACTION_PREFIX + reaction]: [user] };
-    return this.store.update(conversation, id, { addToSet }, { ...options, announce: true });
-  }
-
-  /** @deprecated Use `removeReaction` for what `addReaction` has added. This takes back what `react` has added. */
-  async unreact(
-    conversation: string,
-    id: Int64,
-    user: string,
-    reaction: string,
-    options: EditOptions = {},
-  ): Promise<Updated> {
-    checkOptions(options, names.MESSAGE_EDIT);
-    const removeFromSet = { [REACTION_PREFIX + reaction]: [user] };
-    return this.store.update(conversation, id, { removeFromSet }, { ...options, announce: true });
   }
 
   /** Notes that the user has read through this id. The cursor never moves back. */

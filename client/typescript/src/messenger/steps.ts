@@ -75,13 +75,6 @@ export interface ConversationChange<M = Fields> {
 
   /** The request id, by default a random one. A repetition gets the first answer, whatever the guard would say now. */
   key?: string;
-
-  /** @deprecated Use `share`. */
-  members?: Record<string, Changes>;
-  /** @deprecated Use `purgeEarlier`. */
-  purge?: MessageTarget;
-  /** @deprecated Use `addReaction` or `removeReaction`. */
-  reaction?: MessageTarget & { kind: string; user?: string; remove?: boolean };
 }
 
 export interface ConversationChanged {
@@ -101,16 +94,7 @@ export interface ConversationChanged {
   duplicate: boolean;
 }
 
-const OF_MESSAGE = [
-  "edit",
-  "purgeEarlier",
-  "recall",
-  "delete",
-  "addReaction",
-  "removeReaction",
-  "purge",
-  "reaction",
-] as const;
+const OF_MESSAGE = ["edit", "purgeEarlier", "recall", "delete", "addReaction", "removeReaction"] as const;
 const ENDINGS = new Map([
   [undefined, Ending.UNSPECIFIED],
   ["close", Ending.CLOSE],
@@ -149,8 +133,6 @@ function encodeStep(given: ConversationChange<object>) {
   const users = (names: readonly string[] = [], field: string) =>
     [...new Set(encodeTexts(names, field))].map((user) => encodeUser(user));
   const [update, ban, unban] = [encodeUpdate(given), users(given.ban, "ban"), users(given.unban, "unban")];
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-  const shared = [given.share, given.members];
   const newer = [given.ifTargets, given.ignoreRules, update?.orMember, update?.purgeEarlier, ban.length, unban.length];
   // An older node would end the conversation, and ignore the rest.
   if (given.end && (update?.purgeEarlier === true || ban.length + unban.length > 0)) {
@@ -171,12 +153,10 @@ function encodeStep(given: ConversationChange<object>) {
     ban,
     unban,
     withHistory: given.withHistory,
-    members: shared
-      .flatMap((byUser) => Object.entries(byUser ?? {}))
-      .map(([user, changes]) => ({
-        user: encodeUser(user),
-        operations: encodeChanges(changes, true).operations,
-      })),
+    members: Object.entries(given.share ?? {}).map(([user, changes]) => ({
+      user: encodeUser(user),
+      operations: encodeChanges(changes, true).operations,
+    })),
     meta: encodeChanges(given.meta ?? {}, true).operations,
     update,
     message: given.message && encodeMessage(given.message, "message"),
@@ -190,26 +170,23 @@ function encodeUpdate(given: ConversationChange<object>): MessageInitShape<typeo
   const named = OF_MESSAGE.filter((name) => given[name] !== undefined);
   if (named.length > 1) throw invalid("MALFORMED_REQUEST", "change", named.join(" and "), "only one of these");
 
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-  const { edit, recall, purge, reaction } = given;
+  const { edit, recall } = given;
   if (edit) {
     const { keepEarlier, purgeEarlier } = edit;
     const { operations } = encodeChanges(edit, true);
     return { ...encodeTarget(edit, "edit"), operations, keepEarlier, purgeEarlier };
   }
   if (given.purgeEarlier) return { ...encodeTarget(given.purgeEarlier, "purgeEarlier"), purgeEarlier: true };
-  if (purge) return { ...encodeTarget(purge, "purge"), purgeEarlier: true };
   if (recall) {
     const keepFields = encodeTexts(recall.keep ?? [], "recall.keep");
     return { ...encodeTarget(recall, "recall"), recall: true, keepFields };
   }
   if (given.addReaction) return encodeReaction(given.addReaction, "addReaction", false);
   if (given.removeReaction) return encodeReaction(given.removeReaction, "removeReaction", true);
-  if (reaction) return encodeReaction(reaction, "reaction", reaction.remove);
   return given.delete && { ...encodeTarget(given.delete, "delete"), delete: true };
 }
 
-function encodeReaction(target: ReactionTarget, field: string, remove: boolean | undefined) {
+function encodeReaction(target: ReactionTarget, field: string, remove: boolean) {
   const user = "user" in target ? encodeUser(encodeText(target.user, `${field}.user`)) : undefined;
   const reaction = { kind: encodeText(target.kind, `${field}.kind`), user, remove };
   return { ...encodeTarget(target, field), reaction };

@@ -1,6 +1,6 @@
 import { type Conversation, conversationPage, decodeCounts } from "../calls/conversations.js";
 import type { Target } from "../calls/target.js";
-import { both, type Filter } from "../data/filters.js";
+import type { Filter } from "../data/filters.js";
 import { decodeTime, encodeInt64, encodeOptionalInt64, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { encodeMap } from "../data/values.js";
@@ -11,11 +11,10 @@ import { encodePageToken, type PageOptions, Pages } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { withKey } from "../rpc/keys.js";
 import { ownWritesOf } from "./own-writes.js";
-import type { MemberFilters } from "./selection.js";
 
-export interface MembershipFilter extends MemberFilters {
-  /** @deprecated Use `whereMember`. */
-  where?: Filter;
+export interface MembershipFilter {
+  /** Only conversations in which the user's fields match, such as those without "muted". */
+  whereMember?: Filter;
 }
 
 export interface UserListOptions extends MembershipFilter {
@@ -91,12 +90,16 @@ export async function unread(
 }
 
 function encodeSelection(user: string, options: UserListOptions) {
-  const { whereMessage, counts = {} } = options;
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-  const where = both(options.where, options.whereMember);
+  const { whereMember, whereMessage, counts = {} } = options;
   const asDelivered = options.fromInbox === true || options.asDelivered;
   const named = encodeMap(counts, "counts", (filter) => filter as Filter);
-  return { user: encodeUser(user), membershipFilter: where, asDelivered, messageFilter: whereMessage, counts: named };
+  return {
+    user: encodeUser(user),
+    membershipFilter: whereMember,
+    asDelivered,
+    messageFilter: whereMessage,
+    counts: named,
+  };
 }
 
 function obeyed<R extends { isFiltered: boolean }>({ whereMessage, counts = {} }: UserListOptions, reply: R): R {

@@ -192,7 +192,6 @@ export const FEED = { ...PAGE, ...SELECTION } as const;
 export const UNREAD = {
   ...CALL,
   ...SELECTION,
-  asDelivered: "boolean",
   fromInbox: "boolean",
   counts: ["each", "filter"],
 } as const;

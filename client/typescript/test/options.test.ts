@@ -52,6 +52,8 @@ test("conditions, keys and TTLs that a call cannot obey are refused", async (t) 
     [(o) => chat.send("team", "ana", {}, o), ["ttl", "messageKey", "expectedLastId"]],
     [(o) => chat.change("team", {}, o), ["by", "key"]],
     [(o) => chat.around("ana", "team", 1, o), ["before"]],
+    [(o) => chat.conversations("ana", o), ["asDelivered"]],
+    [(o) => chat.unread("ana", o), ["asDelivered"]],
     [(o) => chat.tail("ana", o), ["timeoutMs"]],
     [(o) => rooms.append("team", {}, o), ["ttlMs"]],
     [(o) => rooms.recall("team", 1, o), ["keep"]],
@@ -197,6 +199,28 @@ test("reads send each filter in its own place", async (t) => {
 
   assert.deepEqual(asked, [[one], [other], [one, other], [one], [other], [one], [one, other]]);
   assert.throws(() => rooms.conversations({ whereMember: one }), { field: "memberships" });
+});
+
+test("fromInbox reaches the node in the flag that each call has for it", async (t) => {
+  const asked: boolean[] = [];
+  const noting = (flag: boolean) => {
+    asked.push(flag);
+    return {};
+  };
+  const node = await fakeServices(t, (router) =>
+    router.service(UserService, {
+      listUserConversations: (request) => noting(request.fromInbox),
+      totalUnread: (request) => noting(request.asDelivered),
+    }),
+  );
+  const chat = connect(t, node).messenger("chat");
+
+  for (const options of [{}, { fromInbox: true }]) {
+    await chat.conversations("ana", options).toArray();
+    await chat.unread("ana", options);
+  }
+
+  assert.deepEqual(asked, [false, false, true, true]);
 });
 
 test("only a scan takes where, because other reads would return unfiltered data", async (t) => {

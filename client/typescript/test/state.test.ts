@@ -42,7 +42,7 @@ async function catchUp(messenger: Messenger, user: string, device = new DeviceSt
 
 async function assertAsOnServer(messenger: Messenger, user: string, device: DeviceState) {
   const rows = device.conversations();
-  for (const options of [{}, { asDelivered: true }, { fromInbox: true }]) {
+  for (const options of [{}, { fromInbox: true }]) {
     assert.deepEqual(rows.map(brief), (await messenger.conversations(user, options).toArray()).map(brief));
     assert.deepEqual(device.unread(), await messenger.unread(user, options));
   }

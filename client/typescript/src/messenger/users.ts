@@ -18,11 +18,9 @@ export interface MembershipFilter {
 }
 
 export interface UserListOptions extends MembershipFilter {
-  /** Lets the answer lack what is not yet delivered. It then costs by its size, not by the user's conversations. */
-  asDelivered?: boolean;
   /**
-   * As `asDelivered`, but a list takes its rows from the user's inbox too, so it asks few nodes on any cluster. They then
-   * show an edit, a recall or new meta only once that is delivered. This client's sends and read marks show at once.
+   * For screens: answers from the user's inbox, so it costs by the answer's size, not by the user's conversations. Messages,
+   * edits, recalls and meta then show only once they are delivered. This client's sends and read marks show at once.
    */
   fromInbox?: boolean;
   /** Only entries that match are messages, and can be the last or unread. Needs nodes of 0.6, as the next. */
@@ -69,7 +67,7 @@ export function conversations<M>(
   const { fromInbox, pageSize } = options;
   const request = { store, ...encodeSelection(user, options), fromInbox, limit: pageSize ?? 1000 };
   return new Pages(async (token) => {
-    const ownWrites = request.asDelivered ? ownWritesOf({ caller, store }, user) : [];
+    const ownWrites = fromInbox ? ownWritesOf({ caller, store }, user) : [];
     const page = { ...request, pageToken: encodePageToken(token), ownWrites };
     const call = async (rest: CallOptions) =>
       obeyed(options, await caller.call("read", method.listUserConversations, page, rest));
@@ -82,8 +80,10 @@ export async function unread(
   user: string,
   options: UserListOptions & CallOptions,
 ): Promise<UnreadTotal> {
-  const selection = encodeSelection(user, options);
-  const request = { store, ...selection, ownWrites: selection.asDelivered ? ownWritesOf({ caller, store }, user) : [] };
+  const { fromInbox } = options;
+  const ownWrites = fromInbox ? ownWritesOf({ caller, store }, user) : [];
+  // TotalUnread calls this flag as_delivered.
+  const request = { store, ...encodeSelection(user, options), asDelivered: fromInbox, ownWrites };
   const reply = obeyed(options, await caller.call("read", method.totalUnread, request, options));
   const { conversations, capped } = reply;
   return { messages: Number(reply.messages), conversations, capped, ...decodeCounts(options.counts, reply.counts) };
@@ -91,15 +91,8 @@ export async function unread(
 
 function encodeSelection(user: string, options: UserListOptions) {
   const { whereMember, whereMessage, counts = {} } = options;
-  const asDelivered = options.fromInbox === true || options.asDelivered;
   const named = encodeMap(counts, "counts", (filter) => filter as Filter);
-  return {
-    user: encodeUser(user),
-    membershipFilter: whereMember,
-    asDelivered,
-    messageFilter: whereMessage,
-    counts: named,
-  };
+  return { user: encodeUser(user), membershipFilter: whereMember, messageFilter: whereMessage, counts: named };
 }
 
 function obeyed<R extends { isFiltered: boolean }>({ whereMessage, counts = {} }: UserListOptions, reply: R): R {

@@ -27,6 +27,7 @@ export type {
   IndexField,
   IndexSchema,
   Retention,
+  StoreAlteration,
   StoreOptions,
 } from "./calls/stores.js";
 export type { StreamOptions, TailOptions } from "./calls/tail.js";

@@ -19,19 +19,19 @@ export const CLIENT = {
 
 const INDEX = ["each", ["scalarOr", { type: true, language: true }]] as const;
 const DELIVERY_LIMITS = { fanOutMembersMax: true, backlogEntriesMax: true } as const;
-export const STORE = {
-  ...CALL,
-  id: true,
-  mode: true,
+const STORE_SETTINGS = {
   ttlMs: true,
+  entriesMax: true,
+  bytesMax: true,
   coldAfterMs: true,
   index: INDEX,
   metaIndex: INDEX,
   changeRetentionMs: true,
   ownedConsumers: "boolean",
   delivery: { ...DELIVERY_LIMITS, inboxStore: true, membershipStore: true, senderField: true },
-  ifAbsent: "boolean",
 } as const;
+export const STORE = { ...CALL, ...STORE_SETTINGS, id: true, mode: true, ifAbsent: "boolean" } as const;
+export const ALTERATION = { ...STORE_SETTINGS, index: ["scalarOr", INDEX], metaIndex: ["scalarOr", INDEX] } as const;
 
 // Writes to timelines.
 
@@ -122,6 +122,7 @@ export const MESSENGER = {
   ...DELIVERY_LIMITS,
   inboxTtlMs: true,
   index: ["scalarOr", INDEX],
+  metaIndex: INDEX,
   changeRetentionMs: true,
 } as const;
 export const RULES = { ifMember: "filter", ifMeta: "filter" } as const;

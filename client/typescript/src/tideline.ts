@@ -1,4 +1,11 @@
-import { createStore, dropStore, type StoreOptions } from "./calls/stores.js";
+import {
+  alterStore,
+  createStore,
+  dropStore,
+  purgeStore,
+  type StoreAlteration,
+  type StoreOptions,
+} from "./calls/stores.js";
 import { ChangeStream } from "./changes/stream.js";
 import { checkOptions } from "./data/options.js";
 import type { Fields } from "./data/values.js";
@@ -30,9 +37,26 @@ export class Tideline {
     return this.store(name);
   }
 
+  /**
+   * Changes options of a live store, and resolves when every partition has them. A lower `ttlMs`, `entriesMax` or
+   * `bytesMax` removes entries for good.
+   */
+  async alterStore(name: string, alteration: StoreAlteration, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
+    checkOptions(alteration, names.ALTERATION, "alteration");
+    return alterStore({ caller: this.#caller, store: name }, alteration, options);
+  }
+
+  /** The store keeps its data and its name for a grace period, in which `tideline store recover` brings it back. */
   async dropStore(name: string, options: CallOptions = {}): Promise<void> {
     checkOptions(options, names.CALL);
     return dropStore({ caller: this.#caller, store: name }, options);
+  }
+
+  /** Deletes a dropped store for good, which frees its name. CONDITION_FAILED if it is not dropped. */
+  async purgeStore(name: string, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
+    return purgeStore({ caller: this.#caller, store: name }, options);
   }
 
   /** The messenger on the stores `PREFIX_conversations`, `PREFIX_inboxes` and `PREFIX_memberships`. Makes no call. */

@@ -17,6 +17,8 @@ test("ifAbsent accepts a store only if it is as asked, and not dropped", async (
     id: { id: { name: "int64" } },
     mode: { mode: "manual" },
     ttlMs: { ttlMs: 0 },
+    entriesMax: { entriesMax: 5 },
+    bytesMax: { bytesMax: 1 << 20 },
     changeRetentionMs: { changeRetentionMs: 2 * HOUR_MS },
     "index.n": { index: { n: "double" } },
     "index.text.language": { index: { text: { type: "text", language: "en" } } },
@@ -39,6 +41,7 @@ test("createStores accepts stores only if they have the settings that are given"
     changeRetentionMs: { changeRetentionMs: 2 * HOUR_MS },
     index: { index: false },
     "index.title": { index: { title: "text" } },
+    "metaIndex.title": { metaIndex: { title: "text" } },
     "delivery.fanOutMembersMax": { fanOutMembersMax: 6 },
   };
 

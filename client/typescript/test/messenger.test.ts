@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { Code } from "@connectrpc/connect";
-import { type DeviceEvent, filter, type Messenger } from "@tideline/client";
+import { type DeviceEvent, filter, type Messenger, query } from "@tideline/client";
 import { ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
 import { SearchService } from "../dist/gen/tideline/v1/search_pb.js";
 import { StoreService } from "../dist/gen/tideline/v1/store_pb.js";
@@ -34,6 +34,42 @@ test("creating stores switches the change stream on, also if they exist", async 
   await streamed.createStores();
 
   assert.deepEqual((await changes.read()).events, []);
+});
+
+test("creating stores gives them the indexes of messages and of meta", async () => {
+  const options = { index: { topic: "keyword" }, metaIndex: { title: "text" } } as const;
+  const indexed = await tideline.messenger(`i${randomUUID()}`).createStores(options);
+  await indexed.createStores(options);
+  await indexed.change("team", { join: ["ana"], meta: { set: { title: "Tea club" } }, message: { topic: "tea" } });
+
+  assert.partialDeepStrictEqual(await indexed.search("ana", query.terms("topic", "tea")).toArray(), [{ id: 1n }]);
+  const named = await indexed.store.searchMeta(query.match("title", "club")).toArray();
+  assert.partialDeepStrictEqual(named, [{ timeline: "team" }]);
+});
+
+test("an entry tells an edit from a reaction, a counter and a set", async () => {
+  await chat.join("edits", ["gil"]);
+  const { id } = await chat.send("edits", "gil", { text: "lnuch?" }, { wait: true });
+  let { position } = await catchUp(chat, "gil");
+  const editIds = async () => {
+    await chat.awaitDelivery("edits");
+    const news = await catchUp(chat, "gil", position);
+    position = news.position;
+    const entries = [news.events.at(-1)?.entry, ...(await chat.history("gil", "edits").toArray())];
+    assert.partialDeepStrictEqual(entries, [{ id }, { id }]);
+    return entries.map((entry) => entry?.editId);
+  };
+
+  await chat.addReaction("edits", id, "gil", "like");
+  await chat.change("edits", { edit: { id, increment: { views: 1 }, addToSet: { seen: ["gil"] } } });
+  assert.deepEqual(await editIds(), [undefined, undefined]);
+
+  const { changeId } = await chat.edit("edits", id, { text: "lunch?" });
+  assert.ok(changeId !== undefined && changeId > id);
+  assert.deepEqual(await editIds(), [changeId, changeId]);
+
+  await chat.addReaction("edits", id, "gil", "love");
+  assert.deepEqual(await editIds(), [changeId, changeId]);
 });
 
 test("a message reaches a device once, and so does its recall", async () => {

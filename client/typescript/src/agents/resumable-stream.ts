@@ -52,7 +52,7 @@ export class TidelineStreams {
     if (!found) {
       await tideline.createStore(name, { id: { stream: "string" }, ttlMs: options.ttlMs ?? 3_600_000, ifAbsent: true });
     } else if (options.ttlMs !== undefined && options.ttlMs !== found.ttlMs) {
-      const limit = `${found.ttlMs}, as in store ${name}; change that with 'tideline store alter'`;
+      const limit = `${found.ttlMs}, as in store ${name}; change that with alterStore`;
       throw invalid("STORE_ALREADY_EXISTS", "ttlMs", String(options.ttlMs), limit);
     }
     return streams;

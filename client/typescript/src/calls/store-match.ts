@@ -11,6 +11,8 @@ export interface Asked {
   id?: readonly { name: string; type: IdentifierType }[];
   sequenceMode?: SequenceMode;
   ttlMs?: bigint;
+  retentionMaxEntries?: bigint;
+  retentionMaxBytes?: bigint;
   coldAfterMs?: bigint;
   /** The store may index further fields, unless this has none. */
   messageIndex?: AskedIndex;
@@ -37,7 +39,7 @@ export function requireAsAsked(store: Store, asked: Asked): void {
   for (const [field, wanted, present] of comparisons(store, asked)) {
     if (wanted === undefined || wanted === present) continue;
     const [value, limit] = [String(wanted), String(present)];
-    const advice = ["id", "mode"].includes(field) ? "choose another name" : "change it with 'tideline store alter'";
+    const advice = ["id", "mode"].includes(field) ? "choose another name" : "change it with alterStore";
     const message = `store ${store.name} exists, but its ${field} is ${limit}, not ${value}; ask for that, or ${advice}`;
     throw new TidelineError("STORE_ALREADY_EXISTS", message, { field, value, limit });
   }
@@ -54,6 +56,8 @@ function* comparisons({ identifierSchema, options }: Store, asked: Asked): Gener
     SequenceMode[present.sequenceMode],
   ];
   yield ["ttlMs", asked.ttlMs, present.ttlMs];
+  yield ["entriesMax", asked.retentionMaxEntries, present.retentionMaxEntries];
+  yield ["bytesMax", asked.retentionMaxBytes, present.retentionMaxBytes];
   yield ["coldAfterMs", asked.coldAfterMs, present.coldAfterMs];
   yield ["ownedConsumers", asked.ownedConsumers, present.ownedConsumers];
   const retentionMs = present.changes?.retentionMs ?? 0n;

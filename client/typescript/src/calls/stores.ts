@@ -1,4 +1,4 @@
-import { encodeOptionalInt64, encodeText } from "../data/scalars.js";
+import { describe, encodeOptionalInt64, encodeText } from "../data/scalars.js";
 import { hasReason, invalid, ofOlderNode, promised, unless } from "../errors.js";
 import { IndexFieldType } from "../gen/tideline/v1/index_pb.js";
 import { IdentifierType, SequenceMode, StoreService } from "../gen/tideline/v1/store_pb.js";
@@ -45,13 +45,9 @@ export interface DeliveryOptions extends DeliveryLimits {
   senderField?: string;
 }
 
-/** The common options. The command line sets the others, and changes them. */
-export interface StoreOptions extends CallOptions {
-  /** The one to four fields that name a timeline, in their order. */
-  id: Record<string, keyof typeof ID_TYPES>;
-  mode?: keyof typeof MODES;
-  ttlMs?: number;
-  /** Moves older entries to HDD. Each replica needs a node with both SSD and HDD. */
+/** The common options that a store can get at its creation, and later. The command line sets the others. */
+interface StoreSettings extends Partial<Retention> {
+  /** Moves older entries to HDD; 0 for never. Each replica needs a node with both SSD and HDD. */
   coldAfterMs?: number;
   index?: IndexSchema;
   metaIndex?: IndexSchema;
@@ -61,9 +57,38 @@ export interface StoreOptions extends CallOptions {
   ownedConsumers?: boolean;
   /** Makes the timelines conversations, which the cluster delivers. `Messenger.createStores` sets it. */
   delivery?: DeliveryOptions;
+}
+
+export interface StoreOptions extends StoreSettings, CallOptions {
+  /** The one to four fields that name a timeline, in their order. */
+  id: Record<string, keyof typeof ID_TYPES>;
+  mode?: keyof typeof MODES;
   /** Accepts a store of this name if it has this `id` and the other options that are given; else STORE_ALREADY_EXISTS. */
   ifAbsent?: boolean;
 }
+
+/** The options to change, each as a whole. What is left out stays. */
+export interface StoreAlteration extends Omit<StoreSettings, "index" | "metaIndex"> {
+  /** The whole new schema, which is built while the store serves; false drops the index. */
+  index?: IndexSchema | false;
+  /** As `index`, of the timelines' meta. */
+  metaIndex?: IndexSchema | false;
+  /** How far the readers of the change stream may fall behind. 0 switches it off, which invalidates all positions. */
+  changeRetentionMs?: number;
+}
+
+/** The field of the proto's `StoreOptions` that each option changes. */
+const UPDATE_FIELDS: Record<keyof StoreAlteration, string> = {
+  ttlMs: "ttl_ms",
+  entriesMax: "retention_max_entries",
+  bytesMax: "retention_max_bytes",
+  coldAfterMs: "cold_after_ms",
+  index: "message_index",
+  metaIndex: "meta_index",
+  changeRetentionMs: "changes",
+  ownedConsumers: "owned_consumers",
+  delivery: "delivery",
+};
 
 /** A rival's store cannot be described until its partitions serve. */
 const CREATION_POLL_MS = 100;
@@ -94,9 +119,14 @@ export async function describeStore({ caller, store: name }: Target, options: Ca
   return promised((await caller.call("read", method.describeStore, { name, withoutPartitions: true }, options)).store);
 }
 
-async function isDropped({ caller, store }: Target, options: CallOptions): Promise<boolean> {
+async function isDropped(target: Target, options: CallOptions): Promise<boolean> {
+  const found = await findLiveOrDropped(target, options);
+  return found !== undefined && found.dropTimeMs > 0n;
+}
+
+async function findLiveOrDropped({ caller, store }: Target, options: CallOptions): Promise<wire.Store | undefined> {
   const { stores } = await caller.call("read", method.listStores, { includeDropped: true }, options);
-  return stores.some(({ name, dropTimeMs }) => name === store && dropTimeMs > 0n);
+  return stores.find(({ name }) => name === store);
 }
 
 function create({ caller, store: name }: Target, options: StoreOptions): Promise<wire.Store> {
@@ -114,14 +144,16 @@ function create({ caller, store: name }: Target, options: StoreOptions): Promise
   });
 }
 
-export function encodeOptions(options: Omit<StoreOptions, "id">) {
+export function encodeOptions(options: StoreAlteration & Pick<StoreOptions, "mode">) {
   const retentionMs = encodeOptionalInt64(options.changeRetentionMs, "changeRetentionMs");
   return {
     sequenceMode: options.mode === undefined ? undefined : choose(MODES, options.mode, "mode"),
     ttlMs: encodeOptionalInt64(options.ttlMs, "ttlMs"),
+    retentionMaxEntries: encodeOptionalInt64(options.entriesMax, "entriesMax"),
+    retentionMaxBytes: encodeOptionalInt64(options.bytesMax, "bytesMax"),
     coldAfterMs: encodeOptionalInt64(options.coldAfterMs, "coldAfterMs"),
-    messageIndex: options.index && encodeIndex(options.index, "index"),
-    metaIndex: options.metaIndex && encodeIndex(options.metaIndex, "metaIndex"),
+    messageIndex: encodeIndex(options.index, "index"),
+    metaIndex: encodeIndex(options.metaIndex, "metaIndex"),
     changes: retentionMs === undefined ? undefined : { retentionMs },
     ownedConsumers: options.ownedConsumers,
     delivery: options.delivery,
@@ -142,17 +174,44 @@ export async function retention(target: Target, options: CallOptions): Promise<R
   return { ttlMs: Number(ttlMs), entriesMax: Number(retentionMaxEntries), bytesMax: Number(retentionMaxBytes) };
 }
 
+export function alterStore(
+  { caller, store: name }: Target,
+  given: StoreAlteration,
+  options: CallOptions,
+): Promise<void> {
+  const all = Object.keys(UPDATE_FIELDS) as (keyof StoreAlteration)[];
+  const named = all.filter((option) => (given[option] ?? null) !== null);
+  if (named.length === 0) throw invalid("REQUIRED", "alteration", "empty", `one or more of ${all.join(", ")}`);
+
+  const updateFields = named.map((option) => UPDATE_FIELDS[option]);
+  const { changes, ...others } = encodeOptions(given);
+  // A node removes an option that is named but has no value.
+  const values = { ...others, changes: changes?.retentionMs === 0n ? undefined : changes };
+  return withKey(undefined, "request_id", async (requestId) => {
+    await caller.call("repeatable", method.alterStore, { name, requestId, updateFields, options: values }, options);
+  });
+}
+
 export function dropStore({ caller, store: name }: Target, options: CallOptions): Promise<void> {
   return withKey(undefined, "request_id", async (requestId) => {
     await caller.call("repeatable", method.dropStore, { name, requestId }, options);
   });
 }
 
+export async function purgeStore(target: Target, options: CallOptions): Promise<void> {
+  const { caller, store: name } = target;
+  const found = await findLiveOrDropped(target, options);
+  // With the store's id, a retry cannot purge the next store of this name.
+  await caller.call("repeatable", method.purgeStore, { name, storeId: found?.storeId }, options);
+}
+
 function encodeIdentifier(schema: StoreOptions["id"]) {
   return Object.entries(schema).map(([name, type]) => ({ name, type: choose(ID_TYPES, type, `id.${name}`) }));
 }
 
-function encodeIndex(schema: IndexSchema, option: string) {
+function encodeIndex(schema: IndexSchema | false | null | undefined, option: string) {
+  if (schema === false || schema === undefined || schema === null) return undefined;
+  if (typeof schema !== "object") throw invalid("MALFORMED_REQUEST", option, describe(schema), "an object of fields");
   const fields = Object.entries(schema).map(([name, given]) => {
     const field = `${option}.${name}`;
     const spelledOut: IndexField = typeof given === "string" ? { type: given } : given;

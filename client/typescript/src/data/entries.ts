@@ -11,6 +11,11 @@ export interface Entry<M = Fields> {
   /** Empty if the entry announces a change. A recalled one has only the fields that were kept. */
   message: Stored<M>;
   revision: number;
+  /**
+   * In a messenger, set if the message was edited: the id of the entry that announced the last edit. Reactions, counters
+   * and sets raise `revision`, but are no edit.
+   */
+  editId?: bigint;
   recalled: boolean;
   /** Set if the message is left out, because it was edited after the reading user had left. */
   withheld?: true;
@@ -104,6 +109,7 @@ export function decodeEntry<M>(timeline: Timeline, entry: wire.Entry): Entry<M> 
     time: decodeTime(entry.appendTimeMs),
     message: decodeMessage(entry.message) as Stored<M>,
     revision: entry.revision,
+    ...(entry.editSequenceId > 0n && { editId: entry.editSequenceId }),
     recalled: entry.recalled,
     ...(entry.withheld && { withheld: true }),
     ...(entry.additionsWithheld && { additionsWithheld: true }),

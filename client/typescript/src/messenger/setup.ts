@@ -23,6 +23,8 @@ export interface MessengerOptions extends CallOptions, DeliveryLimits {
   inboxTtlMs?: number;
   /** By default on "sender" and "text"; false for a messenger without search. */
   index?: IndexSchema | false;
+  /** What `store.searchMeta` finds conversations by, such as a title. By default nothing. */
+  metaIndex?: IndexSchema;
   /**
    * Switches on the change stream of the conversations, also if the stores exist. Its readers may fall so far behind. A
    * stream that is on keeps a longer retention.
@@ -48,7 +50,7 @@ export class Setup {
   ) {}
 
   async run(prefix: string): Promise<void> {
-    const { inboxTtlMs = INBOX_TTL_MS, index = INDEX, fanOutMembersMax, backlogEntriesMax } = this.options;
+    const { inboxTtlMs = INBOX_TTL_MS, index = INDEX, metaIndex, fanOutMembersMax, backlogEntriesMax } = this.options;
     const retentionMs = encodeOptionalInt64(this.options.changeRetentionMs, "changeRetentionMs");
     const name = conversationStoreOf(prefix);
     const found = await unless("STORE_NOT_FOUND", this.#describe(name));
@@ -65,7 +67,8 @@ export class Setup {
       id: { user: "string", conversation: "string" },
     });
     let store =
-      found ?? (await this.#ensure(name, { id: { conversation: "string" }, index: index || undefined, delivery }));
+      found ??
+      (await this.#ensure(name, { id: { conversation: "string" }, index: index || undefined, metaIndex, delivery }));
     while (!store.options?.delivery) {
       requireNotSwitchedOff(store);
       [store, memberships].forEach(requireLoaded);
@@ -89,11 +92,12 @@ export class Setup {
 
   /** Delivery and a change stream that the store lacks are not compared, because it gets them. */
   #requireAsAsked(store: Store): void {
-    const { index, changeRetentionMs, fanOutMembersMax, backlogEntriesMax } = this.options;
-    const { messageIndex, changes } = encodeOptions({ index: index === false ? {} : index, changeRetentionMs });
+    const { index, metaIndex, changeRetentionMs, fanOutMembersMax, backlogEntriesMax } = this.options;
+    const asked = encodeOptions({ index: index === false ? {} : index, metaIndex, changeRetentionMs });
     requireAsAsked(store, {
-      messageIndex,
-      changes: store.options?.changes && changes,
+      messageIndex: asked.messageIndex,
+      metaIndex: asked.metaIndex,
+      changes: store.options?.changes && asked.changes,
       delivery: store.options?.delivery && { fanOutMembersMax, backlogEntriesMax },
     });
   }

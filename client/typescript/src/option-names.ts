@@ -23,6 +23,7 @@ const STORE_SETTINGS = {
   ttlMs: true,
   entriesMax: true,
   bytesMax: true,
+  replicas: true,
   coldAfterMs: true,
   index: INDEX,
   metaIndex: INDEX,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { Code } from "@connectrpc/connect";
-import { query, type StoreAlteration } from "@tideline/client";
+import { query } from "@tideline/client";
 import { ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
 import { StoreService } from "../dist/gen/tideline/v1/store_pb.js";
 import { connect, fakeServices, refusal } from "./fake-node.js";
@@ -73,11 +73,13 @@ test("a wrong alteration is refused, and changes nothing", async () => {
     [{ mode: "manual" }, "INVALID_NAME", "alteration"],
     [{ ttlMs: 0, index: "" }, "MALFORMED_REQUEST", "index"],
     [{ ttlMs: 0, entriesMax: null }, "OUT_OF_RANGE", "entriesMax"],
+    [{ ttlMs: 0, replicas: 2 }, "OUT_OF_RANGE", "options.replicas"],
+    [{ ttlMs: 0, index: {} }, "REQUIRED", "options.message_index.fields"],
     [{ ttlMs: 5 }, "OUT_OF_RANGE", "options.ttl_ms"],
   ];
 
   for (const [alteration, reason, field] of refused) {
-    await assert.rejects(tideline.alterStore(rooms.name, alteration as StoreAlteration), { reason, field });
+    await assert.rejects(tideline.alterStore(rooms.name, alteration), { reason, field });
   }
   assert.equal((await rooms.retention()).ttlMs, HOUR_MS);
   await assert.rejects(tideline.alterStore("absent", { ttlMs: 0 }), { reason: "STORE_NOT_FOUND" });

@@ -18,6 +18,7 @@ test("ifAbsent accepts a store only if it is as asked, and not dropped", async (
     mode: { mode: "manual" },
     ttlMs: { ttlMs: 0 },
     entriesMax: { entriesMax: 5 },
+    replicas: { replicas: 3 },
     bytesMax: { bytesMax: 1 << 20 },
     changeRetentionMs: { changeRetentionMs: 2 * HOUR_MS },
     "index.n": { index: { n: "double" } },
@@ -25,7 +26,14 @@ test("ifAbsent accepts a store only if it is as asked, and not dropped", async (
     "metaIndex.title": { metaIndex: { title: "text" } },
   };
 
-  for (const asked of [{}, options, { changeRetentionMs: 1000, index: { n: "long" } } as const]) await create(asked);
+  for (const asked of [
+    {},
+    { replicas: 0 },
+    { replicas: 1 },
+    options,
+    { changeRetentionMs: 1000, index: { n: "long" } } as const,
+  ])
+    await create(asked);
   for (const [field, asked] of Object.entries(refused)) await assert.rejects(create(asked), other(field));
   await assert.rejects(TidelineStreams.open(tideline, name, { ttlMs: 1000 }), other("ttlMs"));
 

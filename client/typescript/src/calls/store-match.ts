@@ -13,6 +13,8 @@ export interface Asked {
   ttlMs?: bigint;
   retentionMaxEntries?: bigint;
   retentionMaxBytes?: bigint;
+  /** 0 follows the cluster, so any number will do. */
+  replicas?: number;
   coldAfterMs?: bigint;
   /** The store may index further fields, unless this has none. */
   messageIndex?: AskedIndex;
@@ -58,6 +60,7 @@ function* comparisons({ identifierSchema, options }: Store, asked: Asked): Gener
   yield ["ttlMs", asked.ttlMs, present.ttlMs];
   yield ["entriesMax", asked.retentionMaxEntries, present.retentionMaxEntries];
   yield ["bytesMax", asked.retentionMaxBytes, present.retentionMaxBytes];
+  if (asked.replicas) yield ["replicas", asked.replicas, present.replicas];
   yield ["coldAfterMs", asked.coldAfterMs, present.coldAfterMs];
   yield ["ownedConsumers", asked.ownedConsumers, present.ownedConsumers];
   const retentionMs = present.changes?.retentionMs ?? 0n;

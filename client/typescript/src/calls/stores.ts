@@ -47,6 +47,8 @@ export interface DeliveryOptions extends DeliveryLimits {
 
 /** The common options that a store can get at its creation, and later. The command line sets the others. */
 interface StoreSettings extends Partial<Retention> {
+  /** Copies of each partition: 1, 3 or 5. By default, or with 0, 1 below three nodes and then 3. */
+  replicas?: number;
   /** Moves older entries to HDD; 0 for never. Each replica needs a node with both SSD and HDD. */
   coldAfterMs?: number;
   index?: IndexSchema;
@@ -82,6 +84,7 @@ const UPDATE_FIELDS: Record<keyof StoreAlteration, string> = {
   ttlMs: "ttl_ms",
   entriesMax: "retention_max_entries",
   bytesMax: "retention_max_bytes",
+  replicas: "replicas",
   coldAfterMs: "cold_after_ms",
   index: "message_index",
   metaIndex: "meta_index",
@@ -151,6 +154,7 @@ export function encodeOptions(options: StoreAlteration & Pick<StoreOptions, "mod
     ttlMs: encodeOptionalInt64(options.ttlMs, "ttlMs"),
     retentionMaxEntries: encodeOptionalInt64(options.entriesMax, "entriesMax"),
     retentionMaxBytes: encodeOptionalInt64(options.bytesMax, "bytesMax"),
+    replicas: options.replicas,
     coldAfterMs: encodeOptionalInt64(options.coldAfterMs, "coldAfterMs"),
     messageIndex: encodeIndex(options.index, "index"),
     metaIndex: encodeIndex(options.metaIndex, "metaIndex"),

@@ -19,19 +19,20 @@ export const CLIENT = {
 
 const INDEX = ["each", ["scalarOr", { type: true, language: true }]] as const;
 const DELIVERY_LIMITS = { fanOutMembersMax: true, backlogEntriesMax: true } as const;
-export const STORE = {
-  ...CALL,
-  id: true,
-  mode: true,
+const STORE_SETTINGS = {
   ttlMs: true,
+  entriesMax: true,
+  bytesMax: true,
+  replicas: true,
   coldAfterMs: true,
   index: INDEX,
   metaIndex: INDEX,
   changeRetentionMs: true,
   ownedConsumers: "boolean",
   delivery: { ...DELIVERY_LIMITS, inboxStore: true, membershipStore: true, senderField: true },
-  ifAbsent: "boolean",
 } as const;
+export const STORE = { ...CALL, ...STORE_SETTINGS, id: true, mode: true, ifAbsent: "boolean" } as const;
+export const ALTERATION = { ...STORE_SETTINGS, index: ["scalarOr", INDEX], metaIndex: ["scalarOr", INDEX] } as const;
 
 // Writes to timelines.
 
@@ -82,11 +83,10 @@ export const CONVERSATIONS = {
   ...LIST,
   fields: true,
   timelines: true,
-  memberships: { store: true, user: true, where: "filter", fields: true },
+  memberships: { store: true, user: true, fields: true },
   whereMember: "filter",
   reader: true,
   whereMessage: "filter",
-  where: "filter",
   unreadWhere: "filter",
   unreadLimit: true,
   meta: true,
@@ -123,6 +123,7 @@ export const MESSENGER = {
   ...DELIVERY_LIMITS,
   inboxTtlMs: true,
   index: ["scalarOr", INDEX],
+  metaIndex: INDEX,
   changeRetentionMs: true,
 } as const;
 export const RULES = { ifMember: "filter", ifMeta: "filter" } as const;
@@ -154,9 +155,6 @@ export const STEP = {
   ban: true,
   end: true,
   key: true,
-  members: ["each", CHANGES],
-  purge: TARGET,
-  reaction: { ...REACTION, remove: "boolean" },
 } as const;
 
 export const POST = { ...KEYED, ttlMs: true } as const;
@@ -172,7 +170,6 @@ export const ROSTER = {
   ...PAGE,
   at: true,
   whereMember: "filter",
-  where: "filter",
   whereShared: "filter",
   unread: "boolean",
   withoutSender: "boolean",
@@ -189,25 +186,15 @@ export const DEVICE_TAIL = {
   whereMessage: "filter",
 } as const;
 export const DEVICE_SYNC = { ...DEVICE_TAIL, ...CALL } as const;
-export const AROUND = { ...PAGE, whereMessage: "filter", where: "filter", asVisitor: "boolean" } as const;
+export const AROUND = { ...PAGE, whereMessage: "filter", asVisitor: "boolean" } as const;
 export const HISTORY = { ...AROUND, before: true, from: true } as const;
 
-const SELECTION = { whereMessage: "filter", whereMember: "filter", where: "filter" } as const;
+const SELECTION = { whereMessage: "filter", whereMember: "filter" } as const;
 export const FEED = { ...PAGE, ...SELECTION } as const;
 export const UNREAD = {
   ...CALL,
   ...SELECTION,
-  asDelivered: "boolean",
   fromInbox: "boolean",
   counts: ["each", "filter"],
 } as const;
 export const USER_LIST = { ...UNREAD, ...PAGE } as const;
-
-export const INBOX = {
-  inbox: { store: true, timeline: true },
-  conversationStore: true,
-  reference: true,
-  memberships: true,
-  state: true,
-  limit: true,
-} as const;

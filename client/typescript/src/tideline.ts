@@ -1,9 +1,14 @@
-import { createStore, dropStore, type StoreOptions } from "./calls/stores.js";
+import {
+  alterStore,
+  createStore,
+  dropStore,
+  purgeStore,
+  type StoreAlteration,
+  type StoreOptions,
+} from "./calls/stores.js";
 import { ChangeStream } from "./changes/stream.js";
 import { checkOptions } from "./data/options.js";
 import type { Fields } from "./data/values.js";
-import type { InboxOptions } from "./inbox/events.js";
-import { InboxSync } from "./inbox/sync.js";
 import { Feed } from "./messenger/feed.js";
 import { Messenger } from "./messenger/messenger.js";
 import * as names from "./option-names.js";
@@ -32,9 +37,26 @@ export class Tideline {
     return this.store(name);
   }
 
+  /**
+   * Changes options of a live store, and resolves when every partition has them. A lower `ttlMs`, `entriesMax` or
+   * `bytesMax` removes entries for good.
+   */
+  async alterStore(name: string, alteration: StoreAlteration, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
+    checkOptions(alteration, names.ALTERATION, "alteration");
+    return alterStore({ caller: this.#caller, store: name }, alteration, options);
+  }
+
+  /** The store keeps its data and its name for a grace period, in which `tideline store recover` brings it back. */
   async dropStore(name: string, options: CallOptions = {}): Promise<void> {
     checkOptions(options, names.CALL);
     return dropStore({ caller: this.#caller, store: name }, options);
+  }
+
+  /** Deletes a dropped store for good, which frees its name. CONDITION_FAILED if it is not dropped. */
+  async purgeStore(name: string, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, names.CALL);
+    return purgeStore({ caller: this.#caller, store: name }, options);
   }
 
   /** The messenger on the stores `PREFIX_conversations`, `PREFIX_inboxes` and `PREFIX_memberships`. Makes no call. */
@@ -50,17 +72,6 @@ export class Tideline {
   /** The change stream of a store. Makes no call. */
   changes<M extends object = Fields>(store: string): ChangeStream<M> {
     return new ChangeStream({ caller: this.#caller, store });
-  }
-
-  /**
-   * Brings one device of a user up to date, from an inbox that the application writes.
-   *
-   * @deprecated Use a messenger's `sync` or `tail`, and let the cluster write the inboxes. Its `createStores` takes over
-   *   existing stores.
-   */
-  inboxSync(options: InboxOptions): InboxSync {
-    checkOptions(options, names.INBOX);
-    return new InboxSync(this.#caller, options);
   }
 
   /** Ends the tails, and fails running calls with CLIENT_CLOSED. */

@@ -17,13 +17,23 @@ test("ifAbsent accepts a store only if it is as asked, and not dropped", async (
     id: { id: { name: "int64" } },
     mode: { mode: "manual" },
     ttlMs: { ttlMs: 0 },
+    entriesMax: { entriesMax: 5 },
+    replicas: { replicas: 3 },
+    bytesMax: { bytesMax: 1 << 20 },
     changeRetentionMs: { changeRetentionMs: 2 * HOUR_MS },
     "index.n": { index: { n: "double" } },
     "index.text.language": { index: { text: { type: "text", language: "en" } } },
     "metaIndex.title": { metaIndex: { title: "text" } },
   };
 
-  for (const asked of [{}, options, { changeRetentionMs: 1000, index: { n: "long" } } as const]) await create(asked);
+  for (const asked of [
+    {},
+    { replicas: 0 },
+    { replicas: 1 },
+    options,
+    { changeRetentionMs: 1000, index: { n: "long" } } as const,
+  ])
+    await create(asked);
   for (const [field, asked] of Object.entries(refused)) await assert.rejects(create(asked), other(field));
   await assert.rejects(TidelineStreams.open(tideline, name, { ttlMs: 1000 }), other("ttlMs"));
 
@@ -39,6 +49,7 @@ test("createStores accepts stores only if they have the settings that are given"
     changeRetentionMs: { changeRetentionMs: 2 * HOUR_MS },
     index: { index: false },
     "index.title": { index: { title: "text" } },
+    "metaIndex.title": { metaIndex: { title: "text" } },
     "delivery.fanOutMembersMax": { fanOutMembersMax: 6 },
   };
 

@@ -1,6 +1,6 @@
 import { type Conversation, conversationPage, decodeCounts } from "../calls/conversations.js";
 import type { Target } from "../calls/target.js";
-import { both, type Filter } from "../data/filters.js";
+import type { Filter } from "../data/filters.js";
 import { decodeTime, encodeInt64, encodeOptionalInt64, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { encodeMap } from "../data/values.js";
@@ -11,19 +11,16 @@ import { encodePageToken, type PageOptions, Pages } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { withKey } from "../rpc/keys.js";
 import { ownWritesOf } from "./own-writes.js";
-import type { MemberFilters } from "./selection.js";
 
-export interface MembershipFilter extends MemberFilters {
-  /** @deprecated Use `whereMember`. */
-  where?: Filter;
+export interface MembershipFilter {
+  /** Only conversations in which the user's fields match, such as those without "muted". */
+  whereMember?: Filter;
 }
 
 export interface UserListOptions extends MembershipFilter {
-  /** Lets the answer lack what is not yet delivered. It then costs by its size, not by the user's conversations. */
-  asDelivered?: boolean;
   /**
-   * As `asDelivered`, but a list takes its rows from the user's inbox too, so it asks few nodes on any cluster. They then
-   * show an edit, a recall or new meta only once that is delivered. This client's sends and read marks show at once.
+   * For screens: answers from the user's inbox, so it costs by the answer's size, not by the user's conversations. Messages,
+   * edits, recalls and meta then show only once they are delivered. This client's sends and read marks show at once.
    */
   fromInbox?: boolean;
   /** Only entries that match are messages, and can be the last or unread. Needs nodes of 0.6, as the next. */
@@ -70,7 +67,7 @@ export function conversations<M>(
   const { fromInbox, pageSize } = options;
   const request = { store, ...encodeSelection(user, options), fromInbox, limit: pageSize ?? 1000 };
   return new Pages(async (token) => {
-    const ownWrites = request.asDelivered ? ownWritesOf({ caller, store }, user) : [];
+    const ownWrites = fromInbox ? ownWritesOf({ caller, store }, user) : [];
     const page = { ...request, pageToken: encodePageToken(token), ownWrites };
     const call = async (rest: CallOptions) =>
       obeyed(options, await caller.call("read", method.listUserConversations, page, rest));
@@ -83,20 +80,19 @@ export async function unread(
   user: string,
   options: UserListOptions & CallOptions,
 ): Promise<UnreadTotal> {
-  const selection = encodeSelection(user, options);
-  const request = { store, ...selection, ownWrites: selection.asDelivered ? ownWritesOf({ caller, store }, user) : [] };
+  const { fromInbox } = options;
+  const ownWrites = fromInbox ? ownWritesOf({ caller, store }, user) : [];
+  // TotalUnread calls this flag as_delivered.
+  const request = { store, ...encodeSelection(user, options), asDelivered: fromInbox, ownWrites };
   const reply = obeyed(options, await caller.call("read", method.totalUnread, request, options));
   const { conversations, capped } = reply;
   return { messages: Number(reply.messages), conversations, capped, ...decodeCounts(options.counts, reply.counts) };
 }
 
 function encodeSelection(user: string, options: UserListOptions) {
-  const { whereMessage, counts = {} } = options;
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the older name still holds
-  const where = both(options.where, options.whereMember);
-  const asDelivered = options.fromInbox === true || options.asDelivered;
+  const { whereMember, whereMessage, counts = {} } = options;
   const named = encodeMap(counts, "counts", (filter) => filter as Filter);
-  return { user: encodeUser(user), membershipFilter: where, asDelivered, messageFilter: whereMessage, counts: named };
+  return { user: encodeUser(user), membershipFilter: whereMember, messageFilter: whereMessage, counts: named };
 }
 
 function obeyed<R extends { isFiltered: boolean }>({ whereMessage, counts = {} }: UserListOptions, reply: R): R {

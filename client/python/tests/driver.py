@@ -11,7 +11,7 @@ import traceback
 from pathlib import Path
 
 import tideline
-from tideline import Field, inbox, query
+from tideline import Field, query
 
 TAGS = {
     "$int": int,
@@ -88,17 +88,10 @@ def changes(request):
     }
 
 
-def reference(entry):
-    copy = entry.message
-    if "conversation" not in copy:
-        return None
-    return inbox.Reference(copy["conversation"], copy["conversation_sequence_id"], "text" in copy)
-
-
 class Driver:
     def __init__(self, is_asyncio):
         self.is_asyncio = is_asyncio
-        self.client = self.entries = self.cursors = self.state = None
+        self.client = self.entries = self.cursors = None
 
     async def run(self, r):
         timeline = tuple(r.get("timeline", ()))
@@ -178,8 +171,6 @@ class Driver:
                     if (cursor.reader, cursor.id) == (r["reader"], r["id"]):
                         where = fields_of(cursor.timeline)
                         return {"timeline": where, "reader": cursor.reader, "id": cursor.id}
-            case "inbox":
-                return await self.inbox(store, timeline, r)
             case "parallel":
                 return await asyncio.gather(*map(self.beside_others, r["calls"]))
             case unknown:
@@ -200,7 +191,6 @@ class Driver:
             timeout=r.get("timeoutMs", 10_000) / 1000,
             transport=sys.argv[2],
         )
-        self.state = inbox.State().to_json()
 
     async def fan_out(self, store, r):
         options = given(r, key="key")
@@ -238,25 +228,6 @@ class Driver:
             }
             for conversation in listed
         ]
-
-    async def inbox(self, store, timeline, r):
-        events, has_more = [], True
-        while has_more:
-            sync = store.inbox_sync(
-                timeline,
-                conversations=self.client.store(r["conversationStore"]),
-                reference=reference,
-                memberships=lambda: positions(r["conversations"]),
-                state=inbox.State.from_json(self.state),
-                **given(r, limit="pageSize"),
-            )
-            batch = await done(sync.pull())
-            events += batch.events
-            self.state, has_more = batch.state.to_json(), batch.has_more
-        return {
-            "delivered": [shown(event) for event in events if isinstance(event, tideline.Entry)],
-            "fellBack": any(isinstance(event, inbox.FellBack) for event in events),
-        }
 
     def beside_others(self, request):
         call = self.run(request)

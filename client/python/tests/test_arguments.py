@@ -5,7 +5,7 @@ from uuid import UUID
 import pytest
 
 import tideline
-from tideline import Field, InvalidRequestError, _values, inbox, query
+from tideline import Field, InvalidRequestError, _values, query
 
 
 @pytest.mark.parametrize(
@@ -85,12 +85,6 @@ def test_a_closed_client_says_so(address):
     client.close()
     with pytest.raises(tideline.TidelineError, match="CLIENT_CLOSED"):
         client.store("any").get("room", 1)
-
-
-def test_an_inbox_state_keeps_every_kind_of_identifier():
-    timelines = ["a", 2**62 + 1, b"\xff", ("a", 1, b"\x00")]
-    state = inbox.State(3, dict.fromkeys(timelines, 2**60 + 1), 0, frozenset(timelines))
-    assert inbox.State.from_json(state.to_json()) == state
 
 
 def test_a_uuid_stands_for_its_string(store, test):

@@ -1,6 +1,6 @@
 """The client of Tideline. `Client` blocks, and `tideline.aio.Client` is its twin for asyncio."""
 
-from tideline import aio, changes, inbox, messenger, query
+from tideline import aio, changes, messenger, query
 from tideline._changes import AddToSet, Increment, Remove, RemoveFromSet, SetIfAbsent
 from tideline._errors import (
     AccessError,
@@ -41,7 +41,6 @@ from tideline._sync.change_worker import ChangeWorker
 from tideline._sync.client import Client
 from tideline._sync.devices import DeviceTail, StateTail
 from tideline._sync.feed import Feed
-from tideline._sync.inbox import InboxSync
 from tideline._sync.messenger import Messenger
 from tideline._sync.pages import Listing, Scan
 from tideline._sync.signals import SignalTail
@@ -76,7 +75,6 @@ __all__ = [
     "Head",
     "Heartbeat",
     "Hit",
-    "InboxSync",
     "Increment",
     "InvalidRequestError",
     "Json",
@@ -105,7 +103,6 @@ __all__ = [
     "Updated",
     "aio",
     "changes",
-    "inbox",
     "messenger",
     "query",
 ]

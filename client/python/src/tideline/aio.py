@@ -5,7 +5,6 @@ from tideline._async.change_worker import ChangeWorker
 from tideline._async.client import Client
 from tideline._async.devices import DeviceTail, StateTail
 from tideline._async.feed import Feed
-from tideline._async.inbox import InboxSync
 from tideline._async.messenger import Messenger
 from tideline._async.pages import Listing, Scan
 from tideline._async.signals import SignalTail
@@ -19,7 +18,6 @@ __all__ = [
     "CursorTail",
     "DeviceTail",
     "Feed",
-    "InboxSync",
     "Listing",
     "Messenger",
     "Scan",

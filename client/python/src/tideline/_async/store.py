@@ -1,6 +1,5 @@
 """One store, with all calls about it."""
 
-from collections.abc import Callable
 from datetime import timedelta
 
 from tideline._async.appends import Appends
@@ -8,14 +7,10 @@ from tideline._async.caller import Caller
 from tideline._async.conversations import Conversations
 from tideline._async.cursors import Cursors
 from tideline._async.edits import Edits
-from tideline._async.inbox import InboxSync, Memberships
 from tideline._async.meta import Metas
 from tideline._async.reads import Reads
 from tideline._async.search import Searches
-from tideline._deprecation import deprecated
-from tideline._model import Entry, Retention
-from tideline._values import TimelineLike, canonical
-from tideline.inbox import Reference, State
+from tideline._model import Retention
 from tideline.v1 import store_pb2 as wire
 
 
@@ -35,25 +30,4 @@ class Store(Appends, Edits, Reads, Conversations, Searches):
         ttl = timedelta(milliseconds=options.ttl_ms) if options.ttl_ms else None
         return Retention(
             ttl, options.retention_max_entries or None, options.retention_max_bytes or None
-        )
-
-    @deprecated("Use Messenger.sync or Messenger.tail.", category=None)
-    def inbox_sync(
-        self,
-        inbox: TimelineLike,
-        *,
-        conversations: "Store",
-        reference: Callable[[Entry], Reference | None],
-        memberships: Memberships,
-        state: State | None = None,
-        limit: int = 200,
-    ) -> InboxSync:
-        """Brings one device up to date from an inbox in this store.
-
-        `reference` tells which entry of which conversation an inbox entry stands for, if any.
-        `memberships` returns the user's conversations, each with the id after which they joined
-        or a `Membership`. It must not lack one that has reached the inbox, so do not cache it.
-        """
-        return InboxSync(
-            self, canonical(inbox), conversations, reference, memberships, state or State(), limit
         )

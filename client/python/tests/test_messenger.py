@@ -43,8 +43,8 @@ def test_a_message_reaches_a_device_once_and_so_does_its_recall(chat):
     assert chat.unread("bob", where_member={"pinned": True}).messages == 0
     chat.mark_read("team", "bob", sent.id)
     assert [(each.timeline, each.unread) for each in chat.conversations("bob")] == [("team", 0)]
-    assert chat.react("team", sent.id, "bob", "👍").values == {"reaction:👍": ["bob"]}
-    assert not chat.unreact("team", sent.id, "bob", "👍").values.get("reaction:👍")
+    assert chat.add_reaction("team", sent.id, "bob", "👍").reaction_count == 1
+    assert chat.remove_reaction("team", sent.id, "bob", "👍").reaction_count == 0
 
     chat.recall("team", sent.id)
     chat.await_delivery("team")

@@ -45,7 +45,7 @@ def test_the_first_screen_has_recent_messages_with_their_ttls(chat):
     assert (last["skipped"].id, last["message"].expires) == (1, sent.time + HOUR)
     view = last["state"].state
     assert (view.member, view.ttl, view.timer) == (True, 3 * HOUR, 2 * HOUR)
-    [row] = chat.conversations("cy", as_delivered=True)
+    [row] = chat.conversations("cy")
     assert list(chat.conversations("cy", from_inbox=True)) == [row]
     assert (view.row.last, view.row.unread) == (row.last, 4)
     assert chat.describe("brief").timer == 2 * HOUR
@@ -65,7 +65,7 @@ def test_an_end_user_hides_clears_and_forgets_only_for_themselves(chat):
         view = until(tail, lambda e: e.kind == "state" and e.state.row.unread == 1).state
         assert [n for n in range(1, 5) if any(n in ids for ids in view.removed)] == [1, 3]
         assert [entry.id for entry in phone.history("ana", "team")] == [2]
-        assert phone.unread("ana", as_delivered=True).messages == 1
+        assert phone.unread("ana", from_inbox=True).messages == 1
         with pytest.raises(tideline.AccessError):
             phone.hide("team", "bob", [2])
         with pytest.raises(tideline.InvalidRequestError, match="OUT_OF_RANGE"):

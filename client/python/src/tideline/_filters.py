@@ -143,12 +143,3 @@ def encode_filter(where: Where | None) -> types_pb2.Filter | None:
     equal = [(Field(name) == value)._wire for name, value in where.items()]
     getattr(wire, "and").CopyFrom(types_pb2.FilterList(filters=equal))
     return wire
-
-
-def both(one: Where | None, other: Where | None) -> Where | None:
-    """Joins a filter with the one that was given under its older name."""
-    if one is None or other is None:
-        return other if one is None else one
-    wire = types_pb2.Filter()
-    getattr(wire, "and").filters.extend([encode_filter(one), encode_filter(other)])
-    return Filter(wire)

@@ -51,8 +51,6 @@ class MessageChange:
     _: KW_ONLY
     only_if: Where | None = field(default=None, repr=False)
     """The message must match; else CONDITION_FAILED."""
-    where: Where | None = None
-    """Deprecated: use `only_if`."""
     only_own: bool = False
     """`by` can change others' messages only by counters and own reactions. This forbids those."""
     only_own_or: Where | None = field(default=None, repr=False)
@@ -89,8 +87,6 @@ class React(MessageChange):
 
     user: Name
     kind: str
-    remove: bool = field(default=False, kw_only=True)
-    """Deprecated: use the step's `remove_reaction`."""
 
 
 @dataclass(frozen=True, slots=True)

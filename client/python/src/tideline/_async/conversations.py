@@ -2,7 +2,6 @@
 
 import time
 from collections.abc import Callable, Iterable, Sequence
-from typing import overload
 
 from google.protobuf.message import Message
 
@@ -10,9 +9,8 @@ from tideline import _replies
 from tideline._async.caller import Caller
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
-from tideline._deprecation import deprecated
 from tideline._errors import TidelineError, older_node
-from tideline._filters import Where, both, encode_filter
+from tideline._filters import Where, encode_filter
 from tideline._io_async import sleep
 from tideline._model import Conversation, Page
 from tideline._values import (
@@ -70,7 +68,6 @@ def _is_unavailable(row: Conversation) -> bool:
 
 
 class Conversations(StoreCalls):
-    @overload
     def conversations(
         self,
         timelines: Iterable[TimelineLike] | None = None,
@@ -86,48 +83,6 @@ class Conversations(StoreCalls):
         meta: Sequence[str] | bool = False,
         membership_fields: Sequence[str] | bool = False,
         page_size: int = PAGE_SIZE_MAX,
-    ) -> Listing[Conversation]: ...
-
-    @overload
-    @deprecated(
-        "Use where_message for where, and where_member for membership_where.", category=None
-    )
-    def conversations(
-        self,
-        timelines: Iterable[TimelineLike] | None = None,
-        *,
-        prefix: TimelineLike | None = None,
-        memberships: tuple[str, TimelineLike] | None = None,
-        reader: Name = "",
-        where_message: Where | None = None,
-        unread_where: Where | None = None,
-        unread_limit: int | None = None,
-        where_member: Where | None = None,
-        fields: Sequence[str] | None = None,
-        meta: Sequence[str] | bool = False,
-        membership_fields: Sequence[str] | bool = False,
-        page_size: int = PAGE_SIZE_MAX,
-        where: Where | None = None,
-        membership_where: Where | None = None,
-    ) -> Listing[Conversation]: ...
-
-    def conversations(
-        self,
-        timelines: Iterable[TimelineLike] | None = None,
-        *,
-        prefix: TimelineLike | None = None,
-        memberships: tuple[str, TimelineLike] | None = None,
-        reader: Name = "",
-        where_message: Where | None = None,
-        unread_where: Where | None = None,
-        unread_limit: int | None = None,
-        where_member: Where | None = None,
-        fields: Sequence[str] | None = None,
-        meta: Sequence[str] | bool = False,
-        membership_fields: Sequence[str] | bool = False,
-        page_size: int = PAGE_SIZE_MAX,
-        where: Where | None = None,
-        membership_where: Where | None = None,
     ) -> Listing[Conversation]:
         """Timelines by their last message, newest first, with the unread count of `reader`.
 
@@ -142,11 +97,10 @@ class Conversations(StoreCalls):
         """
         if [timelines, prefix, memberships].count(None) != 2:
             raise ValueError("give exactly one of timelines, prefix and memberships")
-        where_member = both(where_member, membership_where)
         request = wire.ListConversationsRequest(
             store=self._store,
             reader=encode_text(reader, "reader"),
-            message_filter=encode_filter(both(where_message, where)),
+            message_filter=encode_filter(where_message),
             unread_filter=encode_filter(unread_where),
             unread_limit=unread_limit,
             projection=encode_projection(fields),

@@ -8,9 +8,8 @@ from google.protobuf.message import Message
 from tideline._async.caller import Caller
 from tideline._async.calls import StoreCalls
 from tideline._async.tails import _Stream
-from tideline._deprecation import deprecated
 from tideline._device_pages import device_page, state_page
-from tideline._filters import Where, both, encode_filter
+from tideline._filters import Where, encode_filter
 from tideline._values import Name, encode_user
 from tideline.messenger import DevicePage, StatePage
 from tideline.v1 import inbox_pb2 as wire
@@ -86,21 +85,6 @@ class Devices(StoreCalls):
         where_message: Where | None = None,
     ) -> StatePage: ...
 
-    @overload
-    @deprecated("Use where_message for message_where.", category=None)
-    async def sync(
-        self,
-        user: Name,
-        position: bytes | None = None,
-        *,
-        from_now: bool = False,
-        page_size: int | None = None,
-        state: Literal[True],
-        recent: int | None = None,
-        where_message: Where | None = None,
-        message_where: Where | None = None,
-    ) -> StatePage: ...
-
     async def sync(
         self,
         user: Name,
@@ -111,7 +95,6 @@ class Devices(StoreCalls):
         state: bool = False,
         recent: int | None = None,
         where_message: Where | None = None,
-        message_where: Where | None = None,
     ) -> DevicePage | StatePage:
         """What is new for a device. Call again with the page's position while it `has_more`.
 
@@ -122,7 +105,6 @@ class Devices(StoreCalls):
         with at most so many messages. A page then has up to 1,000 events by default, and else 100.
         With `where_message`, rows count only what matches, as in `conversations`. That needs 0.7.
         """
-        where_message = both(where_message, message_where)
         request = self._request(user, position, from_now, page_size, state, recent, where_message)
         reply = await self._caller.call(request, wire.SyncInboxResponse)
         return state_page(request, reply) if state else device_page(request, reply)
@@ -151,21 +133,6 @@ class Devices(StoreCalls):
         where_message: Where | None = None,
     ) -> StateTail: ...
 
-    @overload
-    @deprecated("Use where_message for message_where.", category=None)
-    def tail(
-        self,
-        user: Name,
-        position: bytes | None = None,
-        *,
-        from_now: bool = False,
-        page_size: int | None = None,
-        state: Literal[True],
-        recent: int | None = None,
-        where_message: Where | None = None,
-        message_where: Where | None = None,
-    ) -> StateTail: ...
-
     def tail(
         self,
         user: Name,
@@ -176,10 +143,8 @@ class Devices(StoreCalls):
         state: bool = False,
         recent: int | None = None,
         where_message: Where | None = None,
-        message_where: Where | None = None,
     ) -> DeviceTail | StateTail:
         """The pages of `sync` as they come. It opens at the first read, and resumes on any node."""
-        where_message = both(where_message, message_where)
         request = self._request(user, position, from_now, page_size, state, recent, where_message)
         return StateTail(self._caller, request) if state else DeviceTail(self._caller, request)
 

@@ -1,14 +1,12 @@
 """Writes that change or remove entries."""
 
 from collections.abc import Mapping, Sequence
-from typing import overload
 
 from tideline import _changes
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
-from tideline._deprecation import deprecated
 from tideline._errors import InvalidRequestError, Kind, TidelineError, invalid
-from tideline._filters import Where, both, encode_filter
+from tideline._filters import Where, encode_filter
 from tideline._model import Removed, Updated
 from tideline._values import Name, TimelineLike, decode_message, encode_id, encode_message
 from tideline.v1 import timeline_pb2 as wire
@@ -33,7 +31,6 @@ class Edits(StoreCalls):
         )
         await self._caller.call(request, wire.PutResponse, Kind.ONCE)
 
-    @overload
     async def update(
         self,
         timeline: TimelineLike,
@@ -44,34 +41,6 @@ class Edits(StoreCalls):
         expected_revision: int | None = None,
         announce: bool | None = None,
         key: Name | None = None,
-    ) -> Updated: ...
-
-    @overload
-    @deprecated("Use only_if for where.", category=None)
-    async def update(
-        self,
-        timeline: TimelineLike,
-        entry_id: int,
-        changes: Mapping[str, object],
-        *,
-        only_if: Where | None = None,
-        expected_revision: int | None = None,
-        announce: bool | None = None,
-        key: Name | None = None,
-        where: Where | None = None,
-    ) -> Updated: ...
-
-    async def update(
-        self,
-        timeline: TimelineLike,
-        entry_id: int,
-        changes: Mapping[str, object],
-        *,
-        only_if: Where | None = None,
-        expected_revision: int | None = None,
-        announce: bool | None = None,
-        key: Name | None = None,
-        where: Where | None = None,
     ) -> Updated:
         """Gives each field a new value or a change, such as `Increment(1)`: all of them or none.
 
@@ -82,7 +51,7 @@ class Edits(StoreCalls):
             store=self._store,
             timeline=encode_id(timeline),
             sequence_id=entry_id,
-            condition=encode_filter(both(only_if, where)),
+            condition=encode_filter(only_if),
             expected_revision=expected_revision,
             announce=_encode_announce(announce),
             request_id=key_or_new(key),

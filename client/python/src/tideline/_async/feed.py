@@ -2,15 +2,14 @@
 
 from collections.abc import AsyncIterator, Mapping
 from datetime import datetime, timedelta
-from typing import Self, cast, overload
+from typing import Self, cast
 
 from tideline._async.appends import key_or_new
 from tideline._async.messenger import INBOX_TTL, INDEX, Messenger
 from tideline._async.pages import Listing
 from tideline._async.store_setup import FEED, MessengerSetup, describe_store
-from tideline._deprecation import deprecated
 from tideline._errors import TidelineError, conflict
-from tideline._filters import Where, both
+from tideline._filters import Where
 from tideline._model import Entry
 from tideline._schemas import Index
 from tideline._values import Name
@@ -75,7 +74,6 @@ class Feed:
             done = await self.messenger.change(author, by=author, message=post, key=key)
         return Posted(cast(int, done.id), cast(datetime, done.time), done.duplicate)
 
-    @overload
     def home(
         self,
         user: Name,
@@ -83,40 +81,15 @@ class Feed:
         where_message: Where | None = None,
         where_member: Where | None = None,
         page_size: int = 100,
-    ) -> Listing[Entry]: ...
-
-    @overload
-    @deprecated("Use where_message for where, and where_member for member_where.", category=None)
-    def home(
-        self,
-        user: Name,
-        *,
-        where_message: Where | None = None,
-        where_member: Where | None = None,
-        page_size: int = 100,
-        where: Where | None = None,
-        member_where: Where | None = None,
-    ) -> Listing[Entry]: ...
-
-    def home(
-        self,
-        user: Name,
-        *,
-        where_message: Where | None = None,
-        where_member: Where | None = None,
-        page_size: int = 100,
-        where: Where | None = None,
-        member_where: Where | None = None,
     ) -> Listing[Entry]:
         """As `Messenger.feed`: the posts of all whom the user follows. `timeline` is the author."""
         return self.messenger.feed(
             user,
-            where_message=both(where_message, where),
-            where_member=both(where_member, member_where),
+            where_message=where_message,
+            where_member=where_member,
             page_size=page_size,
         )
 
-    @overload
     def posts(
         self,
         user: Name,
@@ -125,30 +98,6 @@ class Feed:
         before: int | None = None,
         limit: int | None = None,
         where_message: Where | None = None,
-    ) -> AsyncIterator[Entry]: ...
-
-    @overload
-    @deprecated("Use where_message for where.", category=None)
-    def posts(
-        self,
-        user: Name,
-        author: Name,
-        *,
-        before: int | None = None,
-        limit: int | None = None,
-        where_message: Where | None = None,
-        where: Where | None = None,
-    ) -> AsyncIterator[Entry]: ...
-
-    def posts(
-        self,
-        user: Name,
-        author: Name,
-        *,
-        before: int | None = None,
-        limit: int | None = None,
-        where_message: Where | None = None,
-        where: Where | None = None,
     ) -> AsyncIterator[Entry]:
         """An author's public page as any user sees it, with that user's own reactions.
 
@@ -159,7 +108,7 @@ class Feed:
             author,
             before=before,
             limit=limit,
-            where_message=both(where_message, where),
+            where_message=where_message,
             as_visitor=True,
         )
         return self._if_feed(entries)

@@ -2,14 +2,12 @@
 
 from collections.abc import AsyncIterator
 from datetime import datetime
-from typing import overload
 
 from tideline import _replies
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import Listing
-from tideline._deprecation import deprecated
 from tideline._errors import invalid, older_node
-from tideline._filters import Where, both, encode_filter
+from tideline._filters import Where, encode_filter
 from tideline._model import Entry
 from tideline._values import (
     Name,
@@ -25,36 +23,6 @@ from tideline.v1 import inbox_pb2 as wire
 
 
 class History(StoreCalls):
-    @overload
-    def history(
-        self,
-        user: Name,
-        conversation: Name,
-        *,
-        before: int | None = None,
-        limit: int | None = None,
-        page_size: int = 100,
-        start: int | None = None,
-        where_message: Where | None = None,
-        as_visitor: bool = False,
-    ) -> AsyncIterator[Entry]: ...
-
-    @overload
-    @deprecated("Use where_message for where.", category=None)
-    def history(
-        self,
-        user: Name,
-        conversation: Name,
-        *,
-        before: int | None = None,
-        limit: int | None = None,
-        page_size: int = 100,
-        start: int | None = None,
-        where_message: Where | None = None,
-        as_visitor: bool = False,
-        where: Where | None = None,
-    ) -> AsyncIterator[Entry]: ...
-
     async def history(
         self,
         user: Name,
@@ -66,7 +34,6 @@ class History(StoreCalls):
         start: int | None = None,
         where_message: Where | None = None,
         as_visitor: bool = False,
-        where: Where | None = None,
     ) -> AsyncIterator[Entry]:
         """The messages that the user may see, newest first. A stranger gets NOT_A_MEMBER.
 
@@ -74,7 +41,7 @@ class History(StoreCalls):
         of 0.6. `as_visitor` reads all messages, as on a public page. It is for accounts, and
         needs 0.7.
         """
-        request = self._history_request(user, conversation, both(where_message, where))
+        request = self._history_request(user, conversation, where_message)
         request.MergeFrom(
             wire.ReadHistoryRequest(
                 before_sequence_id=before, from_sequence_id=start, as_visitor=as_visitor
@@ -94,7 +61,6 @@ class History(StoreCalls):
             else:
                 return
 
-    @overload
     async def around(
         self,
         user: Name,
@@ -104,35 +70,9 @@ class History(StoreCalls):
         where_message: Where | None = None,
         limit: int = 100,
         as_visitor: bool = False,
-    ) -> HistoryWindow: ...
-
-    @overload
-    @deprecated("Use where_message for where.", category=None)
-    async def around(
-        self,
-        user: Name,
-        conversation: Name,
-        place: int | datetime,
-        *,
-        where_message: Where | None = None,
-        limit: int = 100,
-        as_visitor: bool = False,
-        where: Where | None = None,
-    ) -> HistoryWindow: ...
-
-    async def around(
-        self,
-        user: Name,
-        conversation: Name,
-        place: int | datetime,
-        *,
-        where_message: Where | None = None,
-        limit: int = 100,
-        as_visitor: bool = False,
-        where: Where | None = None,
     ) -> HistoryWindow:
         """A page of history around a message or a date, as for a search hit. Needs nodes of 0.6."""
-        request = self._history_request(user, conversation, both(where_message, where))
+        request = self._history_request(user, conversation, where_message)
         request.limit, request.as_visitor = limit, as_visitor
         if isinstance(place, datetime):
             request.around_time_ms = encode_time(place)
@@ -163,7 +103,6 @@ class History(StoreCalls):
             reply.next_from_sequence_id or None,
         )
 
-    @overload
     def feed(
         self,
         user: Name,
@@ -171,30 +110,6 @@ class History(StoreCalls):
         where_message: Where | None = None,
         where_member: Where | None = None,
         page_size: int = 100,
-    ) -> Listing[Entry]: ...
-
-    @overload
-    @deprecated("Use where_message for where, and where_member for member_where.", category=None)
-    def feed(
-        self,
-        user: Name,
-        *,
-        where_message: Where | None = None,
-        where_member: Where | None = None,
-        page_size: int = 100,
-        where: Where | None = None,
-        member_where: Where | None = None,
-    ) -> Listing[Entry]: ...
-
-    def feed(
-        self,
-        user: Name,
-        *,
-        where_message: Where | None = None,
-        where_member: Where | None = None,
-        page_size: int = 100,
-        where: Where | None = None,
-        member_where: Where | None = None,
     ) -> Listing[Entry]:
         """The delivered messages of all conversations that the user is in, newest first.
 
@@ -206,8 +121,8 @@ class History(StoreCalls):
             lambda token: wire.ReadFeedRequest(
                 store=self._store,
                 user=encode_user(user),
-                filter=encode_filter(both(where_message, where)),
-                membership_filter=encode_filter(both(where_member, member_where)),
+                filter=encode_filter(where_message),
+                membership_filter=encode_filter(where_member),
                 limit=page_size,
                 page_token=token,
                 own_writes=self._caller.own_writes.of(self._store, user),

@@ -2,15 +2,13 @@
 
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
-from typing import overload
 
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
 from tideline._changes import add_operations
-from tideline._deprecation import deprecated
 from tideline._errors import Kind, TidelineError, invalid, older_node
-from tideline._filters import Where, both, encode_filter
+from tideline._filters import Where, encode_filter
 from tideline._values import (
     Name,
     decode_message,
@@ -133,7 +131,6 @@ class Members(StoreCalls):
         add_operations(request, changes)
         await self._caller.call(request, wire.UpdateMemberResponse, Kind.REPEATABLE, key)
 
-    @overload
     def roster(
         self,
         conversation: Name,
@@ -145,36 +142,6 @@ class Members(StoreCalls):
         without_sender: bool = False,
         banned: bool = False,
         where_shared: Where | None = None,
-    ) -> Listing[RosterMember]: ...
-
-    @overload
-    @deprecated("Use where_member for where.", category=None)
-    def roster(
-        self,
-        conversation: Name,
-        *,
-        at: int | None = None,
-        where_member: Where | None = None,
-        unread: bool = False,
-        page_size: int = PAGE_SIZE_MAX,
-        without_sender: bool = False,
-        banned: bool = False,
-        where_shared: Where | None = None,
-        where: Where | None = None,
-    ) -> Listing[RosterMember]: ...
-
-    def roster(
-        self,
-        conversation: Name,
-        *,
-        at: int | None = None,
-        where_member: Where | None = None,
-        unread: bool = False,
-        page_size: int = PAGE_SIZE_MAX,
-        without_sender: bool = False,
-        banned: bool = False,
-        where_shared: Where | None = None,
-        where: Where | None = None,
     ) -> Listing[RosterMember]:
         """The present members with their fields and cursors, by name. Needs cluster version 0.6.
 
@@ -185,7 +152,7 @@ class Members(StoreCalls):
         `without_sender` leaves out who has sent the message `at`, which gives its recipients.
         `banned` lists the banned users instead, and needs cluster version 0.7.
         """
-        condition = encode_filter(both(where_member, where))
+        condition = encode_filter(where_member)
         of_shared = encode_filter(where_shared)
 
         def members(reply: wire.QueryMembersResponse) -> list[RosterMember]:

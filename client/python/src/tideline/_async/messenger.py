@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import timedelta
 from types import MappingProxyType
-from typing import Self, overload
+from typing import Self
 
 from tideline._async.caller import Caller
 from tideline._async.devices import Devices
@@ -15,9 +15,7 @@ from tideline._async.steps import Steps
 from tideline._async.store import Store
 from tideline._async.store_setup import MessengerSetup
 from tideline._async.users import Users
-from tideline._changes import AddToSet, RemoveFromSet
-from tideline._deprecation import deprecated
-from tideline._filters import Where, both
+from tideline._filters import Where
 from tideline._model import Entry, Hit, Removed, Updated
 from tideline._schemas import Index, encode_index, require_text_for
 from tideline._values import Name, encode_retention, encode_text
@@ -27,7 +25,6 @@ from tideline.v1.store_pb2 import DeliveryOptions, StoreOptions
 
 INDEX: Index = MappingProxyType({"sender": "keyword", "text": "text"})
 INBOX_TTL = timedelta(days=14)
-_REACTION_PREFIX = "reaction:"
 
 
 class Messenger(Members, Steps, Signals, Devices, History, Users):
@@ -86,7 +83,6 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         )
         return self
 
-    @overload
     async def edit(
         self,
         conversation: Name,
@@ -95,34 +91,10 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         *,
         only_if: Where | None = None,
         key: Name | None = None,
-    ) -> Updated: ...
-
-    @overload
-    @deprecated("Use only_if for where.", category=None)
-    async def edit(
-        self,
-        conversation: Name,
-        entry_id: int,
-        changes: Mapping[str, object],
-        *,
-        only_if: Where | None = None,
-        key: Name | None = None,
-        where: Where | None = None,
-    ) -> Updated: ...
-
-    async def edit(
-        self,
-        conversation: Name,
-        entry_id: int,
-        changes: Mapping[str, object],
-        *,
-        only_if: Where | None = None,
-        key: Name | None = None,
-        where: Where | None = None,
     ) -> Updated:
         """As `Store.update`, for any message. For a user, take a step with `by`."""
         return await self.store.update(
-            conversation, entry_id, changes, only_if=both(only_if, where), announce=True, key=key
+            conversation, entry_id, changes, only_if=only_if, announce=True, key=key
         )
 
     async def recall(
@@ -137,23 +109,6 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         return await self.store.try_recall(
             conversation, entry_id, keep=keep, announce=True, key=key
         )
-
-    @deprecated("Use add_reaction.", category=None)
-    async def react(self, conversation: Name, entry_id: int, user: Name, reaction: str) -> Updated:
-        """Adds the user to the set in the message's field "reaction:REACTION".
-
-        That takes 10,000 users, and each read carries them. `add_reaction` does not count the users
-        of a set, so messages that have sets must keep them.
-        """
-        changes = {_REACTION_PREFIX + reaction: AddToSet(user)}
-        return await self.edit(conversation, entry_id, changes)
-
-    @deprecated("Use remove_reaction for what add_reaction has added.", category=None)
-    async def unreact(
-        self, conversation: Name, entry_id: int, user: Name, reaction: str
-    ) -> Updated:
-        changes = {_REACTION_PREFIX + reaction: RemoveFromSet(user)}
-        return await self.edit(conversation, entry_id, changes)
 
     async def mark_read(self, conversation: Name, user: Name, entry_id: int) -> int:
         """Moves the user's cursor forward, never back. Returns where it stands."""

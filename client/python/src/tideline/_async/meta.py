@@ -2,7 +2,6 @@
 
 import builtins  # In the class below, `list` is a method.
 from collections.abc import Iterable, Mapping, Sequence
-from typing import overload
 
 from tideline import _changes, _errors, _replies
 from tideline._async.appends import key_or_new
@@ -10,9 +9,8 @@ from tideline._async.batches import IDENTIFIERS, MESSAGES, Batch
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
 from tideline._attempts import Attempts
-from tideline._deprecation import deprecated
 from tideline._errors import InvalidRequestError, Kind, NotFoundError, TidelineError
-from tideline._filters import Where, both, encode_filter
+from tideline._filters import Where, encode_filter
 from tideline._model import Meta, Updated
 from tideline._values import (
     Name,
@@ -117,7 +115,6 @@ class Metas(StoreCalls):
         batch = Batch(self._caller, Kind.REPEATABLE, MESSAGES, send, request_id)
         return await batch.run(items)
 
-    @overload
     async def update(
         self,
         timeline: TimelineLike,
@@ -127,32 +124,6 @@ class Metas(StoreCalls):
         only_if: Where | None = None,
         expected_revision: int | None = None,
         key: Name | None = None,
-    ) -> Updated: ...
-
-    @overload
-    @deprecated("Use only_if for where.", category=None)
-    async def update(
-        self,
-        timeline: TimelineLike,
-        changes: Mapping[str, object],
-        *,
-        create: bool = False,
-        only_if: Where | None = None,
-        expected_revision: int | None = None,
-        key: Name | None = None,
-        where: Where | None = None,
-    ) -> Updated: ...
-
-    async def update(
-        self,
-        timeline: TimelineLike,
-        changes: Mapping[str, object],
-        *,
-        create: bool = False,
-        only_if: Where | None = None,
-        expected_revision: int | None = None,
-        key: Name | None = None,
-        where: Where | None = None,
     ) -> Updated:
         """Changes fields as `Store.update` does. `create` makes the meta if there is none.
 
@@ -162,7 +133,7 @@ class Metas(StoreCalls):
         request = wire.UpdateMetaRequest(
             store=self._store,
             timeline=encode_id(timeline),
-            condition=encode_filter(both(only_if, where)),
+            condition=encode_filter(only_if),
             expected_revision=expected_revision,
             create_if_absent=create,
         )

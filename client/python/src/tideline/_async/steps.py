@@ -1,17 +1,15 @@
 """One guarded, atomic step of a conversation."""
 
 from collections.abc import Iterable, Mapping
-from dataclasses import replace
 from datetime import timedelta
-from typing import Literal, overload
+from typing import Literal
 
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.members import names_of
 from tideline._changes import encode_operations
-from tideline._deprecation import deprecated
 from tideline._errors import InvalidRequestError, Kind, invalid, older_node
-from tideline._filters import Where, both, encode_filter
+from tideline._filters import Where, encode_filter
 from tideline._values import (
     Name,
     decode_message,
@@ -43,7 +41,6 @@ _ENDINGS = {
 
 
 class Steps(StoreCalls):
-    @overload
     async def change(
         self,
         conversation: Name,
@@ -71,74 +68,6 @@ class Steps(StoreCalls):
         ignore_rules: bool = False,
         ban: Iterable[Name] = (),
         unban: Iterable[Name] = (),
-    ) -> ConversationChanged: ...
-
-    @overload
-    @deprecated(
-        "Use share for members, and edit, recall, delete, add_reaction, remove_reaction "
-        "or purge_earlier for update.",
-        category=None,
-    )
-    async def change(
-        self,
-        conversation: Name,
-        *,
-        by: Name | None = None,
-        if_member: Where | None = None,
-        if_meta: Where | None = None,
-        if_new: bool = False,
-        join: Iterable[Name] = (),
-        with_history: bool = False,
-        share: Mapping[str, Mapping[str, object]] | None = None,
-        meta: Mapping[str, object] | None = None,
-        edit: Edit | None = None,
-        recall: Recall | None = None,
-        delete: Delete | None = None,
-        add_reaction: React | None = None,
-        remove_reaction: React | None = None,
-        purge_earlier: PurgeEarlier | None = None,
-        message: Mapping[str, object] | None = None,
-        ttl: timedelta | None = None,
-        leave: Iterable[Name] = (),
-        end: Literal["close", "dissolve"] | None = None,
-        key: Name | None = None,
-        if_targets: Where | None = None,
-        ignore_rules: bool = False,
-        ban: Iterable[Name] = (),
-        unban: Iterable[Name] = (),
-        members: Mapping[str, Mapping[str, object]] | None = None,
-        update: MessageChange | None = None,
-    ) -> ConversationChanged: ...
-
-    async def change(
-        self,
-        conversation: Name,
-        *,
-        by: Name | None = None,
-        if_member: Where | None = None,
-        if_meta: Where | None = None,
-        if_new: bool = False,
-        join: Iterable[Name] = (),
-        with_history: bool = False,
-        share: Mapping[str, Mapping[str, object]] | None = None,
-        meta: Mapping[str, object] | None = None,
-        edit: Edit | None = None,
-        recall: Recall | None = None,
-        delete: Delete | None = None,
-        add_reaction: React | None = None,
-        remove_reaction: React | None = None,
-        purge_earlier: PurgeEarlier | None = None,
-        message: Mapping[str, object] | None = None,
-        ttl: timedelta | None = None,
-        leave: Iterable[Name] = (),
-        end: Literal["close", "dissolve"] | None = None,
-        key: Name | None = None,
-        if_targets: Where | None = None,
-        ignore_rules: bool = False,
-        ban: Iterable[Name] = (),
-        unban: Iterable[Name] = (),
-        members: Mapping[str, Mapping[str, object]] | None = None,
-        update: MessageChange | None = None,
     ) -> ConversationChanged:
         """Checks conditions and takes the other parts in this order, all or none of them.
 
@@ -161,10 +90,7 @@ class Steps(StoreCalls):
         """
         if end not in _ENDINGS:
             raise invalid("OUT_OF_RANGE", "end", end, "close or dissolve")
-        if add_reaction is not None and add_reaction.remove:
-            raise invalid("MALFORMED_REQUEST", "add_reaction", "remove", "a React without it")
-        removal = remove_reaction and replace(remove_reaction, remove=True)
-        update = _at_most_one(edit, recall, delete, add_reaction, removal, purge_earlier, update)
+        update = _at_most_one(edit, recall, delete, add_reaction, remove_reaction, purge_earlier)
         key = key_or_new(key)
         request = wire.ChangeConversationRequest(
             store=self._store,
@@ -185,10 +111,10 @@ class Steps(StoreCalls):
             with_history=with_history,
             members=(
                 wire.SharedChange(user=encode_user(user), operations=encode_operations(changes))
-                for user, changes in [*(share or {}).items(), *(members or {}).items()]
+                for user, changes in (share or {}).items()
             ),
             meta=encode_operations(meta or {}, "meta"),
-            update=None if update is None else _encode_update(update),
+            update=None if update is None else _encode_update(update, remove_reaction is not None),
             message=None if message is None else encode_message(message),
             message_ttl_ms=encode_retention(ttl, "ttl"),
             ending=_ENDINGS[end],
@@ -263,7 +189,7 @@ def _needs_version_07(request: wire.ChangeConversationRequest) -> bool:
     )
 
 
-def _encode_update(update: MessageChange) -> wire.MessageChange:
+def _encode_update(update: MessageChange, removes_reaction: bool) -> wire.MessageChange:
     match update:
         case Edit():
             change = wire.MessageChange(
@@ -282,17 +208,17 @@ def _encode_update(update: MessageChange) -> wire.MessageChange:
         case React():
             kind, user = encode_text(update.kind, "kind"), encode_user(update.user)
             change = wire.MessageChange(
-                reaction=wire.ReactionChange(kind=kind, user=user, remove=update.remove)
+                reaction=wire.ReactionChange(kind=kind, user=user, remove=removes_reaction)
             )
         case _:
             raise TypeError(
-                "update must be an Edit, Recall, Delete, React or PurgeEarlier, "
+                "a change of a message must be an Edit, Recall, Delete, React or PurgeEarlier, "
                 f"not {type(update).__name__}"
             )
     change.MergeFrom(
         wire.MessageChange(
             sequence_id=update.id,
-            condition=encode_filter(both(update.only_if, update.where)),
+            condition=encode_filter(update.only_if),
             only_own=update.only_own or update.only_own_or is not None,
             or_member=encode_filter(update.only_own_or),
         )

@@ -1,7 +1,7 @@
 """What one user of a messenger sees, and that user's erasure."""
 
 from collections.abc import Iterable, Mapping
-from typing import TypeVar, overload
+from typing import TypeVar
 
 from google.protobuf.message import Message
 
@@ -9,9 +9,8 @@ from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.conversations import ConversationListing
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
-from tideline._deprecation import deprecated
 from tideline._errors import Kind, TidelineError, older_node
-from tideline._filters import Where, both, encode_filter
+from tideline._filters import Where, encode_filter
 from tideline._model import Conversation
 from tideline._values import Name, decode_time, encode_id, encode_text, encode_user
 from tideline.messenger import ErasureReport, UnreadTotal
@@ -22,127 +21,60 @@ Reply = TypeVar("Reply", bound=Message)
 
 
 class Users(StoreCalls):
-    @overload
     def conversations(
         self,
         user: Name,
         *,
         where_member: Where | None = None,
         page_size: int = PAGE_SIZE_MAX,
-        as_delivered: bool = False,
         where_message: Where | None = None,
         counts: Mapping[str, Where] | None = None,
         from_inbox: bool = False,
-    ) -> Listing[Conversation]: ...
-
-    @overload
-    @deprecated("Use where_member for where, and where_message for message_where.", category=None)
-    def conversations(
-        self,
-        user: Name,
-        *,
-        where_member: Where | None = None,
-        page_size: int = PAGE_SIZE_MAX,
-        as_delivered: bool = False,
-        where_message: Where | None = None,
-        counts: Mapping[str, Where] | None = None,
-        from_inbox: bool = False,
-        where: Where | None = None,
-        message_where: Where | None = None,
-    ) -> Listing[Conversation]: ...
-
-    def conversations(
-        self,
-        user: Name,
-        *,
-        where_member: Where | None = None,
-        page_size: int = PAGE_SIZE_MAX,
-        as_delivered: bool = False,
-        where_message: Where | None = None,
-        counts: Mapping[str, Where] | None = None,
-        from_inbox: bool = False,
-        where: Where | None = None,
-        message_where: Where | None = None,
     ) -> Listing[Conversation]:
         """Those that the user is or was in, newest first. `where_member` tests their fields.
 
-        `as_delivered` lets the answer lack what is not yet delivered. It then costs by its size,
-        not by the user's conversations. `from_inbox` also takes the rows from the user's inbox, so
-        that it asks few nodes on any cluster. They then show edits and meta once delivered. This
-        client's sends and read marks show at once.
+        By default the list shows every write at once. `from_inbox` is for screens: it takes the
+        rows from the user's inbox, so a page costs by its size and asks few nodes. Rows then show
+        messages, edits and meta once delivered. This client's sends and read marks show at once.
 
         Only entries that match `where_message` can be the last or unread. `counts` names up to four
         further counts of unread messages, such as of mentions. Both need nodes of 0.6.
         """
-        messages, counted = (
-            encode_filter(both(where_message, message_where)),
-            _encode_counts(counts),
-        )
+        messages, counted = encode_filter(where_message), _encode_counts(counts)
         return ConversationListing(
             self._caller,
             lambda token: wire.ListUserConversationsRequest(
                 store=self._store,
                 user=encode_user(user),
-                membership_filter=encode_filter(both(where_member, where)),
+                membership_filter=encode_filter(where_member),
                 limit=page_size,
                 page_token=token,
-                as_delivered=as_delivered or from_inbox,
                 from_inbox=from_inbox,
                 message_filter=messages,
                 counts=counted,
-                own_writes=self._own_writes(user, as_delivered or from_inbox),
+                own_writes=self._own_writes(user, from_inbox),
             ),
             list(counted) if counted or messages else None,
         )
 
-    @overload
     async def unread(
         self,
         user: Name,
         *,
         where_member: Where | None = None,
-        as_delivered: bool = False,
         where_message: Where | None = None,
         counts: Mapping[str, Where] | None = None,
         from_inbox: bool = False,
-    ) -> UnreadTotal: ...
-
-    @overload
-    @deprecated("Use where_member for where, and where_message for message_where.", category=None)
-    async def unread(
-        self,
-        user: Name,
-        *,
-        where_member: Where | None = None,
-        as_delivered: bool = False,
-        where_message: Where | None = None,
-        counts: Mapping[str, Where] | None = None,
-        from_inbox: bool = False,
-        where: Where | None = None,
-        message_where: Where | None = None,
-    ) -> UnreadTotal: ...
-
-    async def unread(
-        self,
-        user: Name,
-        *,
-        where_member: Where | None = None,
-        as_delivered: bool = False,
-        where_message: Where | None = None,
-        counts: Mapping[str, Where] | None = None,
-        from_inbox: bool = False,
-        where: Where | None = None,
-        message_where: Where | None = None,
     ) -> UnreadTotal:
         """The number for a badge, without own messages. The options are as in `conversations`."""
         request = wire.TotalUnreadRequest(
             store=self._store,
             user=encode_user(user),
-            membership_filter=encode_filter(both(where_member, where)),
-            as_delivered=as_delivered or from_inbox,
-            message_filter=encode_filter(both(where_message, message_where)),
+            membership_filter=encode_filter(where_member),
+            as_delivered=from_inbox,  # This request has no field from_inbox.
+            message_filter=encode_filter(where_message),
             counts=_encode_counts(counts),
-            own_writes=self._own_writes(user, as_delivered or from_inbox),
+            own_writes=self._own_writes(user, from_inbox),
         )
         reply = await self._caller.call(request, wire.TotalUnreadResponse)
         if (request.counts or request.HasField("message_filter")) and not reply.is_filtered:
@@ -150,8 +82,8 @@ class Users(StoreCalls):
         sums = {name: reply.counts.get(name, 0) for name in counts or ()}
         return UnreadTotal(reply.messages, reply.conversations, reply.capped, counts=sums)
 
-    def _own_writes(self, user: Name, as_delivered: bool) -> list[wire.OwnWrite]:
-        return self._caller.own_writes.of(self._store, user) if as_delivered else []
+    def _own_writes(self, user: Name, from_inbox: bool) -> list[wire.OwnWrite]:
+        return self._caller.own_writes.of(self._store, user) if from_inbox else []
 
     async def hide(self, conversation: Name, user: Name, ids: Iterable[int]) -> None:
         """Deletes up to 1,000 messages for this user alone.

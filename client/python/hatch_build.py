@@ -67,7 +67,9 @@ def requirements() -> list[str]:
         run_protoc(f"--python_out={folder}", "google/protobuf/empty.proto")
         stub = Path(folder, "google/protobuf/empty_pb2.py").read_text(encoding="utf-8")
     [protobuf] = re.findall(r"# Protobuf Python Version: (\S+)", stub)
-    return [f"grpcio>={metadata.version('grpcio-tools')}", f"protobuf>={protobuf}", "hpack>=4"]
+    grpcio = metadata.version("grpcio-tools")
+    # _http2.py extends classes of h2 and hpack, so it needs their present major versions.
+    return [f"grpcio>={grpcio}", f"protobuf>={protobuf}", "h2>=4.4.1,<5", "hpack>=4.2,<5"]
 
 
 class MetadataHook(MetadataHookInterface):

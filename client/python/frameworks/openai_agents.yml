@@ -9,6 +9,7 @@ dependencies:
   - grpcio
   - grpcio-tools
   - protobuf
+  - h2>=4.4.1,<5
   - hpack
   - hatchling
   - mypy=1.20

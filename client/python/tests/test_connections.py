@@ -1,3 +1,4 @@
+import re
 import socketserver
 import subprocess
 import sys
@@ -31,8 +32,8 @@ for _ in range(2):
 
 def test_the_package_names_its_dependencies():
     required = [each for each in metadata.requires("tideline-client") if "extra ==" not in each]
-    names = [each.partition(">=")[0] for each in required]
-    assert names == ["grpcio", "hpack", "protobuf"]
+    names = [re.split("[<>]", each)[0] for each in required]
+    assert names == ["grpcio", "h2", "hpack", "protobuf"]
 
 
 def test_the_package_has_its_licence():

@@ -1,6 +1,7 @@
 """The transport on Python's sockets, and when it is chosen. ClientBehavioursIT has more."""
 
 import asyncio
+import logging
 import socketserver
 import ssl
 import subprocess
@@ -20,6 +21,7 @@ from tideline.v1.timeline_pb2 import AppendResponse
 DATA, HEADERS, RESET, SETTINGS, PING, GO_AWAY, CONTINUATION = 0, 1, 3, 4, 6, 7, 9
 END_STREAM, END_HEADERS, PADDED = 1, 4, 8
 REPLY = AppendResponse(sequence_id=7).SerializeToString()
+GRPC = {":status": "200", "content-type": "application/grpc"}
 
 
 def frame(kind, flags=0, payload=b"", stream=1):
@@ -37,7 +39,7 @@ def go_away(last):
 def answer(stream=1, is_padded=False):
     message = len(REPLY).to_bytes(5) + REPLY
     flags, data = (PADDED, b"\2" + message + bytes(2)) if is_padded else (0, message)
-    start = block({":status": "200", "content-type": "application/grpc"})
+    start = block(GRPC)
     return (
         frame(HEADERS, 0, start[:3], stream)
         + frame(CONTINUATION, END_HEADERS, start[3:], stream)
@@ -69,7 +71,7 @@ def test_a_call_gets_its_reply_also_from_a_peer_that_goes_away(notice):
         (frame(RESET, 0, (7).to_bytes(4)), False),
         (frame(RESET, 0, (2).to_bytes(4)), True),
         (frame(RESET, 0, (8).to_bytes(4)), True),
-        (frame(DATA, END_STREAM), True),
+        (frame(HEADERS, END_HEADERS, block(GRPC)) + frame(DATA, END_STREAM), True),
         (frame(HEADERS, END_HEADERS, block({":status": "502"})) + frame(DATA, 0, b"<html>"), True),
     ],
 )
@@ -85,6 +87,38 @@ def test_a_ping_is_answered_and_another_protocol_is_named():
     assert session.output() == frame(PING, 1, b"12345678", 0)
     with pytest.raises(ConnectionError, match="does not speak HTTP/2"):
         session.take(b"HTTP/1.1 400 Bad Request")
+
+
+def test_what_is_due_before_a_peer_goes_away_is_still_sent():
+    session, _ = after(b"")
+    session.take(frame(PING, 0, b"12345678", 0) + go_away(1))
+    assert session.output() == frame(PING, 1, b"12345678", 0)
+
+
+def test_a_refusal_may_end_in_a_space():
+    refusal = block(GRPC | {"grpc-status": "3", "grpc-message": "no store named "})
+    session, call = after(frame(HEADERS, END_HEADERS | END_STREAM, refusal))
+    assert (call.failure.details(), session.takes_a_call()) == ("no store named ", True)
+
+
+def test_a_peer_that_allows_no_stream_takes_no_call():
+    no_streams = (3).to_bytes(2) + bytes(4)
+    session, _ = after(answer() + frame(SETTINGS, 0, no_streams, 0))
+    assert not session.takes_a_call()
+
+
+def test_a_token_stays_out_of_the_debug_log(caplog):
+    session = _http2.Session("node:7420", "https")
+    session.output()
+    with caplog.at_level(logging.DEBUG):
+        session.begin("/a/B", b"", [("authorization", "Bearer secret")], 1)
+    sent = session.output()
+    headers = sent[9 : 9 + int.from_bytes(sent[:3])]
+
+    assert "authorization" in caplog.text
+    assert "secret" not in caplog.text
+    assert repr(headers) not in caplog.text
+    assert ("authorization", "Bearer secret") in hpack.Decoder().decode(headers)
 
 
 class Peer(socketserver.StreamRequestHandler):
@@ -273,7 +307,9 @@ def test_loops_in_other_threads_use_and_close_a_client(address, store, room):
     asyncio.run(main())
 
 
-@pytest.mark.parametrize("malformed", [frame(HEADERS, END_HEADERS, b"\xff"), frame(RESET)])
+@pytest.mark.parametrize(
+    "malformed", [frame(HEADERS, END_HEADERS, b"\xff"), frame(RESET), frame(DATA, END_STREAM)]
+)
 def test_a_malformed_frame_breaks_the_connection(malformed):
     with pytest.raises(ConnectionError, match="is malformed"):
         after(malformed)

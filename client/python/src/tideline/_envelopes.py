@@ -38,7 +38,7 @@ def encode_call(number: int, method: str, request: bytes, trace: str, seconds: f
     """A MultiplexRequest with one call. Joined, several are one with all their calls."""
     timeout_ms = min(int(seconds * 1000) + 1, _TIMEOUT_MS_MAX)
     call = b"\x08%b\x10%b%b%b%b" % (  # The tags of `id` and `timeout_ms`.
-        varint(number),
+        _varint(number),
         _usual_varint(timeout_ms),
         _before_request(method),
         _usual_varint(len(request)),
@@ -71,10 +71,10 @@ def decode_reply(reply: MultiplexReply, reply_type: type[R]) -> R | MultiplexErr
 @cache
 def _before_request(method: str) -> bytes:
     name = b"" if method in OWN_FIELDS else MultiplexCall(method=method[1:]).SerializeToString()
-    return name + varint(OWN_FIELDS.get(method, MultiplexCall.REQUEST_FIELD_NUMBER) << 3 | 2)
+    return name + _varint(OWN_FIELDS.get(method, MultiplexCall.REQUEST_FIELD_NUMBER) << 3 | 2)
 
 
-def varint(number: int) -> bytes:
+def _varint(number: int) -> bytes:
     digits = []
     while number > 0x7F:
         digits.append(number & 0x7F | 0x80)
@@ -83,4 +83,4 @@ def varint(number: int) -> bytes:
     return bytes(digits)
 
 
-_usual_varint = lru_cache(maxsize=1024)(varint)
+_usual_varint = lru_cache(maxsize=1024)(_varint)

@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 import pytest
 
 import tideline
-from tideline import Field, Increment, ReactionCount
+from tideline import Field, Increment, ReactionCount, query
 from tideline.messenger import Delete, Edit, PurgeEarlier, ReadBy, Recall
 
 IS_ADMIN = {"role": "admin"}
@@ -122,6 +122,34 @@ def test_a_recall_removes_edit_history_and_reactions(chat):
     [entry] = chat.history("bob", "edits")
     assert (entry.message, entry.earlier, entry.reactions) == ({"sender": "ana"}, [], {})
     assert list(chat.reactions("edits", 1, seen_by="bob")) == []
+
+
+def test_an_entry_tells_an_edit_from_a_reaction(chat):
+    create(chat, "marks", "gil")
+    chat.add_reaction("marks", 1, "gil", "👍")
+    chat.edit("marks", 1, {"replies": Increment()})
+    [entry] = chat.history("gil", "marks")
+    assert (entry.revision, entry.edit_id) == (2, None)
+
+    edit = chat.edit("marks", 1, {"text": "hi"})
+    chat.remove_reaction("marks", 1, "gil", "👍")
+    chat.await_delivery("marks")
+
+    [entry] = chat.history("gil", "marks")
+    assert entry.edit_id == edit.change_id > 1
+    assert chat.store.get("marks", 1).edit_id == edit.change_id
+    assert chat.sync("gil").events[-1].entry.edit_id == edit.change_id
+
+
+@pytest.mark.parametrize("kind", ["messenger", "feed"])
+def test_conversations_are_found_by_their_meta(client, kind):
+    prefix = f"titles-{secrets.token_hex(4)}"
+    getattr(client, kind)(prefix).create_stores(meta_index={"title": "text"}, language="en")
+    titled = client.messenger(prefix)
+    titled.change("team", join=["ana"], meta={"title": "Running club"})
+
+    hits = titled.store.search_meta(query.match("title", "run"))
+    assert [hit.item.timeline for hit in hits] == ["team"]
 
 
 def test_history_goes_both_ways_and_list_and_badge_count_mentions_alike(chat):

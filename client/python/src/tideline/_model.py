@@ -53,6 +53,11 @@ class Entry:
     """What edits have replaced and kept, the oldest first. A read with `fields` has none."""
     reactions: dict[str, ReactionCount] = field(default_factory=dict, kw_only=True, repr=False)
     """By kind, what `add_reaction` has added. A read with `fields` has none."""
+    edit_id: int | None = field(default=None, kw_only=True, repr=False)
+    """In a messenger, the id of the CHANGE entry of the last edit; None if it was not edited.
+
+    Reactions, counters and sets raise `revision`, but are no edit.
+    """
 
 
 @dataclass(frozen=True, slots=True)

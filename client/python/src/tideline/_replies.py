@@ -44,6 +44,7 @@ def entry(timeline: TimelineId, wire: types_pb2.Entry) -> Entry:
         additions_withheld=wire.additions_withheld,
         ttl=decode_retention(wire.ttl_ms),
         target_expired=wire.target_expired,
+        edit_id=wire.edit_sequence_id or None,
         # Iterating an empty repeated field costs several times as much as testing it.
         earlier=[_earlier(each) for each in wire.earlier] if wire.earlier else [],
         reactions={it.kind: _reaction_count(it) for it in wire.reactions} if wire.reactions else {},

@@ -18,7 +18,14 @@ _DELIVERY_DEFAULTS = {
     "fan_out_members_max": 1_000,
     "backlog_entries_max": 10_000,
 }
-_PLAIN = ("ttl_ms", "cold_after_ms", "retention_max_entries", "replicas", "owned_consumers")
+_PLAIN = (
+    "ttl_ms",
+    "cold_after_ms",
+    "retention_max_entries",
+    "retention_max_bytes",
+    "replicas",
+    "owned_consumers",
+)
 
 
 def require_as_asked(
@@ -35,7 +42,7 @@ def require_equal(store: wire.Store, option: str, asked: object, present: object
     if asked == present:
         return
     is_fixed = option in ("identifier", "sequence_mode")
-    advice = "choose another name" if is_fixed else "change it with 'tideline store alter'"
+    advice = "choose another name" if is_fixed else "change it with alter_store"
     error = AlreadyExistsError(
         f"{option} of the existing store {store.name} is {present}, not {asked};"
         f" ask for that, or {advice}"

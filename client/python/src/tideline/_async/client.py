@@ -11,19 +11,19 @@ from tideline._async.connections import Transport
 from tideline._async.feed import Feed
 from tideline._async.messenger import Messenger
 from tideline._async.store import Store
-from tideline._async.store_setup import create_store
+from tideline._async.store_setup import create_store, purge_store
 from tideline._attempts import new_key
 from tideline._errors import Kind
 from tideline._nodes import Tls
 from tideline._schemas import (
+    UNCHANGED,
     Index,
-    encode_delivery,
-    encode_index,
+    Unchanged,
+    encode_alteration,
+    encode_options,
     encode_sequence_mode,
-    require_text_for,
 )
 from tideline._traces import Traceparent
-from tideline._values import encode_retention
 from tideline.messenger import Delivery
 from tideline.v1 import store_pb2 as wire
 
@@ -88,6 +88,7 @@ class Client:
         sequence_mode: Literal["dense", "monotonic", "manual"] | None = None,
         ttl: timedelta | None = None,
         max_entries: int | None = None,
+        max_bytes: int | None = None,
         replicas: int | None = None,
         message_index: Index | None = None,
         meta_index: Index | None = None,
@@ -107,24 +108,68 @@ class Client:
         `cold_after` moves older entries to HDD; each replica needs a node with both SSD and HDD.
         With `owned_consumers`, an account that may only read works only for consumers that it owns.
         """
-        require_text_for(language, message_index, meta_index)
-        options = wire.StoreOptions(
-            sequence_mode=None if sequence_mode is None else encode_sequence_mode(sequence_mode),
-            ttl_ms=encode_retention(ttl, "ttl"),
-            cold_after_ms=encode_retention(cold_after, "cold_after"),
-            owned_consumers=owned_consumers,
-            retention_max_entries=max_entries,
+        options = encode_options(
+            ttl=ttl,
+            max_entries=max_entries,
+            max_bytes=max_bytes,
             replicas=replicas,
-            message_index=encode_index(message_index, language),
-            meta_index=encode_index(meta_index, language),
-            delivery=None if delivery is None else encode_delivery(delivery),
+            message_index=message_index,
+            meta_index=meta_index,
+            language=language,
+            change_retention=change_retention,
+            delivery=delivery,
+            cold_after=cold_after,
+            owned_consumers=owned_consumers,
         )
-        if change_retention is not None:
-            options.changes.retention_ms = encode_retention(change_retention, "change_retention")
+        if sequence_mode is not None:
+            options.sequence_mode = encode_sequence_mode(sequence_mode)
         await create_store(self._caller, name, identifier, options, exist_ok)
         return self.store(name)
+
+    async def alter_store(
+        self,
+        name: str,
+        *,
+        ttl: timedelta | Unchanged | None = UNCHANGED,
+        max_entries: int | Unchanged | None = UNCHANGED,
+        max_bytes: int | Unchanged | None = UNCHANGED,
+        replicas: int | Unchanged | None = UNCHANGED,
+        message_index: Index | Unchanged | None = UNCHANGED,
+        meta_index: Index | Unchanged | None = UNCHANGED,
+        language: str | None = None,
+        change_retention: timedelta | Unchanged | None = UNCHANGED,
+        delivery: Delivery | Unchanged = UNCHANGED,
+        cold_after: timedelta | Unchanged | None = UNCHANGED,
+        owned_consumers: bool | Unchanged = UNCHANGED,
+    ) -> None:
+        """Changes the given options of `create_store`, and returns when every partition has them.
+
+        None restores an option's default: no limit, no index, or no change stream.
+        A lower `ttl`, `max_entries` or `max_bytes` removes entries for good.
+        An index is replaced as a whole, so give its `language` again. It is built after the return.
+        Switching the change stream off invalidates all its positions.
+        """
+        request = encode_alteration(
+            language,
+            ttl=ttl,
+            max_entries=max_entries,
+            max_bytes=max_bytes,
+            replicas=replicas,
+            message_index=message_index,
+            meta_index=meta_index,
+            change_retention=change_retention,
+            delivery=delivery,
+            cold_after=cold_after,
+            owned_consumers=owned_consumers,
+        )
+        request.name, request.request_id = name, new_key()
+        await self._caller.call(request, wire.AlterStoreResponse, Kind.REPEATABLE)
 
     async def drop_store(self, name: str) -> None:
         """Drops a store. `tideline store recover` undoes that within the grace period."""
         request = wire.DropStoreRequest(name=name, request_id=new_key())
         await self._caller.call(request, wire.DropStoreResponse, Kind.REPEATABLE)
+
+    async def purge_store(self, name: str) -> None:
+        """Deletes a dropped store for good, and frees its name. A live one is CONDITION_FAILED."""
+        await purge_store(self._caller, name)

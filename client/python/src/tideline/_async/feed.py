@@ -32,6 +32,7 @@ class Feed:
         *,
         inbox_ttl: timedelta | None = INBOX_TTL,
         index: Index | None = INDEX,
+        meta_index: Index | None = None,
         language: str | None = None,
         fan_out_members_max: int | None = None,
         change_retention: timedelta | None = None,
@@ -40,6 +41,7 @@ class Feed:
         await self.messenger.create_stores(
             inbox_ttl=inbox_ttl,
             index=index,
+            meta_index=meta_index,
             language=language,
             fan_out_members_max=fan_out_members_max,
             change_retention=change_retention,

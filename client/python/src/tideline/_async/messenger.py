@@ -44,12 +44,16 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         *,
         inbox_ttl: timedelta | None = INBOX_TTL,
         index: Index | None = INDEX,
+        meta_index: Index | None = None,
         language: str | None = None,
         fan_out_members_max: int | None = None,
         backlog_entries_max: int | None = None,
         change_retention: timedelta | None = None,
     ) -> Self:
         """Creates the stores that are absent. If it fails, repeat it. `Delivery` tells the limits.
+
+        `index` is for `search`. `meta_index` lets `store.search_meta` find conversations by their
+        meta, such as a title. `language` holds for the text fields of both.
 
         Stores that an application has fanned out itself are taken over, with the members of their
         membership records. Stop the programs that write those records first.
@@ -59,14 +63,14 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
 
         Stores that exist must have the settings that are given; else STORE_ALREADY_EXISTS.
         """
-        require_text_for(language, index)
+        require_text_for(language, index, meta_index)
         delivery = DeliveryOptions(
             inbox_store=f"{self._prefix}_inboxes",
             membership_store=f"{self._prefix}_memberships",
             fan_out_members_max=fan_out_members_max,
             backlog_entries_max=backlog_entries_max,
         )
-        asked = StoreOptions()
+        asked = StoreOptions(meta_index=encode_index(meta_index, language))
         asked.delivery.fan_out_members_max = delivery.fan_out_members_max
         asked.delivery.backlog_entries_max = delivery.backlog_entries_max
         asked.changes.retention_ms = encode_retention(change_retention, "change_retention")
@@ -75,7 +79,9 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
             asked.message_index.CopyFrom(encode_index(index, language) or IndexSchema())
         await MessengerSetup(self._caller, self._store).run(
             conversations=StoreOptions(
-                message_index=encode_index(index, language), delivery=delivery
+                message_index=encode_index(index, language),
+                meta_index=encode_index(meta_index, language),
+                delivery=delivery,
             ),
             inboxes=StoreOptions(ttl_ms=encode_retention(inbox_ttl, "inbox_ttl")),
             asked=asked,

@@ -1,4 +1,4 @@
-"""Creates stores, and takes over those that an application has fanned out itself."""
+"""Creates and purges stores, and takes over those that an application has fanned out itself."""
 
 import time
 from collections.abc import Mapping
@@ -66,14 +66,20 @@ async def _create_if_absent(
         except AlreadyExistsError:
             if (found := await _find(caller, name)) is not None:
                 return found
-            if time.monotonic() >= deadline or await _is_dropped(caller, name):
+            if time.monotonic() >= deadline or await _dropped_id(caller, name):
                 raise
         await sleep(_CREATION_POLL_SECONDS)
 
 
-async def _is_dropped(caller: Caller, name: str) -> bool:
+async def purge_store(caller: Caller, name: str) -> None:
+    # With the store's id, a retry cannot purge the next store of this name.
+    request = wire.PurgeStoreRequest(name=name, store_id=await _dropped_id(caller, name))
+    await caller.call(request, wire.PurgeStoreResponse, Kind.REPEATABLE)
+
+
+async def _dropped_id(caller: Caller, name: str) -> int | None:
     reply = await caller.call(wire.ListStoresRequest(include_dropped=True), wire.ListStoresResponse)
-    return any(store.name == name and store.drop_time_ms for store in reply.stores)
+    return next((s.store_id for s in reply.stores if s.name == name and s.drop_time_ms), None)
 
 
 async def _create(

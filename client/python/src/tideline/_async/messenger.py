@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import timedelta
 from types import MappingProxyType
-from typing import Self, overload
+from typing import Self
 
 from tideline._async.caller import Caller
 from tideline._async.devices import Devices
@@ -15,9 +15,7 @@ from tideline._async.steps import Steps
 from tideline._async.store import Store
 from tideline._async.store_setup import MessengerSetup
 from tideline._async.users import Users
-from tideline._changes import AddToSet, RemoveFromSet
-from tideline._deprecation import deprecated
-from tideline._filters import Where, both
+from tideline._filters import Where
 from tideline._model import Entry, Hit, Removed, Updated
 from tideline._schemas import Index, encode_index, require_text_for
 from tideline._values import Name, encode_retention, encode_text
@@ -27,7 +25,6 @@ from tideline.v1.store_pb2 import DeliveryOptions, StoreOptions
 
 INDEX: Index = MappingProxyType({"sender": "keyword", "text": "text"})
 INBOX_TTL = timedelta(days=14)
-_REACTION_PREFIX = "reaction:"
 
 
 class Messenger(Members, Steps, Signals, Devices, History, Users):
@@ -47,12 +44,16 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         *,
         inbox_ttl: timedelta | None = INBOX_TTL,
         index: Index | None = INDEX,
+        meta_index: Index | None = None,
         language: str | None = None,
         fan_out_members_max: int | None = None,
         backlog_entries_max: int | None = None,
         change_retention: timedelta | None = None,
     ) -> Self:
         """Creates the stores that are absent. If it fails, repeat it. `Delivery` tells the limits.
+
+        `index` is for `search`. `meta_index` lets `store.search_meta` find conversations by their
+        meta, such as a title. `language` holds for the text fields of both.
 
         Stores that an application has fanned out itself are taken over, with the members of their
         membership records. Stop the programs that write those records first.
@@ -62,14 +63,14 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
 
         Stores that exist must have the settings that are given; else STORE_ALREADY_EXISTS.
         """
-        require_text_for(language, index)
+        require_text_for(language, index, meta_index)
         delivery = DeliveryOptions(
             inbox_store=f"{self._prefix}_inboxes",
             membership_store=f"{self._prefix}_memberships",
             fan_out_members_max=fan_out_members_max,
             backlog_entries_max=backlog_entries_max,
         )
-        asked = StoreOptions()
+        asked = StoreOptions(meta_index=encode_index(meta_index, language))
         asked.delivery.fan_out_members_max = delivery.fan_out_members_max
         asked.delivery.backlog_entries_max = delivery.backlog_entries_max
         asked.changes.retention_ms = encode_retention(change_retention, "change_retention")
@@ -78,7 +79,9 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
             asked.message_index.CopyFrom(encode_index(index, language) or IndexSchema())
         await MessengerSetup(self._caller, self._store).run(
             conversations=StoreOptions(
-                message_index=encode_index(index, language), delivery=delivery
+                message_index=encode_index(index, language),
+                meta_index=encode_index(meta_index, language),
+                delivery=delivery,
             ),
             inboxes=StoreOptions(ttl_ms=encode_retention(inbox_ttl, "inbox_ttl")),
             asked=asked,
@@ -86,7 +89,6 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         )
         return self
 
-    @overload
     async def edit(
         self,
         conversation: Name,
@@ -95,34 +97,10 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         *,
         only_if: Where | None = None,
         key: Name | None = None,
-    ) -> Updated: ...
-
-    @overload
-    @deprecated("Use only_if for where.", category=None)
-    async def edit(
-        self,
-        conversation: Name,
-        entry_id: int,
-        changes: Mapping[str, object],
-        *,
-        only_if: Where | None = None,
-        key: Name | None = None,
-        where: Where | None = None,
-    ) -> Updated: ...
-
-    async def edit(
-        self,
-        conversation: Name,
-        entry_id: int,
-        changes: Mapping[str, object],
-        *,
-        only_if: Where | None = None,
-        key: Name | None = None,
-        where: Where | None = None,
     ) -> Updated:
         """As `Store.update`, for any message. For a user, take a step with `by`."""
         return await self.store.update(
-            conversation, entry_id, changes, only_if=both(only_if, where), announce=True, key=key
+            conversation, entry_id, changes, only_if=only_if, announce=True, key=key
         )
 
     async def recall(
@@ -137,23 +115,6 @@ class Messenger(Members, Steps, Signals, Devices, History, Users):
         return await self.store.try_recall(
             conversation, entry_id, keep=keep, announce=True, key=key
         )
-
-    @deprecated("Use add_reaction.", category=None)
-    async def react(self, conversation: Name, entry_id: int, user: Name, reaction: str) -> Updated:
-        """Adds the user to the set in the message's field "reaction:REACTION".
-
-        That takes 10,000 users, and each read carries them. `add_reaction` does not count the users
-        of a set, so messages that have sets must keep them.
-        """
-        changes = {_REACTION_PREFIX + reaction: AddToSet(user)}
-        return await self.edit(conversation, entry_id, changes)
-
-    @deprecated("Use remove_reaction for what add_reaction has added.", category=None)
-    async def unreact(
-        self, conversation: Name, entry_id: int, user: Name, reaction: str
-    ) -> Updated:
-        changes = {_REACTION_PREFIX + reaction: RemoveFromSet(user)}
-        return await self.edit(conversation, entry_id, changes)
 
     async def mark_read(self, conversation: Name, user: Name, entry_id: int) -> int:
         """Moves the user's cursor forward, never back. Returns where it stands."""

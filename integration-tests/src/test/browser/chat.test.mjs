@@ -445,16 +445,6 @@ test("they search, mute and leave, and have asked the server only to change the 
   await phone.close();
 });
 
-test("she can chat while the cluster refuses state", async () => {
-  const json = { message: "not finalized", details: [{ debug: { reason: "ERROR_REASON_FEATURE_NOT_ACTIVE" } }] };
-  await page.route("**/TailInbox", (route) => route.fulfill({ status: 400, json }), { times: 1 });
-  await page.reload();
-  await page.locator(`[data-conversation="${CHAT}"]`).press("Enter");
-  await type("say as before");
-  await goesOn("say as before", "as before");
-  assert.equal(await page.locator("#mute").getAttribute("hidden"), "");
-});
-
 test("under a policy without actions, her page acts through its server", async () => {
   await page.reload();
   await page.locator(`[data-conversation="${CHAT}"]`).press("Enter");

@@ -154,7 +154,6 @@ final class BusyClientTest {
     }
   }
 
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   private static void chat(Messenger messenger, String user) {
     String room = "room of " + user;
     messenger.join(room, user, "ana");
@@ -166,7 +165,7 @@ final class BusyClientTest {
     assertThat(messenger.unread(user).messages()).isOne();
     messenger.markRead(room, user, id);
     assertThat(messenger.unread(user).messages()).isZero();
-    messenger.react(room, id, user, "+1");
+    messenger.addReaction(room, id, user, "+1");
     messenger.edit(room, id, Message.of("text", "edited"));
     messenger.recall(room, id);
     assertThat(messenger.history(user, room).entries().getFirst().recalled()).isTrue();

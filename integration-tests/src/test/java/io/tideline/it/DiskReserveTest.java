@@ -21,6 +21,7 @@ import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.it.harness.ReactionSets;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.DelegatingFileSystem;
@@ -159,7 +160,7 @@ final class DiskReserveTest {
             .isEqualTo(
                 Map.of("team", List.of("liked", "(recalled)", "imported", "(recalled)", "late")));
         assertThat(chat.members("team")).containsExactly("ana", "zoe");
-        assertThat(chat.history("ana", "team").fullEntries().toString())
+        assertThat(chat.history("ana", "team").entries().toString())
             .contains("+1 1 zoe")
             .doesNotContain("eve");
         assertWritesAreRefused(client);
@@ -172,7 +173,6 @@ final class DiskReserveTest {
     var _ = client.admin().splitPartition(id, point);
   }
 
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   private static void fill(TidelineClient client, Messenger chat) {
     var _ =
         client
@@ -192,7 +192,7 @@ final class DiskReserveTest {
                 .put("reactions", List.of("+1 2 eve zoe"))
                 .build());
     var _ = chat.send("team", "eve", Message.of("text", "private"));
-    var _ = chat.react("team", 2, "eve", "like");
+    ReactionSets.add(client, chat.conversation("team"), 2, "eve", "like");
     var _ = chat.addReaction("team", 2, "eve", "star");
     var _ = chat.markRead("team", "eve", 2);
     chat.updateMember("team", "zoe", Message.of("muted", "yes"));
@@ -213,7 +213,10 @@ final class DiskReserveTest {
     var _ = client.meta().delete(chat.conversation("dropped"));
     var _ = client.meta().delete(TimelineKey.of("chat_memberships", "zoe", "team"));
     var _ = client.deleteTimeline(chat.conversation("dropped"));
-    var _ = chat.change("dissolved", ConversationChange.by("ana").dissolve().build());
+    var _ =
+        chat.change(
+            "dissolved",
+            ConversationChange.by("ana").end(ConversationChange.Ending.DISSOLVE).build());
     awaitDelivered(chat);
     var _ = client.stores().erase(ErasureSpec.of(chat.store()).withTimeline("erased"));
     var _ = chat.eraseUser("eve", true);
@@ -231,7 +234,6 @@ final class DiskReserveTest {
                     .hasSize(nodes));
   }
 
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   private static void assertWritesAreRefused(TidelineClient client) {
     TidelineClient once = client.withRetryPolicy(RetryPolicy.never());
     Messenger chat = once.messenger("chat");
@@ -239,7 +241,7 @@ final class DiskReserveTest {
         List.of(
             () -> chat.send("team", "ana", Message.of("text", "more")),
             () -> chat.edit("team", 2, Message.of("text", "more")),
-            () -> chat.react("team", 2, "zoe", "like"),
+            () -> ReactionSets.add(once, chat.conversation("team"), 2, "zoe", "like"),
             () -> chat.addReaction("team", 2, "zoe", "like"),
             () -> chat.join("team", "cyd"),
             () -> once.append(TimelineKey.of("chat_inboxes", "ana"), Message.of("text", "more")));

@@ -14,10 +14,10 @@ import io.tideline.client.ConversationChangeResult;
 import io.tideline.client.DeviceEvent;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.EarlierVersion;
+import io.tideline.client.Entry;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Filter;
-import io.tideline.client.FullEntry;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
@@ -29,6 +29,7 @@ import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.it.harness.ReactionSets;
 import io.tideline.server.node.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -234,7 +235,7 @@ final class GuardedStepsTest {
             .ifMember(Filter.not(Filter.exists("blocked")))
             .edit(1, EntryUpdate.builder().increment("replies", 1).build())
             .message(HELLO)
-            .requestId("reply");
+            .key("reply");
     ConversationChangeResult first = chat.change("thread", reply.build());
     chat.change("thread", by("ana").share("cy", Message.of("blocked", "yes")).build());
 
@@ -248,12 +249,12 @@ final class GuardedStepsTest {
         "thread",
         ErrorCode.CONDITION_FAILED,
         "guard.member_filter",
-        () -> chat.change("thread", reply.requestId("other").build()));
+        () -> chat.change("thread", reply.key("other").build()));
     assertRefused(
         "thread",
         ErrorCode.MESSAGE_KEY_REUSED,
         "request_id",
-        () -> chat.change("thread", by("cy").message(HELLO).requestId("reply").build()));
+        () -> chat.change("thread", by("cy").message(HELLO).key("reply").build()));
   }
 
   @Test
@@ -289,7 +290,6 @@ final class GuardedStepsTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void editHistoryKeepsTheNewestVersionsAndGoesWithTheContent() {
     create("edits");
     chat.leave("edits", "cy");
@@ -297,25 +297,24 @@ final class GuardedStepsTest {
       chat.change(
           "edits", by("ana").edit(1, Message.of("text", text)).onlyOwn().keepEarlier(2).build());
     }
-    chat.react("edits", 1, "bob", "like");
+    ReactionSets.add(client, chat.conversation("edits"), 1, "bob", "like");
     chat.edit("edits", 1, Message.of("mood", "fine"));
     chat.awaitDelivery("edits");
 
-    List<EarlierVersion> earlier = chat.history("bob", "edits").fullEntries().getFirst().earlier();
+    List<EarlierVersion> earlier = chat.history("bob", "edits").entries().getFirst().earlier();
     assertThat(earlier)
         .extracting(EarlierVersion::revision, EarlierVersion::fields)
         .containsExactly(
             tuple(1, Message.of("text", "two")), tuple(2, Message.of("text", "three")));
-    assertThat(events("bob", "edits").getLast().fullEntry().orElseThrow().earlier())
-        .isEqualTo(earlier);
-    FullEntry withheld = chat.history("cy", "edits").fullEntries().getFirst();
+    assertThat(events("bob", "edits").getLast().entry().orElseThrow().earlier()).isEqualTo(earlier);
+    Entry withheld = chat.history("cy", "edits").entries().getFirst();
     assertThat(withheld.isWithheld()).isTrue();
     assertThat(withheld.earlier()).isEmpty();
     assertThat(events("cy", "edits"))
-        .allMatch(event -> event.fullEntry().orElseThrow().earlier().isEmpty());
+        .allMatch(event -> event.entry().orElseThrow().earlier().isEmpty());
     ScanSpec projected =
         ScanSpec.builder(chat.conversation("edits")).projection(Projection.of("mood")).build();
-    assertThat(client.entries().scanPage(projected).entries().getFirst().earlier()).isEmpty();
+    assertThat(client.scanPage(projected).entries().getFirst().earlier()).isEmpty();
 
     chat.change("edits", by("bob").recall(1, "mood").onlyOwnOr(IS_ADMIN).build());
 
@@ -327,7 +326,12 @@ final class GuardedStepsTest {
   void aClosedGroupKeepsItsHistoryAndADissolvedOneLosesIt() {
     create("over");
     chat.change(
-        "over", by("ana").ifMember(IS_ADMIN).message(Message.of("text", "bye")).close().build());
+        "over",
+        by("ana")
+            .ifMember(IS_ADMIN)
+            .message(Message.of("text", "bye"))
+            .end(ConversationChange.Ending.CLOSE)
+            .build());
 
     assertThat(chat.describe("over").isClosed()).isTrue();
     assertThat(chat.members("over")).isEmpty();
@@ -340,7 +344,8 @@ final class GuardedStepsTest {
             () -> create("over"));
     refused.forEach(call -> assertRefused("over", ErrorCode.CONVERSATION_CLOSED, "timeline", call));
 
-    chat.change("over", ConversationChange.builder().dissolve().build());
+    chat.change(
+        "over", ConversationChange.builder().end(ConversationChange.Ending.DISSOLVE).build());
 
     assertThat(chat.history("cy", "over").entries()).isEmpty();
     assertThat(row("cy", "over").meta().isEmpty()).isTrue();
@@ -353,7 +358,7 @@ final class GuardedStepsTest {
     chat.addReaction("shut", 1, "cy", "like");
     chat.join("shut", "dora");
     chat.leave("shut", "dora");
-    chat.change("shut", by("ana").close().build());
+    chat.change("shut", by("ana").end(ConversationChange.Ending.CLOSE).build());
 
     for (String user : List.of("cy", "dora")) {
       assertRefused(
@@ -487,8 +492,8 @@ final class GuardedStepsTest {
 
     assertThat(row("bob", "code").meta()).isEqualTo(secret);
     assertThat(row("cy", "code").meta()).isEqualTo(Message.of("title", "Hikers"));
-    assertThat(chat.history("cy", "code").fullEntries())
-        .map(one -> one.entry().message().getString("text").orElse("") + " " + one.isWithheld())
+    assertThat(chat.history("cy", "code").entries())
+        .map(one -> one.message().getString("text").orElse("") + " " + one.isWithheld())
         .containsExactly("bye false", " true");
     assertThat(events("cy", "code").toString()).contains("bye").doesNotContain("new code");
   }
@@ -498,7 +503,8 @@ final class GuardedStepsTest {
     create("crowd");
     chat.join("crowd", IntStream.range(0, 2_100).mapToObj(i -> "fan-" + i).toList());
 
-    chat.change("crowd", by("ana").ifMember(IS_ADMIN).dissolve().build());
+    chat.change(
+        "crowd", by("ana").ifMember(IS_ADMIN).end(ConversationChange.Ending.DISSOLVE).build());
 
     assertThat(failureOf(() -> chat.send("crowd", "fan-999", HELLO)).code())
         .isEqualTo(ErrorCode.CONVERSATION_CLOSED);
@@ -507,8 +513,8 @@ final class GuardedStepsTest {
     assertThat(row("fan-999", "crowd").membership().fields()).containsKey("through");
   }
 
-  private static FullEntry entry(String group, long id) {
-    return client.entries().get(chat.conversation(group), id).orElseThrow();
+  private static Entry entry(String group, long id) {
+    return client.get(chat.conversation(group), id).orElseThrow();
   }
 
   private static List<DeviceEvent> events(String user, String group) {

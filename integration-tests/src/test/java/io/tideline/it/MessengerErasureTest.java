@@ -12,12 +12,14 @@ import io.grpc.StatusRuntimeException;
 import io.tideline.client.ConversationChange;
 import io.tideline.client.DeviceEvent;
 import io.tideline.client.DevicePosition;
+import io.tideline.client.EntryUpdate;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MessengerSettings;
 import io.tideline.client.ReactionCount;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.it.harness.ReactionSets;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.EraseUserRequest;
@@ -99,15 +101,14 @@ final class MessengerErasureTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void noFileKeepsAnErasedUser() {
     String user = "e-ERASEDUSER";
     for (String conversation : List.of("books", "walks")) {
       chat.join(conversation, "ana", "zoe", user);
       send(conversation, user, "xprivatewords");
       long id = send(conversation, "ana", "stays");
-      chat.react(conversation, id, user, "like");
-      chat.react(conversation, id, "zoe", "like");
+      ReactionSets.add(client, chat.conversation(conversation), id, user, "like");
+      ReactionSets.add(client, chat.conversation(conversation), id, "zoe", "like");
       chat.markRead(conversation, user, id);
       // Only the copies of this one keep the name.
       id =
@@ -120,7 +121,10 @@ final class MessengerErasureTest {
                       .build())
               .sequenceId();
       chat.awaitDelivery(conversation);
-      chat.unreact(conversation, id, user, "like");
+      client.update(
+          chat.conversation(conversation),
+          id,
+          EntryUpdate.builder().removeFromSet("reaction:like", user).announced().build());
     }
     chat.join("imported", "ana", "ida");
     chat.send(
@@ -137,7 +141,7 @@ final class MessengerErasureTest {
       client.append(
           timeline, Message.builder().put("sender", user).put("text", "xprivatewords").build());
       long id = client.append(timeline, Message.of("text", "liked")).sequenceId();
-      chat.react(conversation, id, user, "like");
+      ReactionSets.add(client, chat.conversation(conversation), id, user, "like");
     }
     chat.leave("walks", user);
     send("walks", "ana", "stays");
@@ -173,7 +177,8 @@ final class MessengerErasureTest {
       }
       chat.change(conversation, ConversationChange.builder().addReaction(1, user, "star").build());
     }
-    chat.change("closed", ConversationChange.builder().close().build());
+    chat.change(
+        "closed", ConversationChange.builder().end(ConversationChange.Ending.CLOSE).build());
     chat.recall("recalled", 1);
     assertInFiles("ERASEDFAN");
 
@@ -182,7 +187,7 @@ final class MessengerErasureTest {
     assertInNoFile("ERASEDFAN");
     for (String conversation : List.of("closed", "open")) {
       Map<String, ReactionCount> counts =
-          chat.history("ana", conversation).fullEntries().getFirst().reactions();
+          chat.history("ana", conversation).entries().getFirst().reactions();
       assertThat(counts).containsOnlyKeys("like");
       assertThat(counts.get("like").count()).isEqualTo(4);
     }

@@ -14,7 +14,6 @@ import io.tideline.client.Entry;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Filter;
-import io.tideline.client.FullEntry;
 import io.tideline.client.HistorySpec;
 import io.tideline.client.ListOptions;
 import io.tideline.client.MemberChange;
@@ -28,6 +27,7 @@ import io.tideline.client.RosterSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.it.harness.ReactionSets;
 import io.tideline.server.node.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -91,7 +91,6 @@ final class RulesAndBansTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void sendsStepsAndBothFormsOfReactionsObeyTheRules() {
     create("ruled");
     List<ThrowingCallable> ofCy =
@@ -107,7 +106,7 @@ final class RulesAndBansTest {
             () ->
                 chat.change(
                     "ruled", ConversationChange.builder().addReaction(1, "cy", "like").build()),
-            () -> chat.react("ruled", 1, "cy", "like"));
+            () -> ReactionSets.add(client, chat.conversation("ruled"), 1, "cy", "like"));
 
     chat.change("ruled", by("ana").meta(Message.of("locked", "yes")).build());
     ofCy.forEach(write -> assertRefused("ruled", "rules.meta_filter", write));
@@ -129,7 +128,6 @@ final class RulesAndBansTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void aBanOutlastsForgettingAndKeepsOutAUserWhoWasNeverAMember() {
     create("banning");
     chat.change("banning", by("ana").ban("cy", "eve").build());
@@ -138,7 +136,10 @@ final class RulesAndBansTest {
     for (String user : List.of("cy", "eve")) {
       assertRefused("banning", "ban", () -> chat.join("banning", "dora", user));
       assertRefused("banning", "ban", () -> chat.change("banning", by("bob").join(user).build()));
-      assertRefused("banning", "ban", () -> chat.react("banning", 1, user, "like"));
+      assertRefused(
+          "banning",
+          "ban",
+          () -> ReactionSets.add(client, chat.conversation("banning"), 1, user, "like"));
       assertThat(
               failureOf(() -> chat.history(user, "banning", HistorySpec.newest().asVisitor()))
                   .code())
@@ -261,7 +262,7 @@ final class RulesAndBansTest {
     create("tidy");
     chat.send("tidy", "cy", Message.builder().put("text", "look").put("file", "x").build());
     chat.addReaction("tidy", 1, "bob", "like");
-    chat.change("tidy", by("ana").close().build());
+    chat.change("tidy", by("ana").end(ConversationChange.Ending.CLOSE).build());
     chat.awaitDelivery("tidy");
     DeviceState old = synced(new DeviceState("ana"), "ana", STATE);
 
@@ -274,7 +275,7 @@ final class RulesAndBansTest {
     chat.change("tidy", by("cy").edit(1, nothing).build());
     assertThat(client.head(chat.conversation("tidy")).lastSequenceId()).isEqualTo(last);
     for (DeviceState device : List.of(old, new DeviceState("ana"))) {
-      assertThat(synced(device, "ana", STATE).fullMessages("tidy"))
+      assertThat(synced(device, "ana", STATE).messages("tidy"))
           .hasSize(2)
           .allMatch(held -> held.reactions().isEmpty())
           .allMatch(
@@ -351,10 +352,9 @@ final class RulesAndBansTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void nothingThatIsAddedAfterARemovalReachesTheRemovedUser() {
     create("counted");
-    chat.react("counted", 1, "bob", "early");
+    ReactionSets.add(client, chat.conversation("counted"), 1, "bob", "early");
     chat.change(
         "counted",
         by("ana")
@@ -365,24 +365,23 @@ final class RulesAndBansTest {
     chat.addReaction("counted", 1, "bob", "secret");
     chat.awaitDelivery("counted");
 
-    FullEntry told = chat.history("cy", "counted").fullEntries().getFirst();
-    assertThat(told.entry().message().fields())
-        .containsOnlyKeys("text", "sender", "reaction:early");
+    Entry told = chat.history("cy", "counted").entries().getFirst();
+    assertThat(told.message().fields()).containsOnlyKeys("text", "sender", "reaction:early");
     assertThat(told.reactions()).isEmpty();
     assertThat(told.areAdditionsWithheld()).isTrue();
     assertThat(
             chat.history("cy", "counted", HistorySpec.newest().whereMessage(Filter.exists("codes")))
                 .entries())
         .isEmpty();
-    assertThat(synced(new DeviceState("cy"), "cy", STATE).fullMessages("counted"))
+    assertThat(synced(new DeviceState("cy"), "cy", STATE).messages("counted"))
         .singleElement()
-        .matches(held -> held.entry().equals(told.entry()) && held.reactions().isEmpty());
+        .matches(held -> held.entry().equals(told) && held.reactions().isEmpty());
     for (ListOptions options :
         List.of(ListOptions.defaults(), ListOptions.defaults().fromInbox())) {
       assertThat(chat.conversations("cy", options))
           .filteredOn(row -> row.timeline().equals(chat.conversation("counted")))
           .map(row -> row.lastMessage())
-          .containsExactly(told.entry());
+          .containsExactly(told);
     }
   }
 
@@ -392,18 +391,19 @@ final class RulesAndBansTest {
     chat.join("ending", "dora");
     chat.change("ending", by("cy").edit(1, Message.of("text", "clean")).keepEarlier(3).build());
     chat.change("ending", by("ana").ban("dora").build());
-    chat.change("ending", by("ana").close().build());
+    chat.change("ending", by("ana").end(ConversationChange.Ending.CLOSE).build());
     chat.awaitDelivery("ending");
     DeviceState cy = synced(new DeviceState("cy"), "cy", STATE);
-    assertThat(cy.fullMessages("ending").getFirst().earlier()).hasSize(1);
+    assertThat(cy.messages("ending").getFirst().earlier()).hasSize(1);
     assertThat(cy.conversation("ending").flatMap(ConversationView::departure))
         .hasValue(Departure.CLOSED);
 
     chat.change("ending", by("bob").purgeEarlier(1).onlyOwnOr(IS_ADMIN).build());
     chat.awaitDelivery("ending");
-    assertThat(synced(cy, "cy", STATE).fullMessages("ending").getFirst().earlier()).isEmpty();
+    assertThat(synced(cy, "cy", STATE).messages("ending").getFirst().earlier()).isEmpty();
 
-    chat.change("ending", by("ana").ifMember(IS_ADMIN).dissolve().build());
+    chat.change(
+        "ending", by("ana").ifMember(IS_ADMIN).end(ConversationChange.Ending.DISSOLVE).build());
     chat.awaitDelivery("ending");
     assertThat(synced(cy, "cy", STATE).conversation("ending").flatMap(ConversationView::departure))
         .hasValue(Departure.DISSOLVED);

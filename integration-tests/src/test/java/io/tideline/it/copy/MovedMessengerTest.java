@@ -28,6 +28,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.TimelinePiece;
 import io.tideline.it.harness.InProcessCli;
+import io.tideline.it.harness.ReactionSets;
 import io.tideline.server.node.TestNode;
 import io.tideline.tools.dump.StoreItem;
 import java.io.IOException;
@@ -75,7 +76,6 @@ final class MovedMessengerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"load", "copy"})
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void aMessengerKeepsItsTtlsAndWithholdsLaterEdits(String way) {
     MessengerSettings settings = MessengerSettings.defaults().withoutIndex();
     Messenger chat = client.messenger(way).createStores(settings);
@@ -84,7 +84,7 @@ final class MovedMessengerTest {
     long id = chat.send("team", "ana", HELLO).sequenceId();
     chat.leave("team", "bob");
     chat.edit("team", id, Message.of("text", "secret"));
-    chat.react("team", 1, "ana", "like");
+    ReactionSets.add(client, chat.conversation("team"), 1, "ana", "like");
     Duration week = Duration.ofDays(7);
     List.of("ended", "silent", "team", "void").forEach(name -> chat.setTtl(name, week));
     List.of("ended", "timed").forEach(name -> chat.setTimer(name, week));
@@ -154,7 +154,7 @@ final class MovedMessengerTest {
         .untilAsserted(
             () ->
                 assertThat(moved.sync("ana", before).events())
-                    .map(event -> event.type() + " " + event.sequenceId())
+                    .map(event -> event.kind() + " " + event.sequenceId())
                     .contains("DELETED 2"));
     assertThat(moved.history("ana", "team").entries())
         .map(Entry::sequenceId)
@@ -189,7 +189,8 @@ final class MovedMessengerTest {
     chat.change(
         "team",
         ConversationChange.by("ana").edit(1, Message.of("text", "new")).keepEarlier(3).build());
-    chat.change("closed", ConversationChange.by("ana").close().build());
+    chat.change(
+        "closed", ConversationChange.by("ana").end(ConversationChange.Ending.CLOSE).build());
 
     move(way, chat.store());
     move(way, prefix + "_memberships");
@@ -198,9 +199,9 @@ final class MovedMessengerTest {
     assertThat(moved.roster("team"))
         .map(RosterMember::shared)
         .containsExactly(admin, Message.empty());
-    assertThat(moved.history("bob", "team").fullEntries().getFirst().earlier())
+    assertThat(moved.history("bob", "team").entries().getFirst().earlier())
         .hasSize(1)
-        .isEqualTo(chat.history("bob", "team").fullEntries().getFirst().earlier());
+        .isEqualTo(chat.history("bob", "team").entries().getFirst().earlier());
     assertThat(moved.history("bob", "closed").entries()).hasSize(1);
     assertThatThrownBy(() -> moved.join("closed", "eve"))
         .hasMessageContaining("CONVERSATION_CLOSED");
@@ -270,9 +271,9 @@ final class MovedMessengerTest {
 
     for (long id = 1; id <= 4; id++) {
       HistorySpec one = HistorySpec.from(id).withLimit(1);
-      assertThat(moved.history("bob", "team", one).fullEntries().getFirst().reactions())
+      assertThat(moved.history("bob", "team", one).entries().getFirst().reactions())
           .hasSize(id < 3 ? 2 : (int) (4 - id))
-          .isEqualTo(chat.history("bob", "team", one).fullEntries().getFirst().reactions());
+          .isEqualTo(chat.history("bob", "team", one).entries().getFirst().reactions());
       assertThat(moved.reactions("team", ReactionSpec.to(id)).reactions())
           .isEqualTo(chat.reactions("team", ReactionSpec.to(id)).reactions());
     }
@@ -303,7 +304,7 @@ final class MovedMessengerTest {
     Messenger moved = client.messenger("later");
     assertThat(run("messenger export-user later eve")).contains("Nothing is stored about eve");
     assertThat(moved.conversations("ana")).hasSize(1);
-    assertThat(moved.history("ana", "team").fullEntries())
+    assertThat(moved.history("ana", "team").entries())
         .map(full -> full.entry().recalled() + " " + full.reactions())
         .containsExactly("true {}", "false {}");
     assertThat(client.head(moved.conversation("gone")).exists()).isFalse();

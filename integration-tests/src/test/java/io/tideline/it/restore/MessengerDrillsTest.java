@@ -26,6 +26,7 @@ import io.tideline.client.StoreAlteration;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.InProcessCli;
+import io.tideline.it.harness.ReactionSets;
 import io.tideline.server.node.TestNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -119,7 +120,7 @@ final class MessengerDrillsTest {
     restoreAll(time);
 
     assertThat(chat.sync("bob", position).events())
-        .map(event -> event.entry().map(Phone::text).orElse(event.type().name()))
+        .map(event -> event.entry().map(Phone::text).orElse(event.kind().name()))
         .containsExactly("REWOUND", "kept");
   }
 
@@ -183,7 +184,9 @@ final class MessengerDrillsTest {
   void aRestoreInPlaceSaysThatADissolvedConversationStaysClosed() {
     send("team", "one");
     long time = backUp();
-    var _ = chat.change("team", ConversationChange.by("ana").dissolve().build());
+    var _ =
+        chat.change(
+            "team", ConversationChange.by("ana").end(ConversationChange.Ending.DISSOLVE).build());
     awaitDelivered();
 
     assertThat(run(0, "restore --messenger " + prefix + " --timeline team --in-place" + from(time)))
@@ -223,12 +226,11 @@ final class MessengerDrillsTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void anErasedUsersTextsAreInNoRestoredStoreNorOnAnOldPhone() throws IOException {
     chat.join("team", "zed");
     long id = send("team", "hello");
     chat.send("team", "zed", Message.of("text", "zeds secret"));
-    chat.react("team", id, "zed", "like");
+    ReactionSets.add(client, chat.conversation("team"), id, "zed", "like");
     chat.addReaction("team", id, "zed", "star");
     awaitDelivered();
     List<Phone> phones = Phone.of("bob", chat);
@@ -250,7 +252,7 @@ final class MessengerDrillsTest {
                 chat, Map.of("team", List.of("hello", "(recalled)"), "other", List.of("calm"))));
     assertThat(chat.search("bob", "secret").hits()).isEmpty();
     assertThat(chat.members("team")).containsExactly("ana", "bob");
-    assertThat(chat.history("bob", "team").fullEntries().toString()).doesNotContain("zed", "star");
+    assertThat(chat.history("bob", "team").entries().toString()).doesNotContain("zed", "star");
     assertThat(chat.reactions("team", ReactionSpec.to(id)).reactions()).isEmpty();
     for (Path file : Places.files(directory.resolve("data/partitions"))) {
       assertThat(new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1))
@@ -262,7 +264,7 @@ final class MessengerDrillsTest {
   @Test
   void aMessengerMovesWithMembersOptionsStreamAndPositions() {
     DeliverySettings delivery =
-        client.stores().delivery(chat.store()).orElseThrow().withFanOutMembersMax(7);
+        client.stores().definition(chat.store()).delivery().orElseThrow().withFanOutMembersMax(7);
     var _ =
         client
             .stores()
@@ -293,7 +295,7 @@ final class MessengerDrillsTest {
                 chat, Map.of("team", List.of("edited", "two", "three"), "other", List.of("calm"))));
     assertThat(phones.getFirst().rewound).isEmpty();
     assertThat(chat.history("eve", "team").entries()).map(Phone::text).containsExactly("edited");
-    assertThat(client.stores().delivery(chat.store()).orElseThrow().fanOutMembersMax())
+    assertThat(client.stores().definition(chat.store()).delivery().orElseThrow().fanOutMembersMax())
         .isEqualTo(7);
     assertThat(client.stores().definition(chat.store()).changeRetention())
         .hasValue(Duration.ofDays(2));

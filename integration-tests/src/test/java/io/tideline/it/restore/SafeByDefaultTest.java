@@ -15,6 +15,7 @@ import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.InProcessCli;
+import io.tideline.it.harness.ReactionSets;
 import io.tideline.proto.v1.DrainNodeRequest;
 import io.tideline.server.node.TestCluster;
 import java.io.IOException;
@@ -109,11 +110,10 @@ final class SafeByDefaultTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   void erasuresReachTheCopiesOfAMessenger() throws IOException {
     Messenger chat = messenger();
     chat.addReaction("team", 1, "zed-name", "star");
-    chat.react("team", 1, "zed-name", "like");
+    ReactionSets.add(client, chat.conversation("team"), 1, "zed-name", "like");
     client.cursors().commit(chat.conversation("team"), "zed-name", 1);
     chat.join("doomed-room", "ana", "former");
     chat.send("doomed-room", "ana", Message.of("text", "doomed-text"));

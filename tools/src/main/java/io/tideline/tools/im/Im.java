@@ -4,31 +4,29 @@ import io.tideline.client.ConversationChange;
 import io.tideline.client.EntryKind;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
-import io.tideline.client.Identifier;
+import io.tideline.client.MemberChange;
 import io.tideline.client.Message;
+import io.tideline.client.Messenger;
 import io.tideline.client.MetaUpdate;
 import io.tideline.client.ReadConsistency;
-import io.tideline.client.Removal;
 import io.tideline.client.RosterMember;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
-import io.tideline.client.TimelineKey;
 import io.tideline.client.access.PolicyRule;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchSpec;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.data.ValueJson;
-import io.tideline.tools.query.SearchBoxFallback;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
@@ -65,25 +63,15 @@ public final class Im {
   private static final int SEARCH_PAGE_HITS = 100;
 
   private final TidelineClient client;
-  private final Memberships memberships;
-  private final ClusterDelivery byCluster;
-  private final FanOutDelivery byFanOut;
-
-  /** Set once the stores are seen to have delivery. */
-  private volatile boolean clusterDelivers;
+  private final Messenger messenger;
 
   public Im(TidelineClient client) {
     // A membership begins after the newest message, which a replica that lags does not know.
     this.client = client.withReadConsistency(ReadConsistency.LINEARIZABLE);
-    this.memberships = new Memberships(this.client);
-    this.byCluster = new ClusterDelivery(ImStores.messenger(this.client), memberships);
-    this.byFanOut = new FanOutDelivery(this.client, new Members(this.client), memberships);
+    this.messenger = ImStores.messenger(this.client);
   }
 
-  /**
-   * Creates the stores that are absent, and has the cluster deliver if it can. Inboxes keep entries
-   * for 14 days.
-   */
+  /** Creates the stores that are absent. Inboxes keep entries for 14 days. */
   public void createStores() {
     createStores(ImStores.INBOX_TTL);
   }
@@ -91,24 +79,6 @@ public final class Im {
   /** As {@link #createStores()}, with another time for the inboxes. */
   public void createStores(Duration inboxTtl) {
     ImStores.create(client, inboxTtl);
-  }
-
-  /** Another program may take the stores over at any time. */
-  private Delivery delivery() {
-    if (!clusterDelivers && client.stores().delivery(ImStores.CONVERSATIONS).isPresent()) {
-      byCluster.messenger().createStores(); // Finishes a take-over that is under way.
-      clusterDelivers = true;
-    }
-    return clusterDelivers ? byCluster : byFanOut;
-  }
-
-  /** A take-over in the middle of a change may have missed it, so it is made again. */
-  private void changeMembers(Consumer<Delivery> change) {
-    Delivery first = delivery();
-    change.accept(first);
-    if (!delivery().equals(first)) {
-      change.accept(byCluster);
-    }
   }
 
   // --- Conversations and their members. ---
@@ -166,13 +136,26 @@ public final class Im {
     if (head(conversation).lastSequenceId() > 0) {
       users.forEach(user -> join(conversation, user));
     } else {
-      changeMembers(delivery -> delivery.addFounders(conversation, users));
+      addFounders(conversation, users);
     }
-    var _ =
-        ImStores.insertAbsent(
-            client,
-            ImStores.CONVERSATIONS,
-            Map.of(Identifier.of(conversation), Message.of("kind", kind)));
+    try {
+      var _ = client.meta().insert(ImStores.conversation(conversation), Message.of("kind", kind));
+    } catch (TidelineException raced) {
+      if (raced.code() != ErrorCode.META_ALREADY_EXISTS) {
+        throw raced;
+      }
+    }
+  }
+
+  /** Adds the first members, without a message. A late repeat brings back nobody who has left. */
+  void addFounders(String conversation, Collection<String> users) {
+    if (users.isEmpty()) {
+      return;
+    }
+    Set<String> founders = new TreeSet<>(users);
+    UUID id = UUID.nameUUIDFromBytes(founders.toString().getBytes(StandardCharsets.UTF_8));
+    messenger.changeMembers(
+        conversation, MemberChange.builder().join(founders).key(id.toString()).build());
   }
 
   /**
@@ -192,30 +175,29 @@ public final class Im {
 
   /** The members now, by name. */
   public List<String> members(String conversation) {
-    return delivery().members(conversation);
+    List<String> members = new ArrayList<>();
+    messenger.members(conversation).forEach(members::add);
+    return members;
   }
 
   /** As {@link #members}, each with their shared fields, such as a role. */
   List<String> membersWithRoles(String conversation) {
     List<String> members = new ArrayList<>();
-    try {
-      for (RosterMember one : byCluster.messenger().roster(conversation)) {
-        members.add(
-            one.user()
-                + (one.shared().isEmpty() ? "" : " " + Json.write(ValueJson.write(one.shared()))));
-      }
-      return members;
-    } catch (TidelineException refused) {
-      if (!ImStores.lacksDelivery(refused)) {
-        throw refused;
-      }
-      return members(conversation);
+    for (RosterMember one : messenger.roster(conversation)) {
+      members.add(
+          one.user()
+              + (one.shared().isEmpty() ? "" : " " + Json.write(ValueJson.write(one.shared()))));
     }
+    return members;
   }
 
   /** Whether a user is a member now. */
   public boolean isMember(String conversation, String user) {
-    return delivery().isMember(conversation, user);
+    return client
+        .meta()
+        .get(ImStores.membership(user, conversation))
+        .filter(record -> record.fields().get(ImStores.THROUGH) == null)
+        .isPresent();
   }
 
   /**
@@ -224,7 +206,8 @@ public final class Im {
    */
   public void join(String conversation, String user) {
     requireUser(user);
-    changeMembers(delivery -> delivery.join(conversation, user));
+    messenger.changeMembers(
+        conversation, MemberChange.builder().join(user).message(ImMessage.joined(user)).build());
   }
 
   /**
@@ -232,7 +215,8 @@ public final class Im {
    * If this fails, repeat it.
    */
   public void leave(String conversation, String user) {
-    changeMembers(delivery -> delivery.leave(conversation, user));
+    messenger.changeMembers(
+        conversation, MemberChange.builder().leave(user).message(ImMessage.left(user)).build());
   }
 
   /** Gives a conversation a title for all members; an empty one removes it. */
@@ -257,13 +241,13 @@ public final class Im {
         isMuted
             ? MetaUpdate.builder().set(ImStores.MUTED, true)
             : MetaUpdate.builder().remove(ImStores.MUTED);
-    byCluster.messenger().updateMember(conversation, user, update.build());
+    messenger.updateMember(conversation, user, update.build());
   }
 
   /** Makes later messages disappear at this age; zero switches that off. */
   public void setTimer(String conversation, String user, Duration timer) {
     requireMember(conversation, user);
-    byCluster.messenger().setTimer(conversation, timer);
+    messenger.setTimer(conversation, timer);
   }
 
   private void requireMember(String conversation, String user) {
@@ -286,43 +270,28 @@ public final class Im {
    * @return its id in the conversation
    */
   public long send(String conversation, String sender, String text, String messageKey) {
-    return delivery().send(conversation, sender, text, messageKey);
+    return messenger
+        .send(conversation, sender, ImMessage.text(sender, text), messageKey)
+        .sequenceId();
   }
 
   /** Waits until the members' inboxes have all that was written in a conversation. */
   public void awaitDelivery(String conversation) {
-    delivery().await(conversation);
+    messenger.awaitDelivery(conversation);
   }
 
   /** Replaces a message's text; every device learns of it. */
   public void edit(String conversation, long id, String text) {
-    client
-        .update(
-            ImStores.conversation(conversation),
+    var _ =
+        messenger.edit(
+            conversation,
             id,
-            EntryUpdate.builder()
-                .set(ImMessage.TEXT, text)
-                .set(ImMessage.EDITED, true)
-                .announced()
-                .build())
-        .changeSequenceId()
-        .ifPresent(change -> delivery().changed(conversation, change));
+            Message.builder().put(ImMessage.TEXT, text).put(ImMessage.EDITED, true).build());
   }
 
   /** Takes a message's content back, but not its place in a thread; every device learns of it. */
   public void recall(String conversation, long id) {
-    TimelineKey timeline = ImStores.conversation(conversation);
-    Removal removal;
-    try {
-      removal = client.tryRecall(timeline, id, true, ImMessage.REPLIES, ImMessage.THREAD);
-    } catch (TidelineException e) {
-      if (e.code() != ErrorCode.FEATURE_NOT_ACTIVE) {
-        throw e;
-      }
-      // Before cluster version 0.5, the text goes only with all other fields.
-      removal = client.tryRecall(timeline, id, true);
-    }
-    removal.changeSequenceId().ifPresent(change -> delivery().changed(conversation, change));
+    var _ = messenger.recall(conversation, id, ImMessage.REPLIES, ImMessage.THREAD);
   }
 
   /**
@@ -337,7 +306,7 @@ public final class Im {
       throw new IllegalArgumentException(
           "the reaction '" + reaction + "' is not 1 to 16 characters without spaces");
     }
-    if (!memberships.includes(user, conversation, id)) {
+    if (viewOf(user).read(conversation, id).isEmpty()) {
       throw new IllegalArgumentException(user + " may not read #" + id + " of " + conversation);
     }
     String kind = Reactions.canonical(reaction);
@@ -348,18 +317,10 @@ public final class Im {
     if (isOn && (isInSet || !others.isEmpty())) {
       return;
     }
-    try {
-      reactInRecord(conversation, id, user, kind, isOn, key);
-    } catch (TidelineException refused) {
-      if (!ImStores.lacksDelivery(refused)) {
-        throw refused;
-      }
-      reactInSet(conversation, id, user, kind, isOn, key);
-      return;
-    }
+    reactInRecord(conversation, id, user, kind, isOn, key);
     others.forEach(spelling -> reactInRecord(conversation, id, user, spelling, false, newKey()));
     if (isInSet) {
-      reactInSet(conversation, id, user, kind, false, newKey());
+      removeFromSet(conversation, id, user, kind);
     }
   }
 
@@ -371,18 +332,15 @@ public final class Im {
   }
 
   private UserView viewOf(String user) {
-    return new UserView(byCluster.messenger(), user);
+    return new UserView(messenger, user);
   }
 
   private void reactInRecord(
       String conversation, long id, String user, String kind, boolean isOn, String key) {
-    ConversationChange.Builder step = ConversationChange.builder().requestId(key);
-    byCluster
-        .messenger()
-        .change(
-            conversation,
-            (isOn ? step.addReaction(id, user, kind) : step.removeReaction(id, user, kind))
-                .build());
+    ConversationChange.Builder step = ConversationChange.builder().key(key);
+    messenger.change(
+        conversation,
+        (isOn ? step.addReaction(id, user, kind) : step.removeReaction(id, user, kind)).build());
   }
 
   private boolean isInSet(String conversation, long id, String user, String kind) {
@@ -391,34 +349,22 @@ public final class Im {
         .isPresent();
   }
 
-  /** Sets are the only form of reactions without delivery, and before cluster version 0.6. */
-  private void reactInSet(
-      String conversation, long id, String user, String kind, boolean isOn, String key) {
+  /** Stored messages may have reactions as sets of users, in any spelling. */
+  private void removeFromSet(String conversation, long id, String user, String kind) {
     EntryUpdate.Builder update =
-        EntryUpdate.builder().increment(ImMessage.REACTION_UPDATES, 1).requestId(key).announced();
-    String field = ImMessage.REACTION + kind;
-    if (isOn) {
-      update.addToSet(field, user);
-    } else {
-      update.removeFromSet(field, user);
-      // Older programs store a reaction as it was typed.
-      client.get(ImStores.conversation(conversation), id).stream()
-          .flatMap(entry -> entry.message().fields().keySet().stream())
-          .filter(name -> !name.equals(field) && Reactions.canonical(name).equals(field))
-          .forEach(name -> update.removeFromSet(name, user));
-    }
-    client
-        .update(ImStores.conversation(conversation), id, update.build())
-        .changeSequenceId()
-        .ifPresent(change -> delivery().changed(conversation, change));
+        EntryUpdate.builder().increment(ImMessage.REACTION_UPDATES, 1).announced();
+    client.get(ImStores.conversation(conversation), id).stream()
+        .flatMap(entry -> entry.message().fields().keySet().stream())
+        .filter(name -> Reactions.canonical(name).equals(ImMessage.REACTION + kind))
+        .forEach(name -> update.removeFromSet(name, user));
+    var _ = client.update(ImStores.conversation(conversation), id, update.build());
   }
 
   /** A message as it is now; empty if there is none with this id. */
   public Optional<ImMessage> message(String conversation, long id) {
     return client
-        .entries()
         .get(ImStores.conversation(conversation), id)
-        .filter(full -> full.entry().kind() == EntryKind.MESSAGE)
+        .filter(entry -> entry.kind() == EntryKind.MESSAGE)
         .map(ImMessage::of);
   }
 
@@ -438,13 +384,9 @@ public final class Im {
   }
 
   private ImHits search(String user, Query query, int limit) {
-    return SearchBoxFallback.run(rewrite -> visibleHits(user, rewrite.apply(query), limit));
-  }
-
-  private ImHits visibleHits(String user, Query query, int limit) {
     SearchSpec.Builder spec =
         SearchSpec.builder(ImStores.CONVERSATIONS, query).limit(SEARCH_PAGE_HITS).highlight();
-    return delivery().search(user, spec, limit);
+    return ImHits.collect(spec.build(), page -> messenger.search(user, page), limit);
   }
 
   private TimelineHead head(String conversation) {

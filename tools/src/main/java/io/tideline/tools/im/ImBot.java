@@ -46,7 +46,7 @@ final class ImBot implements AutoCloseable {
     try {
       while (!inbox.isClosed()) {
         for (DeviceEvent event : inbox.next(POLL).map(DevicePage::events).orElse(List.of())) {
-          if (event.type() == DeviceEvent.Type.MESSAGE) {
+          if (event.kind() == DeviceEvent.Kind.MESSAGE) {
             hear(event.conversation(), ImMessage.of(event.entry().orElseThrow()));
           }
         }

@@ -1,13 +1,16 @@
 package io.tideline.tools.im;
 
+import io.tideline.client.DeviceEvent;
+import io.tideline.client.DeviceOptions;
+import io.tideline.client.DevicePage;
 import io.tideline.client.DevicePosition;
-import io.tideline.client.InboxState;
+import io.tideline.client.DeviceTail;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.Messenger;
-import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -19,33 +22,28 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ImDevice implements AutoCloseable {
 
+  /** A screen of messages for each conversation. */
+  private static final DeviceOptions WITH_STATE =
+      DeviceOptions.defaults().withState().withRecent(20);
+
   private final Messenger messenger;
   private final String user;
+  private final DeviceOptions options;
+
+  /** Null for a device that wants only messages. */
   private final @Nullable StateChanges changes;
-  private Feed feed;
 
-  /** Where the cluster's feed begins, once the inbox's has been read to its end. */
-  private Optional<DevicePosition> handOver = Optional.empty();
+  private DevicePosition position;
 
-  /** Where the inbox's feed stood when the stores were last found without delivery. */
-  private long askedAtInboxId = -1;
+  /** Opened when somebody waits for news. */
+  private @Nullable DeviceTail news;
 
-  ImDevice(
-      TidelineClient client,
-      Memberships memberships,
-      String user,
-      ImDeviceState state,
-      @Nullable StateChanges changes) {
-    this.messenger = ImStores.messenger(client);
+  ImDevice(Messenger messenger, String user, ImDeviceState state, @Nullable StateChanges changes) {
+    this.messenger = messenger;
     this.user = user;
+    this.options = changes == null ? DeviceOptions.defaults() : WITH_STATE;
     this.changes = changes;
-    this.feed =
-        switch (state) {
-          case ImDeviceState.OfCluster(DevicePosition position) ->
-              new ClusterFeed(messenger, user, position, Map.of(), changes);
-          case ImDeviceState.OfInbox(InboxState inbox) ->
-              new InboxFeed(client, memberships, user, inbox);
-        };
+    this.position = state.position();
   }
 
   /**
@@ -66,48 +64,70 @@ public final class ImDevice implements AutoCloseable {
    * next pull brings what this one would have.
    */
   public Pulled pull() {
-    return feed instanceof InboxFeed inbox ? pullAndHandOver(inbox) : feed.pull();
+    try {
+      DevicePage page = messenger.sync(user, position, options);
+      List<ImUpdate> updates = new ArrayList<>();
+      for (DeviceEvent event : page.events()) {
+        update(event).ifPresent(updates::add);
+        if (changes != null) {
+          updates.addAll(changes.apply(event));
+        }
+      }
+      return movedTo(page.position(), updates, page.hasMore());
+    } catch (TidelineException refused) {
+      if (refused.code() != ErrorCode.INVALID_TOKEN || position.equals(DevicePosition.START)) {
+        throw refused;
+      }
+      close();
+      return movedTo(DevicePosition.START, List.of(new ImUpdate.Reset()), true);
+    }
+  }
+
+  private Pulled movedTo(DevicePosition next, List<ImUpdate> updates, boolean hasMore) {
+    position = next;
+    return new Pulled(updates, new ImDeviceState(next), hasMore);
+  }
+
+  private static Optional<ImUpdate> update(DeviceEvent event) {
+    String conversation = event.conversation();
+    long id = event.sequenceId();
+    Optional<ImMessage> message = event.entry().map(ImMessage::of);
+    return switch (event.kind()) {
+      case MESSAGE -> message.map(fresh -> new ImUpdate.Received(conversation, fresh));
+      case CHANGED -> message.map(changed -> new ImUpdate.Changed(conversation, changed));
+      case DELETED -> Optional.of(new ImUpdate.Removed(conversation, id));
+      case REWOUND -> Optional.of(new ImUpdate.Rewound(conversation, id));
+      case SKIPPED ->
+          Optional.of(
+              new ImUpdate.Notice(conversation, "skipped to #" + id + "; /history has the rest"));
+      case STATE, GONE, LIST_STARTED, LIST_ENDED, DIRECT, UNKNOWN -> Optional.empty();
+    };
   }
 
   /**
-   * Changes to the cluster's feed once there is one, since only that has large groups. Its position
-   * is taken first and the conversations are read after it, so nothing falls between.
-   */
-  private Pulled pullAndHandOver(InboxFeed inbox) {
-    if (handOver.isEmpty() && inbox.state().inboxPosition() != askedAtInboxId) {
-      Optional<DevicePosition> now = ClusterFeed.now(messenger, user);
-      now.ifPresent(_ -> inbox.readConversations());
-      handOver = now;
-      askedAtInboxId = inbox.state().inboxPosition();
-    }
-    Pulled pulled = inbox.pull();
-    if (handOver.isEmpty()) {
-      return pulled;
-    }
-    if (!pulled.hasMore()) {
-      inbox.close();
-      feed = new ClusterFeed(messenger, user, handOver.get(), inbox.state().positions(), changes);
-    }
-    List<ImUpdate> updates = new ArrayList<>(pulled.updates());
-    updates.removeIf(
-        update ->
-            update instanceof ImUpdate.ReadingConversations
-                || update instanceof ImUpdate.ReadingInbox);
-    return new Pulled(updates, pulled.state(), true);
-  }
-
-  /**
-   * Waits until there may be something to pull, which the server tells at once.
+   * Waits until there may be something to pull, which the server tells at once. The position moves
+   * by pulls alone.
    *
    * @param atMost how long
    */
   public void awaitNews(Duration atMost) throws InterruptedException {
-    feed.awaitNews(atMost);
+    if (news == null) {
+      news = messenger.tail(user, position, options);
+    }
+    try {
+      var _ = news.next(atMost);
+    } catch (TidelineException ended) {
+      close();
+      throw ended;
+    }
   }
 
   /** Ends what {@link #awaitNews} has opened; it may be called again after that. */
   @Override
   public void close() {
-    feed.close();
+    if (news != null) {
+      news.close();
+      news = null;
+    }
   }
 }

@@ -1,7 +1,6 @@
 package io.tideline.tools.im;
 
 import io.tideline.client.DevicePosition;
-import io.tideline.client.InboxState;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
@@ -9,14 +8,18 @@ import java.util.zip.CRC32C;
 /**
  * Where a device stands; the content of the file {@code --state}.
  *
- * <p>Its first byte is the version. Version 1 is {@link InboxState#toBytes}. In version 2 follow a
- * {@link DevicePosition} and the big-endian CRC32C of all bytes before.
+ * <p>The file has a byte for its version, the position, and the big-endian CRC32C of all bytes
+ * before. Version 1 has inbox ids in place of the position. No sync takes those, so its device
+ * begins again.
  */
-public sealed interface ImDeviceState {
+public record ImDeviceState(DevicePosition position) {
 
-  /** Of a device that gets all that was sent to its user, in stores with delivery. */
-  static ImDeviceState ofNewDevice() {
-    return new OfCluster(DevicePosition.START);
+  private static final byte INBOX_IDS_VERSION = 1;
+  private static final byte VERSION = 2;
+
+  /** The state of a device that gets all that was sent to its user. */
+  public static ImDeviceState ofNewDevice() {
+    return new ImDeviceState(DevicePosition.START);
   }
 
   /**
@@ -24,38 +27,25 @@ public sealed interface ImDeviceState {
    *
    * @throws IllegalArgumentException if the bytes are damaged, or of an unknown version
    */
-  static ImDeviceState fromBytes(byte[] bytes) {
+  public static ImDeviceState fromBytes(byte[] bytes) {
     int end = bytes.length - Integer.BYTES;
-    if (end < 1 || bytes[0] != OfCluster.VERSION) {
-      return new OfInbox(InboxState.fromBytes(bytes));
-    }
-    if (ByteBuffer.wrap(bytes).getInt(end) != checksum(bytes, end)) {
+    if (end < 1 || ByteBuffer.wrap(bytes).getInt(end) != checksum(bytes, end)) {
       throw new IllegalArgumentException("its checksum is wrong");
     }
-    return new OfCluster(DevicePosition.fromBytes(Arrays.copyOfRange(bytes, 1, end)));
+    return switch (bytes[0]) {
+      case INBOX_IDS_VERSION -> ofNewDevice();
+      case VERSION ->
+          new ImDeviceState(DevicePosition.fromBytes(Arrays.copyOfRange(bytes, 1, end)));
+      default ->
+          throw new IllegalArgumentException(
+              "it has version " + bytes[0] + "; this program reads 1 to " + VERSION);
+    };
   }
 
-  byte[] toBytes();
-
-  /** In stores with delivery. */
-  record OfCluster(DevicePosition position) implements ImDeviceState {
-    private static final byte VERSION = 2;
-
-    @Override
-    public byte[] toBytes() {
-      byte[] bytes = position.toBytes();
-      ByteBuffer out =
-          ByteBuffer.allocate(1 + bytes.length + Integer.BYTES).put(VERSION).put(bytes);
-      return out.putInt(checksum(out.array(), out.position())).array();
-    }
-  }
-
-  /** From the time before the stores had delivery. */
-  record OfInbox(InboxState inbox) implements ImDeviceState {
-    @Override
-    public byte[] toBytes() {
-      return inbox.toBytes();
-    }
+  public byte[] toBytes() {
+    byte[] bytes = position.toBytes();
+    ByteBuffer out = ByteBuffer.allocate(1 + bytes.length + Integer.BYTES).put(VERSION).put(bytes);
+    return out.putInt(checksum(out.array(), out.position())).array();
   }
 
   private static int checksum(byte[] bytes, int size) {

@@ -1,15 +1,12 @@
 package io.tideline.tools.im;
 
-import io.tideline.client.Entry;
 import io.tideline.client.search.MessageHit;
 import io.tideline.client.search.SearchResult;
 import io.tideline.client.search.SearchSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * What a search has found.
@@ -28,19 +25,15 @@ public record ImHits(List<ImHit> hits, boolean gaveUp) {
 
   /** Pages through a search for what people have written, leaving out who joined and left. */
   static ImHits collect(
-      SearchSpec first,
-      Function<SearchSpec, SearchResult<MessageHit>> search,
-      Predicate<MessageHit> mayRead,
-      BiFunction<String, Entry, ImMessage> shown,
-      int limit) {
+      SearchSpec first, Function<SearchSpec, SearchResult<MessageHit>> search, int limit) {
     List<ImHit> found = new ArrayList<>();
     int hidden = 0;
     for (Optional<SearchSpec> next = Optional.of(first); next.isPresent(); ) {
       SearchResult<MessageHit> page = search.apply(next.get());
       for (MessageHit hit : page.hits()) {
-        if (ImMessage.kindOf(hit.entry()) == ImMessage.Kind.TEXT && mayRead.test(hit)) {
+        if (ImMessage.kindOf(hit.entry()) == ImMessage.Kind.TEXT) {
           String conversation = ImStores.text(hit.timeline().identifier(), 0);
-          ImMessage message = shown.apply(conversation, hit.entry());
+          ImMessage message = ImMessage.of(hit.entry());
           found.add(new ImHit(conversation, message, hit.highlights().stream().findFirst()));
         } else if (++hidden == HIDDEN_HITS_MAX) {
           return new ImHits(found, true);

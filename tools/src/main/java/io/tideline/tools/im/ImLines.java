@@ -57,11 +57,6 @@ final class ImLines {
       case ImUpdate.Notice(String in, String text) -> in + ": " + text;
       case ImUpdate.Read(String in, long id, int unread) ->
           in + ": read through #" + id + ", " + unread + " unread";
-      case ImUpdate.Lost(String in, long from, long through) ->
-          in + ": messages " + from + " to " + through + " are no longer kept";
-      case ImUpdate.Restarted(String in) -> in + ": the servers were reset; from the beginning:";
-      case ImUpdate.ReadingConversations _ -> "(the inbox has expired; reading the conversations)";
-      case ImUpdate.ReadingInbox _ -> "(up to date again)";
     };
   }
 

@@ -1,10 +1,8 @@
 package io.tideline.tools.im;
 
 import io.tideline.client.Entry;
-import io.tideline.client.FullEntry;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
-import io.tideline.client.ReactionCount;
 import io.tideline.client.Value;
 import java.time.Instant;
 import java.util.Collections;
@@ -70,11 +68,6 @@ public record ImMessage(
   /** How many of a message's revisions come from this program's reactions in sets. */
   static final String REACTION_UPDATES = "reaction_updates";
 
-  /** Conversation and id there, in inbox entries. */
-  static final String CONVERSATION = "conversation";
-
-  static final String SEQUENCE_ID = "conversation_sequence_id";
-
   static Message text(String sender, String text) {
     return Message.builder().put(SENDER, sender).put(TEXT, text).build();
   }
@@ -91,37 +84,23 @@ public record ImMessage(
     return text(user, text).toBuilder().put(MEMBERSHIP, true).build();
   }
 
-  /** A MESSAGE entry. If it may have reaction records, only {@link UserView} tells of an edit. */
+  /** Takes a MESSAGE entry. */
   static ImMessage of(Entry entry) {
-    return of(entry, hasUnmarkedEdit(entry), Map.of(), List.of());
-  }
-
-  /** The same with reaction records and edit history. */
-  static ImMessage of(FullEntry full) {
-    Entry entry = full.entry();
     // A reaction record that was added and taken back leaves nothing but two revisions, as do two
-    // edits of release 0.4. A FullEntry cannot tell them apart, so only an odd count is proof.
+    // edits of release 0.4. An entry cannot tell them apart, so only an odd count is proof.
     long uncounted = entry.revision() - entry.message().getLong(REACTION_UPDATES).orElse(0);
     boolean hasOtherRevisions =
-        !full.reactions().isEmpty() || full.areAdditionsWithheld() || uncounted % 2 == 0;
-    return of(
-        entry,
-        (hasOtherRevisions ? full.editSequenceId() != 0 : hasUnmarkedEdit(entry))
-            || !full.earlier().isEmpty(),
-        full.reactions(),
-        full.earlier().stream().flatMap(one -> one.fields().getString(TEXT).stream()).toList());
-  }
-
-  private static ImMessage of(
-      Entry entry,
-      boolean looksEdited,
-      Map<String, ReactionCount> records,
-      List<String> earlierTexts) {
+        !entry.reactions().isEmpty() || entry.areAdditionsWithheld() || uncounted % 2 == 0;
+    boolean looksEdited =
+        (hasOtherRevisions ? entry.editSequenceId() != 0 : hasUnmarkedEdit(entry))
+            || !entry.earlier().isEmpty();
     Message message = entry.message();
     SortedMap<String, List<String>> sets = reactionsOf(message);
     SortedMap<String, Long> counts = new TreeMap<>();
     sets.forEach((kind, users) -> counts.put(kind, (long) users.size()));
-    records.forEach((kind, one) -> counts.merge(Reactions.canonical(kind), one.count(), Long::sum));
+    entry
+        .reactions()
+        .forEach((kind, one) -> counts.merge(Reactions.canonical(kind), one.count(), Long::sum));
     return new ImMessage(
         entry.sequenceId(),
         message.getString(SENDER).orElse(""),
@@ -132,7 +111,7 @@ public record ImMessage(
         entry.recalled(),
         sets,
         Collections.unmodifiableSortedMap(counts),
-        earlierTexts);
+        entry.earlier().stream().flatMap(one -> one.fields().getString(TEXT).stream()).toList());
   }
 
   static Kind kindOf(Entry entry) {

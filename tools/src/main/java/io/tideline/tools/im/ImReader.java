@@ -2,29 +2,21 @@ package io.tideline.tools.im;
 
 import io.tideline.client.Conversation;
 import io.tideline.client.ConversationListSpec;
-import io.tideline.client.ConversationRange;
 import io.tideline.client.Cursor;
+import io.tideline.client.DevicePage;
+import io.tideline.client.DevicePosition;
 import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Filter;
 import io.tideline.client.HistoryPage;
-import io.tideline.client.Identifier;
-import io.tideline.client.InboxState;
 import io.tideline.client.ListOptions;
-import io.tideline.client.Membership;
 import io.tideline.client.Messenger;
-import io.tideline.client.Projection;
-import io.tideline.client.ReadConsistency;
-import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.UnreadTotal;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 
 /**
  * What the devices of one user do with Tideline: they read, mark as read, and hide. All of it is
@@ -37,11 +29,8 @@ public final class ImReader {
   /** The most that one call gives. */
   private static final int HISTORY_PAGE_MAX = 1_000;
 
-  private static final ListOptions AS_DELIVERED = ListOptions.defaults().asDelivered();
-
   private final TidelineClient client;
   private final Messenger messenger;
-  private final Memberships memberships;
   private final String user;
 
   /**
@@ -51,7 +40,6 @@ public final class ImReader {
   public ImReader(TidelineClient client, String user) {
     this.client = client;
     this.messenger = ImStores.messenger(client);
-    this.memberships = new Memberships(client);
     this.user = Im.requireUser(user);
   }
 
@@ -70,14 +58,11 @@ public final class ImReader {
       for (long next = before; next > 0 && messages.size() < limit; ) {
         int size = Math.min(HISTORY_PAGE_MAX, limit - messages.size());
         HistoryPage page = messenger.history(user, conversation, next, size);
-        page.fullEntries().forEach(entry -> messages.add(ImMessage.of(entry)));
+        page.entries().forEach(entry -> messages.add(ImMessage.of(entry)));
         next = page.nextBeforeSequenceId();
       }
       return messages;
     } catch (TidelineException refused) {
-      if (ImStores.lacksDelivery(refused)) {
-        return historyWithoutDelivery(conversation, before, limit);
-      }
       if (refused.code() == ErrorCode.NOT_A_MEMBER) {
         return List.of();
       }
@@ -85,68 +70,22 @@ public final class ImReader {
     }
   }
 
-  private List<ImMessage> historyWithoutDelivery(String conversation, long before, int limit) {
-    List<ConversationRange> ranges =
-        Optional.ofNullable(memberships.of(user).get(Identifier.of(conversation)))
-            .map(Membership::ranges)
-            .orElse(List.of());
-    List<ImMessage> messages = new ArrayList<>();
-    for (int i = ranges.size() - 1; i >= 0 && messages.size() < limit; i--) {
-      addHistory(conversation, ranges.get(i), before, limit, messages);
-    }
-    return messages;
-  }
-
-  /** Adds what he may see of one time in the conversation until there are {@code limit}. */
-  private void addHistory(
-      String conversation,
-      ConversationRange range,
-      long before,
-      int limit,
-      List<ImMessage> messages) {
-    ScanSpec.Builder spec =
-        ScanSpec.builder(ImStores.conversation(conversation))
-            .messagesOnly()
-            .backward()
-            .from(range.after() + 1);
-    long last = Math.min(before - 1, range.through());
-    if (last < Long.MAX_VALUE - 1) {
-      spec.to(Math.max(last, range.after()) + 1);
-    }
-    for (Entry entry : client.scan(spec.build())) {
-      messages.add(ImMessage.of(entry));
-      if (messages.size() >= limit) {
-        return;
-      }
-    }
-  }
-
-  /**
-   * The user's conversations, the one with the newest message first, with what is unread. It may
-   * lack what is not delivered yet.
-   */
+  /** The user's conversations, the one with the newest message first, with what is unread. */
   public List<ConversationSummary> conversations() {
-    try {
-      return summaries(messenger.conversations(user, AS_DELIVERED));
-    } catch (TidelineException refused) {
-      if (!ImStores.lacksDelivery(refused)) {
-        throw refused;
-      }
-      return summaries(
-          client.conversations(memberships(user).withReader(user).unreadWhere(fromOthers())));
-    }
-  }
-
-  private static List<ConversationSummary> summaries(Iterable<Conversation> rows) {
     List<ConversationSummary> summaries = new ArrayList<>();
-    rows.forEach(row -> summaries.add(ConversationSummary.of(row.orThrow())));
+    messenger
+        .conversations(user)
+        .forEach(row -> summaries.add(ConversationSummary.of(row.orThrow())));
     return summaries;
   }
 
-  /** What is unread outside muted conversations. */
+  /** What is unread outside muted conversations. It may lack what is not delivered yet. */
   public UnreadTotal badge() {
     return messenger.unread(
-        user, AS_DELIVERED.whereMember(Filter.not(Filter.equal(ImStores.MUTED, true))));
+        user,
+        ListOptions.defaults()
+            .fromInbox()
+            .whereMember(Filter.not(Filter.equal(ImStores.MUTED, true))));
   }
 
   /** Deletes a message for this user alone. */
@@ -163,14 +102,6 @@ public final class ImReader {
   /** Takes a conversation that the user has left off their list, with its history. */
   public void forget(String conversation) {
     messenger.forget(conversation, user);
-  }
-
-  private static ConversationListSpec memberships(Object... prefix) {
-    return ConversationListSpec.memberships(ImStores.CONVERSATIONS, ImStores.MEMBERSHIPS, prefix);
-  }
-
-  private Filter fromOthers() {
-    return Filter.not(Filter.equal(ImMessage.SENDER, user));
   }
 
   /**
@@ -199,7 +130,10 @@ public final class ImReader {
    */
   public boolean markUnread(String conversation) {
     ConversationListSpec one =
-        memberships(user, conversation).withReader(user).whereMessage(fromOthers());
+        ConversationListSpec.memberships(
+                ImStores.CONVERSATIONS, ImStores.MEMBERSHIPS, user, conversation)
+            .withReader(user)
+            .whereMessage(Filter.not(Filter.equal(ImMessage.SENDER, user)));
     for (Conversation row : client.conversations(one)) {
       Entry last = row.orThrow().lastMessage();
       if (last != null) {
@@ -214,31 +148,20 @@ public final class ImReader {
 
   /** A device of his that stands where the state says. */
   public ImDevice device(ImDeviceState state) {
-    return new ImDevice(client, memberships, user, state, null);
+    return new ImDevice(messenger, user, state, null);
   }
 
   /** One that also tells how conversations change from now on, and skips a long backlog. */
   ImDevice deviceWithState(ImDeviceState state) {
-    return new ImDevice(client, memberships, user, state, StateChanges.fromNow(messenger, user));
+    return new ImDevice(messenger, user, state, StateChanges.fromNow(messenger, user));
   }
 
   /** Where a device stands that begins with what comes from now on. */
   public ImDeviceState stateNow() {
-    return ClusterFeed.now(messenger, user)
-        .<ImDeviceState>map(ImDeviceState.OfCluster::new)
-        .orElseGet(() -> new ImDeviceState.OfInbox(inboxStateNow()));
-  }
-
-  private InboxState inboxStateNow() {
-    // The inbox first: what comes between the two is in both and is dropped there.
-    long inbox = client.head(ImStores.inbox(user)).lastSequenceId();
-    Map<Identifier, Long> positions = new HashMap<>();
-    for (Conversation row :
-        client
-            .withReadConsistency(ReadConsistency.LINEARIZABLE)
-            .conversations(memberships(user).withProjection(Projection.noFields()))) {
-      positions.put(row.timeline().identifier(), row.orThrow().coverage().lastSequenceId());
+    DevicePage page = messenger.sync(user, DevicePosition.NOW);
+    while (page.hasMore()) {
+      page = messenger.sync(user, page.position());
     }
-    return InboxState.of(inbox, positions);
+    return new ImDeviceState(page.position());
   }
 }

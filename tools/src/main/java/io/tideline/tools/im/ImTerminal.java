@@ -417,7 +417,7 @@ final class ImTerminal {
     ImHits found = im.search(user, words, HITS_MAX + 1);
     List<ImHit> hits = found.hits();
     if (found.gaveUp()) {
-      say("(too many hits that you may not read; older ones were not looked at; try more words)");
+      say("(too many hits that are not shown; older ones were not looked at; try more words)");
     } else if (hits.isEmpty()) {
       say("(nothing found)");
     } else if (hits.size() > HITS_MAX) {

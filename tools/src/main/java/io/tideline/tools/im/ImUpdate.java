@@ -33,21 +33,4 @@ public sealed interface ImUpdate {
 
   /** The user's cursor has moved to this id, on this device or another. */
   record Read(String conversation, long id, int unread) implements ImUpdate {}
-
-  // --- Only from stores without delivery. ---
-
-  /** These ids of the conversation are gone and the device never had them. */
-  record Lost(String conversation, long from, long through) implements ImUpdate {}
-
-  /**
-   * The servers have an older state of the conversation than the device, or a new one: what the
-   * device shows of it no longer counts, and it comes from its beginning.
-   */
-  record Restarted(String conversation) implements ImUpdate {}
-
-  /** The inbox had expired before the device came, or it was asked to: conversations are read. */
-  record ReadingConversations(long lostInboxEntries) implements ImUpdate {}
-
-  /** The device reads its inbox again. */
-  record ReadingInbox() implements ImUpdate {}
 }

@@ -7,7 +7,6 @@ import io.tideline.client.DeviceOptions;
 import io.tideline.client.DevicePage;
 import io.tideline.client.DeviceState;
 import io.tideline.client.Messenger;
-import io.tideline.client.TidelineException;
 import io.tideline.tools.cli.Humans;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,27 +25,21 @@ final class StateChanges {
     this.device = device;
   }
 
-  /** Begins with the conversations as they are now; before cluster version 0.6, with none. */
+  /** Begins with the conversations as they are now. */
   static StateChanges fromNow(Messenger messenger, String user) {
     DeviceState device = new DeviceState(user);
     DeviceOptions list = DeviceOptions.defaults().withState().withRecent(0);
-    try {
-      DevicePage page;
-      do {
-        page = messenger.sync(user, device.position(), list);
-        device.apply(page);
-      } while (page.hasMore());
-    } catch (TidelineException refused) {
-      if (!ImStores.lacksDelivery(refused)) {
-        throw refused;
-      }
-    }
+    DevicePage page;
+    do {
+      page = messenger.sync(user, device.position(), list);
+      device.apply(page);
+    } while (page.hasMore());
     return new StateChanges(device);
   }
 
   List<ImUpdate> apply(DeviceEvent event) {
     List<ConversationView> before =
-        switch (event.type()) {
+        switch (event.kind()) {
           case STATE, GONE -> device.conversation(event.conversation()).stream().toList();
           case LIST_ENDED -> device.conversations();
           default -> List.of();

@@ -2,7 +2,6 @@ package io.tideline.tools.im;
 
 import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
-import io.tideline.client.FullEntry;
 import io.tideline.client.HistorySpec;
 import io.tideline.client.Messenger;
 import io.tideline.client.TidelineException;
@@ -16,33 +15,26 @@ import java.util.Optional;
  */
 record UserView(Messenger messenger, String user) {
 
-  /** A plain entry lacks its records, and their revisions would pass for an edit. */
-  ImMessage message(String conversation, Entry entry) {
-    Optional<FullEntry> full =
-        entry.revision() == 0 ? Optional.empty() : read(conversation, entry.sequenceId());
-    return full.map(ImMessage::of).orElseGet(() -> ImMessage.of(entry));
-  }
-
   /** The spellings in which the user has a record of a {@link Reactions#canonical} kind. */
   List<String> ownSpellings(String conversation, long id, String kind) {
     return read(conversation, id).stream()
-        .flatMap(full -> full.reactions().entrySet().stream())
+        .flatMap(entry -> entry.reactions().entrySet().stream())
         .filter(one -> one.getValue().isMine() && Reactions.canonical(one.getKey()).equals(kind))
         .map(Map.Entry::getKey)
         .toList();
   }
 
-  /** Empty if the user does not see it, and in stores without delivery, which have no records. */
-  private Optional<FullEntry> read(String conversation, long id) {
+  /** Empty if the user does not see it. */
+  Optional<Entry> read(String conversation, long id) {
     try {
       return messenger
           .history(user, conversation, HistorySpec.before(id + 1).withLimit(1))
-          .fullEntries()
+          .entries()
           .stream()
-          .filter(full -> full.entry().sequenceId() == id)
+          .filter(entry -> entry.sequenceId() == id)
           .findFirst();
     } catch (TidelineException refused) {
-      if (ImStores.lacksDelivery(refused) || refused.code() == ErrorCode.NOT_A_MEMBER) {
+      if (refused.code() == ErrorCode.NOT_A_MEMBER) {
         return Optional.empty();
       }
       throw refused;

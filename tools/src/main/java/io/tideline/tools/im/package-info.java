@@ -4,13 +4,10 @@
  * inboxes and cursors.
  *
  * <p>Start reading at {@link io.tideline.tools.im.Im} (what an application server does) and {@link
- * io.tideline.tools.im.ImReader} (what a user's own token allows), then {@code ClusterDelivery} and
- * {@link io.tideline.tools.im.ImDevice} (how a device synchronises). {@code ImServer} is the
- * application server of the page {@code chat.html}. {@code ImStores} describes the stores. The
- * messenger calls nodes only through the client.
- *
- * <p>{@code FanOutDelivery}, {@code Members} and {@code InboxFeed} serve stores without delivery,
- * so that the chat works between an upgrade and its finalize. New applications need none of them.
+ * io.tideline.tools.im.ImReader} (what a user's own token allows), then {@link
+ * io.tideline.tools.im.ImDevice} (how a device synchronises). {@code ImServer} is the application
+ * server of the page {@code chat.html}. {@code ImStores} describes the stores. The messenger calls
+ * nodes only through the client.
  */
 @NullMarked
 package io.tideline.tools.im;

@@ -4,11 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.tideline.client.DevicePosition;
-import io.tideline.client.Identifier;
-import io.tideline.client.InboxState;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ImDeviceStateTest {
@@ -16,14 +13,25 @@ class ImDeviceStateTest {
   private final byte[] golden = HexFormat.of().parseHex("020a0b0c648ea07f");
 
   @Test
-  void bothVersionsAreRead() {
-    ImDeviceState state =
-        new ImDeviceState.OfCluster(DevicePosition.fromBytes(new byte[] {10, 11, 12}));
-    InboxState old = InboxState.of(7, Map.of(Identifier.of("team"), 3L));
+  void aStateIsWrittenAndRead() {
+    ImDeviceState state = new ImDeviceState(DevicePosition.fromBytes(new byte[] {10, 11, 12}));
 
     assertThat(state.toBytes()).isEqualTo(golden);
     assertThat(ImDeviceState.fromBytes(golden)).isEqualTo(state);
-    assertThat(ImDeviceState.fromBytes(old.toBytes())).isEqualTo(new ImDeviceState.OfInbox(old));
+  }
+
+  @Test
+  void aFileOfVersionOneStartsANewDevice() {
+    byte[] atInboxIdSeven = HexFormat.of().parseHex("0100000000000000070000000024ff93c5");
+
+    assertThat(ImDeviceState.fromBytes(atInboxIdSeven)).isEqualTo(ImDeviceState.ofNewDevice());
+  }
+
+  @Test
+  void aNewerVersionIsRefused() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> ImDeviceState.fromBytes(HexFormat.of().parseHex("030a0b0cb9cb0ac7")))
+        .withMessageContaining("version 3");
   }
 
   @Test

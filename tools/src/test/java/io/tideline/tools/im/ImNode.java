@@ -1,7 +1,7 @@
 package io.tideline.tools.im;
 
-import io.tideline.client.InboxState;
 import io.tideline.client.IssuerSettings;
+import io.tideline.client.MetaListSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TlsOptions;
@@ -32,23 +32,17 @@ final class ImNode implements AutoCloseable {
 
   /** An open one, with further settings. */
   ImNode(Path directory, Duration inboxTtl, String... settings) throws Exception {
-    this(directory, inboxTtl, false, true, settings);
+    this(directory, inboxTtl, false, settings);
   }
 
   /**
    * One on which every reader has a token of his own; {@code directory} gets certs and app.1.pem.
    */
   static ImNode closed(Path directory, Duration inboxTtl) throws Exception {
-    return new ImNode(directory, inboxTtl, true, true);
+    return new ImNode(directory, inboxTtl, true);
   }
 
-  /** A closed or open one with the stores of release 0.4, which nobody has taken over. */
-  static ImNode withoutDelivery(Path directory, boolean isClosed) throws Exception {
-    return new ImNode(directory, Duration.ofDays(14), isClosed, false);
-  }
-
-  private ImNode(
-      Path directory, Duration inboxTtl, boolean isClosed, boolean delivers, String... settings)
+  private ImNode(Path directory, Duration inboxTtl, boolean isClosed, String... settings)
       throws Exception {
     NodeConfig config =
         NodeConfig.defaults()
@@ -70,11 +64,7 @@ final class ImNode implements AutoCloseable {
     server = TidelineServer.start(config);
     client = builder.addresses(endpoint()).build();
     im = new Im(client);
-    if (delivers) {
-      im.createStores(inboxTtl);
-    } else {
-      ImStores.createWithoutDelivery(client, inboxTtl);
-    }
+    im.createStores(inboxTtl);
     signer = isClosed ? createIssuer(directory.resolve("app.1.pem")) : null;
   }
 
@@ -104,20 +94,14 @@ final class ImNode implements AutoCloseable {
   }
 
   void awaitDeliveryTo(String user) {
-    new Memberships(client)
-        .of(user)
-        .keySet()
-        .forEach(name -> im.awaitDelivery(ImStores.text(name, 0)));
+    client
+        .meta()
+        .list(MetaListSpec.of(ImStores.MEMBERSHIPS).withPrefix(user))
+        .forEach(record -> im.awaitDelivery(ImStores.text(record.timeline().identifier(), 1)));
   }
 
   String endpoint() {
     return server.info().address().grpcAddress();
-  }
-
-  ImDeviceState newDevice() {
-    return client.stores().delivery(ImStores.CONVERSATIONS).isPresent()
-        ? ImDeviceState.ofNewDevice()
-        : new ImDeviceState.OfInbox(InboxState.ofNewDevice());
   }
 
   Phone phone(String user) {
@@ -129,7 +113,7 @@ final class ImNode implements AutoCloseable {
     final TreeMap<String, TreeMap<Long, ImMessage>> messages = new TreeMap<>();
     final List<ImUpdate> others = new ArrayList<>();
     private final String user;
-    byte[] state = newDevice().toBytes();
+    byte[] state = ImDeviceState.ofNewDevice().toBytes();
 
     private Phone(String user) {
       this.user = user;
@@ -164,11 +148,7 @@ final class ImNode implements AutoCloseable {
             of(conversation).tailMap(id, false).clear();
         case ImUpdate.Reset _ -> messages.clear();
         case ImUpdate.Removed removed -> of(removed.conversation()).remove(removed.id());
-        case ImUpdate.Restarted restarted -> of(restarted.conversation()).clear();
         case ImUpdate.Notice _, ImUpdate.Read _ -> others.add(update);
-        case ImUpdate.Lost lost -> others.add(lost);
-        case ImUpdate.ReadingConversations reading -> others.add(reading);
-        case ImUpdate.ReadingInbox reading -> others.add(reading);
       }
     }
 

@@ -3,6 +3,8 @@ package io.tideline.tools.im;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tideline.client.AppendItem;
+import io.tideline.client.AppendOutcome;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.Messenger;
 import io.tideline.client.RetryPolicy;
@@ -18,6 +20,7 @@ import java.nio.file.Path;
 import java.text.Normalizer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -89,6 +92,16 @@ class ImTest {
     assertThat(im.search("s2", "tea", 1).hits()).hasSize(1);
     assertThat(im.search("s2", "joined", 10).hits()).isEmpty();
     assertThat(im.search("nobody", "tea", 10).hits()).isEmpty();
+  }
+
+  @Test
+  void aSearchGivesUpAmongHitsThatAreNotShown() {
+    String group = im.group("crowd", List.of("gus"));
+    im.send(group, "gus", "walrus for me", Im.newKey());
+    AppendItem joined = AppendItem.of(ImStores.conversation(group), ImMessage.joined("walrus"));
+    node.client.appendAll(Collections.nCopies(1_000, joined)).forEach(AppendOutcome::orThrow);
+
+    assertThat(im.search("gus", "walrus", 10)).isEqualTo(new ImHits(List.of(), true));
   }
 
   @Test
@@ -173,12 +186,9 @@ class ImTest {
         .containsExactly("j2 joined");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void aGroupIsWholeOrItsFounderIsToldWhicheverCallIsCut(boolean delivers, @TempDir Path own)
-      throws Exception {
-    try (ImNode open =
-            delivers ? new ImNode(own, Duration.ofDays(1)) : ImNode.withoutDelivery(own, false);
+  @Test
+  void aGroupIsWholeOrItsFounderIsToldWhicheverCallIsCut(@TempDir Path own) throws Exception {
+    try (ImNode open = new ImNode(own, Duration.ofDays(1));
         Relay relay = new Relay(open.endpoint());
         TidelineClient client =
             TidelineClient.builder()
@@ -253,7 +263,7 @@ class ImTest {
     assertThat(im.members(group)).containsExactly("o1", "o2");
   }
 
-  static List<String> history(ImNode of, String user, String conversation) {
+  private static List<String> history(ImNode of, String user, String conversation) {
     return of.reader(user).history(conversation, Long.MAX_VALUE, 10).stream()
         .map(ImMessage::text)
         .toList();
@@ -324,7 +334,7 @@ class ImTest {
     im.awaitDelivery(group);
 
     for (ImReader reader : List.of(node.reader("b2"), new ImReader(node.client, "b2"))) {
-      assertThat(reader.device(node.newDevice()).pull().updates())
+      assertThat(reader.device(ImDeviceState.ofNewDevice()).pull().updates())
           .hasSize(2)
           .hasOnlyElementsOfType(ImUpdate.Received.class);
     }
@@ -545,8 +555,7 @@ class ImTest {
     String group = im.group("twice", List.of("z1", "z2", "z1"));
     im.leave(group, "z2");
 
-    new ClusterDelivery(ImStores.messenger(node.client), new Memberships(node.client))
-        .addFounders(group, List.of("z2", "z1"));
+    im.addFounders(group, List.of("z2", "z1"));
 
     assertThat(im.members(group)).containsExactly("z1");
     assertThat(im.isMember(group, "z1")).isTrue();

@@ -20,6 +20,7 @@ import io.tideline.client.ErasureSpec;
 import io.tideline.client.Filter;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
+import io.tideline.client.ListOptions;
 import io.tideline.client.MemberChange;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
@@ -69,7 +70,6 @@ class MessengerClientTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // It also makes the calls of older programs.
   void aMessageIsFollowedCountedChangedAndErasedWithItsSender() throws InterruptedException {
     Messenger chat =
         client.messenger("chat").createStores(MessengerSettings.defaults().withFanOutMembersMax(2));
@@ -88,24 +88,23 @@ class MessengerClientTest {
     assertThat(entry.message()).isEqualTo(LUNCH.toBuilder().put("sender", "ana").build());
     assertThat(event.expireTime()).hasValue(entry.appendTime().plus(Duration.ofDays(1)));
     assertThat(chat.unread("bob").messages()).isOne();
-    assertThat(chat.unread("bob", Filter.exists("pinned")).messages()).isZero();
-    assertThat(chat.conversations("bob", Filter.exists("pinned"))).isEmpty();
+    ListOptions pinned = ListOptions.defaults().whereMember(Filter.exists("pinned"));
+    assertThat(chat.unread("bob", pinned).messages()).isZero();
+    assertThat(chat.conversations("bob", pinned)).isEmpty();
     chat.markRead("team", "bob", id);
     assertThat(chat.conversations("bob")).extracting(Conversation::unreadCount).containsExactly(0);
 
     chat.changeMembers("team", MemberChange.builder().join("cy").withHistory().build());
-    chat.react("team", id, "cy", "+1");
-    chat.react("team", id, "bob", "+1");
-    chat.unreact("team", id, "cy", "+1");
+    chat.addReaction("team", id, "cy", "+1");
+    chat.addReaction("team", id, "bob", "+1");
+    chat.removeReaction("team", id, "cy", "+1");
     chat.edit("team", id, Message.of("text", "dinner?"));
     chat.awaitDelivery("team");
     assertThat(chat.describe("team").isLarge()).isTrue();
     assertThat(chat.search("cy", "dinner").hits()).hasSize(1);
     DeviceEvent changed = chat.sync("bob", page.position()).events().getLast();
-    assertThat(changed.type()).isEqualTo(DeviceEvent.Type.CHANGED);
     assertThat(changed.kind()).isEqualTo(DeviceEvent.Kind.CHANGED);
-    assertThat(changed.entry().orElseThrow().message().getStringList("reaction:+1"))
-        .hasValue(List.of("bob"));
+    assertThat(changed.entry().orElseThrow().reactions().get("+1").count()).isOne();
     assertThat(chat.backlog()).extracting(PartitionBacklog::problem).containsExactly("");
 
     chat.eraseUser("ana", true);
@@ -147,13 +146,14 @@ class MessengerClientTest {
   void creatingStoresSwitchesTheChangeStreamOnAndKeepsItsRetention() {
     MessengerSettings plain = MessengerSettings.defaults().withoutIndex();
     Messenger chat = client.messenger("streamed").createStores(plain);
-    assertThat(client.stores().changeRetention(chat.store())).isEmpty();
+    assertThat(client.stores().definition(chat.store()).changeRetention()).isEmpty();
 
     chat.createStores(plain.withChangeRetention(Duration.ofHours(2)));
     chat.createStores(plain.withChangeRetention(Duration.ofHours(1)));
     chat.createStores(plain);
 
-    assertThat(client.stores().changeRetention(chat.store())).hasValue(Duration.ofHours(2));
+    assertThat(client.stores().definition(chat.store()).changeRetention())
+        .hasValue(Duration.ofHours(2));
   }
 
   @Test
@@ -186,7 +186,7 @@ class MessengerClientTest {
     Messenger chat =
         client.messenger("push").createStores(MessengerSettings.defaults().withoutIndex());
     chat.join("club", "ana");
-    MetaUpdate warning = MetaUpdate.builder().increment("warnings", 1).requestId("w").build();
+    MetaUpdate warning = MetaUpdate.builder().increment("warnings", 1).key("w").build();
     chat.updateMember("club", "ana", warning);
     chat.updateMember("club", "ana", warning);
 

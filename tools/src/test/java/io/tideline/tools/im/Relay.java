@@ -15,18 +15,13 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import io.tideline.proto.v1.ListMetaResponse;
-import io.tideline.proto.v1.MetaServiceGrpc;
-import io.tideline.proto.v1.ReadConsistency;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Passes unary calls on to a node; those of one method, or a single one, fail if that is wanted.
- */
+/** Passes unary calls on to a node; a single one fails if that is wanted. */
 final class Relay extends HandlerRegistry implements AutoCloseable {
 
   private static final MethodDescriptor.Marshaller<byte[]> BYTES =
@@ -50,8 +45,6 @@ final class Relay extends HandlerRegistry implements AutoCloseable {
   private final Server server;
   private final AtomicInteger callsBeforeCut = new AtomicInteger(-1);
   private volatile boolean cutCallArrives;
-  private volatile String failing = "";
-  private volatile boolean lags;
 
   Relay(String endpoint) throws IOException {
     node = Grpc.newChannelBuilder(endpoint, InsecureChannelCredentials.create()).build();
@@ -64,16 +57,6 @@ final class Relay extends HandlerRegistry implements AutoCloseable {
 
   String endpoint() {
     return "127.0.0.1:" + server.getPort();
-  }
-
-  /** Calls of this method alone fail from now on; of none if it is empty. */
-  void fail(String method) {
-    failing = method;
-  }
-
-  /** From now on it lists no meta where a replica may answer, as one that has got none yet. */
-  void lag() {
-    lags = true;
   }
 
   /** One call fails after so many more: it loses its answer if it {@code arrives}, else itself. */
@@ -101,15 +84,12 @@ final class Relay extends HandlerRegistry implements AutoCloseable {
   private void pass(
       MethodDescriptor<byte[], byte[]> method, byte[] request, StreamObserver<byte[]> answer) {
     boolean isCut = callsBeforeCut.getAndDecrement() == 0;
-    if (method.getFullMethodName().equals(failing) || (isCut && !cutCallArrives)) {
+    if (isCut && !cutCallArrives) {
       answer.onError(Status.UNAVAILABLE.asRuntimeException());
       return;
     }
     try {
-      byte[] reply =
-          lags && listsMetaOfAnyReplica(method, request)
-              ? ListMetaResponse.getDefaultInstance().toByteArray()
-              : ClientCalls.blockingUnaryCall(node, method, CallOptions.DEFAULT, request);
+      byte[] reply = ClientCalls.blockingUnaryCall(node, method, CallOptions.DEFAULT, request);
       if (isCut) {
         throw Status.UNAVAILABLE.asRuntimeException();
       }
@@ -118,13 +98,6 @@ final class Relay extends HandlerRegistry implements AutoCloseable {
     } catch (StatusRuntimeException e) {
       answer.onError(e);
     }
-  }
-
-  private static boolean listsMetaOfAnyReplica(MethodDescriptor<?, ?> method, byte[] request) {
-    var listMeta = MetaServiceGrpc.getListMetaMethod();
-    return method.getFullMethodName().equals(listMeta.getFullMethodName())
-        && listMeta.parseRequest(new ByteArrayInputStream(request)).getRead().getConsistency()
-            == ReadConsistency.READ_CONSISTENCY_SESSION;
   }
 
   @Override

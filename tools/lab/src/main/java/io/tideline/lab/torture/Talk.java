@@ -137,7 +137,6 @@ final class Talk {
     }
   }
 
-  @SuppressWarnings("deprecation") // Older programs keep reactions in sets.
   private String alter(long id, String user, int dice) {
     if (dice < 4) {
       String text = newText();
@@ -150,7 +149,9 @@ final class Talk {
       return "edited";
     }
     if (dice < 6) {
-      var _ = messenger.react(name, id, user, LIKE);
+      EntryUpdate.Builder update =
+          EntryUpdate.builder().addToSet(Messenger.REACTION_PREFIX + LIKE, user);
+      var _ = client.update(messenger.conversation(name), id, update.announced().build());
       return "reacted";
     }
     if (dice < 7) {

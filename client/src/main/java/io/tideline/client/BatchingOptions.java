@@ -71,31 +71,6 @@ public record BatchingOptions(
   }
 
   /**
-   * Options with which a failure stops only its own timeline.
-   *
-   * @deprecated the form of 0.1; give all components
-   */
-  @Deprecated(since = "0.2")
-  public BatchingOptions(
-      Duration linger,
-      int maxBatchItems,
-      int maxBatchBytes,
-      int maxInFlight,
-      long maxPendingBytes,
-      Duration maxBlock,
-      Duration deliveryTimeout) {
-    this(
-        linger,
-        maxBatchItems,
-        maxBatchBytes,
-        maxInFlight,
-        maxPendingBytes,
-        maxBlock,
-        deliveryTimeout,
-        false);
-  }
-
-  /**
    * Linger 2 ms, 1,000 items or 2 MiB per batch, 4 batches in flight, 32 MiB pending, add blocks up
    * to 30 s, delivery within 2 minutes.
    */

@@ -18,7 +18,6 @@ final class ClientCore {
 
   private final Caller caller;
   private final Executor callbacks;
-  private final LastingDamage damage;
   private final OwnWrites ownWrites;
   private final MessageKeys messageKeys;
   private final boolean autoMessageKeys;
@@ -43,7 +42,6 @@ final class ClientCore {
       boolean hasTls) {
     this.caller = caller;
     this.callbacks = callbacks;
-    this.damage = new LastingDamage(caller.clock());
     this.ownWrites = new OwnWrites(caller.clock());
     this.messageKeys = messageKeys;
     this.autoMessageKeys = autoMessageKeys;
@@ -65,10 +63,6 @@ final class ClientCore {
 
   Executor callbacks() {
     return callbacks;
-  }
-
-  LastingDamage damage() {
-    return damage;
   }
 
   OwnWrites ownWrites() {

@@ -84,25 +84,9 @@ public final class ConversationListSpec {
         request.toBuilder().setMessageFilter(WireValues.toWire(filter)));
   }
 
-  /**
-   * @deprecated use {@link #whereMessage}
-   */
-  @Deprecated(since = "0.7")
-  public ConversationListSpec withMessageFilter(Filter filter) {
-    return whereMessage(filter);
-  }
-
   /** Only messages that match are unread. Replaces an earlier filter. */
   public ConversationListSpec unreadWhere(Filter filter) {
     return new ConversationListSpec(request.toBuilder().setUnreadFilter(WireValues.toWire(filter)));
-  }
-
-  /**
-   * @deprecated use {@link #unreadWhere}
-   */
-  @Deprecated(since = "0.7")
-  public ConversationListSpec withUnreadFilter(Filter filter) {
-    return unreadWhere(filter);
   }
 
   /** The {@link #unreadWhere unread filter} that leaves out the reader's own messages. */
@@ -133,14 +117,6 @@ public final class ConversationListSpec {
    */
   public ConversationListSpec whereMember(Filter filter) {
     return with(membershipsBuilder().setFilter(WireValues.toWire(filter)));
-  }
-
-  /**
-   * @deprecated use {@link #whereMember}
-   */
-  @Deprecated(since = "0.7")
-  public ConversationListSpec withMembershipFilter(Filter filter) {
-    return whereMember(filter);
   }
 
   /**

@@ -27,30 +27,6 @@ public record Coverage(
     long epoch,
     boolean rewound) {
 
-  /**
-   * Of a read in epoch 0 that is not {@link #rewound}.
-   *
-   * @deprecated the form of 0.1; give all components
-   */
-  @Deprecated(since = "0.2")
-  public Coverage(
-      CoverageStatus status,
-      long lastSequenceId,
-      long firstRetainedSequenceId,
-      long nextSequenceId,
-      boolean timelineExists,
-      boolean hasMore) {
-    this(
-        status,
-        lastSequenceId,
-        firstRetainedSequenceId,
-        nextSequenceId,
-        timelineExists,
-        hasMore,
-        0,
-        false);
-  }
-
   /** Of a read that is not {@link #rewound}. */
   public Coverage(
       CoverageStatus status,

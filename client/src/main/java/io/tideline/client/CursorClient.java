@@ -44,10 +44,8 @@ public final class CursorClient {
   private final ClientCore core;
   private final Caller caller;
   private final CallSettings settings;
-  private final UnreadCheck.Sync sync;
 
-  CursorClient(ClientCore core, CallSettings settings, UnreadCheck.Sync sync) {
-    this.sync = sync;
+  CursorClient(ClientCore core, CallSettings settings) {
     this.core = core;
     this.caller = core.caller();
     this.settings = settings;
@@ -332,39 +330,6 @@ public final class CursorClient {
     return Caller.await(unreadAsync(store, reader, timelines), false);
   }
 
-  /**
-   * As {@link #unread(String, String, Collection)}, but counts only messages that a filter lets
-   * through. For that the entries after the cursors are read, without their content: of each
-   * timeline until 100 have counted or 1,000 messages were read, in one further call for each 1,000
-   * entries, all within one deadline. What comes after those counts {@linkplain
-   * Unread#uncheckedCount unchecked}.
-   *
-   * @deprecated {@link TidelineClient#conversations} counts with a filter on the node
-   */
-  @Deprecated(since = "0.4")
-  public List<UnreadResult> unread(
-      String store, String reader, Collection<Identifier> timelines, UnreadFilter filter) {
-    return Caller.await(unreadAsync(store, reader, timelines, filter), false);
-  }
-
-  /**
-   * As {@link #unread(String, String, Collection, UnreadFilter)}, without waiting.
-   *
-   * @deprecated {@link TidelineClient#conversationPageAsync} counts with a filter on the node
-   */
-  @Deprecated(since = "0.4")
-  public CompletableFuture<List<UnreadResult>> unreadAsync(
-      String store, String reader, Collection<Identifier> timelines, UnreadFilter filter) {
-    long end = caller.clock().nanoTime() + settings.deadlineNanos();
-    List<Identifier> asked = MultiRead.require(timelines);
-    return Futures.then(
-        countUnread(store, reader, asked),
-        counted ->
-            new UnreadCheck(
-                    sync, () -> end - caller.clock().nanoTime(), store, filter, asked, counted)
-                .readOn());
-  }
-
   /** Another name of {@link #unread(String, String, Collection)}. */
   public List<UnreadResult> unreadMessages(
       String store, String reader, Collection<Identifier> timelines) {
@@ -378,53 +343,16 @@ public final class CursorClient {
   }
 
   /** As {@link #unread(String, String, Collection)}, without waiting. */
-  @SuppressWarnings("deprecation") // For a node of 0.2.0, the client reads the entries.
   public CompletableFuture<List<UnreadResult>> unreadAsync(
       String store, String reader, Collection<Identifier> timelines) {
-    long end = caller.clock().nanoTime() + settings.deadlineNanos();
     List<Identifier> asked = MultiRead.require(timelines);
-    return Futures.then(
-        countUnread(store, reader, asked),
-        counted ->
-            hasCountedIds(counted)
-                ? new UnreadCheck(
-                        sync,
-                        () -> end - caller.clock().nanoTime(),
-                        store,
-                        UnreadFilter.messages(),
-                        asked,
-                        counted)
-                    .readOn()
-                : CompletableFuture.completedFuture(MultiRead.unread(store, asked, counted)));
-  }
-
-  private static boolean hasCountedIds(CountUnreadResponse counted) {
-    return counted.getResultsList().stream()
-        .map(result -> result.getUnread())
-        .anyMatch(unread -> unread.getCount() > 0 && !unread.hasFirstUnreadSequenceId());
-  }
-
-  /** Nodes of 0.3 and 0.4 count CHANGE entries although they are asked not to. */
-  private static CountUnreadResponse withoutChanges(CountUnreadResponse counted) {
-    CountUnreadResponse.Builder messages = counted.toBuilder();
-    for (var result : messages.getResultsBuilderList()) {
-      if (result.hasUnread()) {
-        var unread = result.getUnreadBuilder();
-        unread.setCount(unread.getCount() - unread.getChangeCount()).clearChangeCount();
-      }
-    }
-    return messages.build();
-  }
-
-  private CompletableFuture<CountUnreadResponse> countUnread(
-      String store, String reader, List<Identifier> timelines) {
     CountUnreadRequest.Builder request =
         CountUnreadRequest.newBuilder()
             .setMessagesOnly(true)
             .setStore(store)
             .setReader(reader)
             .setRead(settings.readOptions());
-    timelines.forEach(timeline -> request.addTimelines(WireValues.toWire(timeline)));
+    asked.forEach(timeline -> request.addTimelines(WireValues.toWire(timeline)));
     return Futures.map(
         caller.call(
             CursorServiceGrpc.getCountUnreadMethod(),
@@ -434,8 +362,26 @@ public final class CursorClient {
             settings),
         response -> {
           settings.saw(response.getSessionToken());
-          return withoutChanges(response);
+          return MultiRead.unread(store, asked, withoutChanges(response));
         });
+  }
+
+  /**
+   * Nodes of 0.3 and 0.4 count CHANGE entries although they are asked not to. A node of 0.2.0
+   * counts ids without looking at their entries, and names no first one.
+   */
+  private static CountUnreadResponse withoutChanges(CountUnreadResponse counted) {
+    CountUnreadResponse.Builder messages = counted.toBuilder();
+    for (var result : messages.getResultsBuilderList()) {
+      if (result.hasUnread()) {
+        var unread = result.getUnreadBuilder();
+        unread.setCount(unread.getCount() - unread.getChangeCount()).clearChangeCount();
+        if (!unread.hasFirstUnreadSequenceId()) {
+          unread.setUncheckedCount(unread.getCount());
+        }
+      }
+    }
+    return messages.build();
   }
 
   static Cursor cursor(TimelineKey timeline, io.tideline.proto.v1.Cursor cursor) {

@@ -50,14 +50,6 @@ public final class DeviceOptions {
     return new DeviceOptions(toWire().setMessageFilter(WireValues.toWire(filter)));
   }
 
-  /**
-   * @deprecated use {@link #whereMessage}
-   */
-  @Deprecated(since = "0.7")
-  public DeviceOptions withMessages(Filter filter) {
-    return whereMessage(filter);
-  }
-
   /** Events in a page, 1 to 1,000. The default is 100, or 1,000 {@link #withRecent}. */
   public DeviceOptions withLimit(int events) {
     return new DeviceOptions(toWire().setLimit(events));

@@ -32,25 +32,9 @@ public final class FeedSpec {
     return new FeedSpec(toWire().setFilter(WireValues.toWire(posts)));
   }
 
-  /**
-   * @deprecated use {@link #whereMessage}
-   */
-  @Deprecated(since = "0.7")
-  public FeedSpec withFilter(Filter posts) {
-    return whereMessage(posts);
-  }
-
   /** Only authors for whom the reader's {@linkplain Messenger#updateMember fields} match. */
   public FeedSpec whereMember(Filter membership) {
     return new FeedSpec(toWire().setMembershipFilter(WireValues.toWire(membership)));
-  }
-
-  /**
-   * @deprecated use {@link #whereMember}
-   */
-  @Deprecated(since = "0.7")
-  public FeedSpec withMembershipFilter(Filter membership) {
-    return whereMember(membership);
   }
 
   ReadFeedRequest.Builder toWire() {

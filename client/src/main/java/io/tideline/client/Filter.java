@@ -58,14 +58,6 @@ public sealed interface Filter {
     return new Comparison(field, Operator.PREFIX, Value.of(prefix));
   }
 
-  /**
-   * @deprecated use {@link #startsWith}
-   */
-  @Deprecated(since = "0.7")
-  static Filter prefix(String field, String prefix) {
-    return startsWith(field, prefix);
-  }
-
   /** A string-list field that contains this. */
   static Filter contains(String field, String element) {
     return new Comparison(field, Operator.CONTAINS, Value.of(element));

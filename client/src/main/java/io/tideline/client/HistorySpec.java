@@ -51,14 +51,6 @@ public final class HistorySpec {
   }
 
   /**
-   * @deprecated use {@link #whereMessage}
-   */
-  @Deprecated(since = "0.7")
-  public HistorySpec withFilter(Filter filter) {
-    return whereMessage(filter);
-  }
-
-  /**
    * All messages, whether the user is a member or not, as on a public page. A banned user is
    * NOT_A_MEMBER. It is for accounts, and needs cluster version 0.7.
    */

@@ -16,17 +16,4 @@ public record InboxReference(Identifier conversation, long sequenceId, boolean i
           "inbox entry names id " + sequenceId + " of a conversation; ids begin at 1");
     }
   }
-
-  /** The inbox entry is a copy of the conversation's entry. */
-  public static InboxReference copyOf(Identifier conversation, long sequenceId) {
-    return new InboxReference(conversation, sequenceId, true);
-  }
-
-  /**
-   * The inbox entry says that the conversation has come to this id: what announces an edit, or a
-   * message too large to be copied.
-   */
-  public static InboxReference noticeOf(Identifier conversation, long sequenceId) {
-    return new InboxReference(conversation, sequenceId, false);
-  }
 }

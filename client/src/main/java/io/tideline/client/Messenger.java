@@ -33,7 +33,11 @@ import java.util.function.Consumer;
  */
 public final class Messenger {
 
-  /** {@link #react} keeps a set of users, in the field whose name is this and the reaction. */
+  /**
+   * Stored messages may keep a reaction as a set of users, in the field whose name is this and the
+   * reaction. Erasing a user takes them out of such sets, but {@link #addReaction} does not count
+   * them.
+   */
   public static final String REACTION_PREFIX = "reaction:";
 
   static final String TEXT = "text";
@@ -183,7 +187,7 @@ public final class Messenger {
   }
 
   /**
-   * As {@link #updateMember(String, String, Message)}, with removals, operations and a request id.
+   * As {@link #updateMember(String, String, Message)}, with removals, operations and a key.
    *
    * @throws IllegalArgumentException if the update has a condition or an expected revision, or
    *     would create the record
@@ -292,7 +296,10 @@ public final class Messenger {
 
   /** Sets these fields of a message, whoever has sent it. {@link #change} can check that. */
   public UpdateResult edit(String conversation, long sequenceId, Message fields) {
-    return update(conversation, sequenceId, EntryUpdate.builder().setAll(fields));
+    return client.update(
+        conversation(conversation),
+        sequenceId,
+        EntryUpdate.builder().setAll(fields).announced().build());
   }
 
   /** Removes a message's content, but for the named fields, also from the inboxes. */
@@ -302,7 +309,7 @@ public final class Messenger {
 
   /**
    * Adds a member's reaction, such as "like" or an emoji. A message takes any number, of up to 64
-   * kinds, and {@link FullEntry#reactions} counts them. Needs cluster version 0.6.
+   * kinds, and {@link Entry#reactions} counts them. Needs cluster version 0.6.
    *
    * @throws TidelineException NOT_A_MEMBER; ENTRY_NOT_FOUND; CONDITION_FAILED if the message is
    *     recalled; TOO_MANY
@@ -325,36 +332,6 @@ public final class Messenger {
     ListReactionsRequest.Builder request =
         spec.toWire().setStore(store()).setTimeline(WireValues.toWire(Identifier.of(conversation)));
     return new ReactionPage(calls.read(UserServiceGrpc.getListReactionsMethod(), request.build()));
-  }
-
-  /**
-   * Adds a user to a set in the message; see {@link #REACTION_PREFIX}. It does not check
-   * membership. The set takes 10,000 users, and each read carries them.
-   *
-   * @deprecated use {@link #addReaction}. It does not count the users of a set, so messages that
-   *     have sets must keep them
-   */
-  @Deprecated(since = "0.7")
-  public UpdateResult react(String conversation, long sequenceId, String user, String reaction) {
-    return update(
-        conversation, sequenceId, EntryUpdate.builder().addToSet(REACTION_PREFIX + reaction, user));
-  }
-
-  /**
-   * Takes back what {@link #react} has added.
-   *
-   * @deprecated use {@link #removeReaction} for what {@link #addReaction} has added
-   */
-  @Deprecated(since = "0.7")
-  public UpdateResult unreact(String conversation, long sequenceId, String user, String reaction) {
-    return update(
-        conversation,
-        sequenceId,
-        EntryUpdate.builder().removeFromSet(REACTION_PREFIX + reaction, user));
-  }
-
-  private UpdateResult update(String conversation, long sequenceId, EntryUpdate.Builder update) {
-    return client.update(conversation(conversation), sequenceId, update.announced().build());
   }
 
   /** Notes that the user has read through this id. The cursor never moves back. */
@@ -553,38 +530,14 @@ public final class Messenger {
     return conversations(user, ListOptions.defaults());
   }
 
-  /**
-   * @deprecated use {@link #conversations(String, ListOptions)} with {@link
-   *     ListOptions#whereMember}
-   */
-  @Deprecated(since = "0.7")
-  public Iterable<Conversation> conversations(String user, Filter membershipFilter) {
-    return conversations(user, ListOptions.defaults().whereMember(membershipFilter));
-  }
-
   /** Prefer this with {@link ListOptions#fromInbox} for users with many conversations. */
   public Iterable<Conversation> conversations(String user, ListOptions options) {
     return atList(user, options).conversations(options);
   }
 
-  /**
-   * As {@link #conversations(String, ListOptions)}, with {@linkplain ListOptions#counting counts}.
-   */
-  public Iterable<ConversationRow> rows(String user, ListOptions options) {
-    return atList(user, options).rows(options);
-  }
-
   /** The number for a badge. The user's own messages are not unread. */
   public UnreadTotal unread(String user) {
     return unread(user, ListOptions.defaults());
-  }
-
-  /**
-   * @deprecated use {@link #unread(String, ListOptions)} with {@link ListOptions#whereMember}
-   */
-  @Deprecated(since = "0.7")
-  public UnreadTotal unread(String user, Filter membershipFilter) {
-    return unread(user, ListOptions.defaults().whereMember(membershipFilter));
   }
 
   /** Prefer this with {@link ListOptions#fromInbox} for users with many conversations. */
@@ -647,7 +600,7 @@ public final class Messenger {
 
   /** The index of what was delivered lies with the inbox. */
   private UserCalls atList(String user, ListOptions options) {
-    return options.isAsDelivered ? atInbox(user) : atMemberships(user);
+    return options.isFromInbox ? atInbox(user) : atMemberships(user);
   }
 
   private UserCalls atInbox(String user) {

@@ -38,28 +38,4 @@ public record NodeInfo(
     warnings = List.copyOf(warnings);
     disks = List.copyOf(disks);
   }
-
-  /**
-   * A node of which only the addresses are known, and whether it answers.
-   *
-   * @deprecated the form of 0.1; give all components
-   */
-  @Deprecated(since = "0.2")
-  public NodeInfo(
-      String nodeId, String grpcAddress, String raftAddress, String httpAddress, boolean alive) {
-    this(
-        nodeId,
-        grpcAddress,
-        raftAddress,
-        httpAddress,
-        alive,
-        List.of(),
-        false,
-        0,
-        0,
-        0,
-        "",
-        "",
-        List.of());
-  }
 }

@@ -40,46 +40,4 @@ public record NodeStatus(
     long replayedEntries,
     int failedPartitionCount,
     int damagedTableCount,
-    int messageBytesMax) {
-
-  /**
-   * Of a node that does not tell its limit for messages.
-   *
-   * @deprecated the form of 0.1; give all components
-   */
-  @Deprecated(since = "0.2")
-  public NodeStatus(
-      String nodeId,
-      String clusterId,
-      String version,
-      Instant startTime,
-      Duration startup,
-      long heapLimitBytes,
-      long memtableBudgetBytes,
-      long blockCacheBudgetBytes,
-      long otherOffHeapBudgetBytes,
-      int partitionCount,
-      long tableBytes,
-      long logBytes,
-      long replayedEntries,
-      int failedPartitionCount,
-      int damagedTableCount) {
-    this(
-        nodeId,
-        clusterId,
-        version,
-        startTime,
-        startup,
-        heapLimitBytes,
-        memtableBudgetBytes,
-        blockCacheBudgetBytes,
-        otherOffHeapBudgetBytes,
-        partitionCount,
-        tableBytes,
-        logBytes,
-        replayedEntries,
-        failedPartitionCount,
-        damagedTableCount,
-        0);
-  }
-}
+    int messageBytesMax) {}

@@ -33,33 +33,6 @@ public record PartitionInfo(
     replicas = List.copyOf(replicas);
   }
 
-  /**
-   * A partition that has as many voting copies as its store asks for.
-   *
-   * @deprecated the form of 0.1; give all components
-   */
-  @Deprecated(since = "0.2")
-  public PartitionInfo(
-      long partitionId,
-      String store,
-      String startKey,
-      String endKey,
-      long membershipVersion,
-      long rangeVersion,
-      List<Replica> replicas,
-      String leaderNodeId) {
-    this(
-        partitionId,
-        store,
-        startKey,
-        endKey,
-        membershipVersion,
-        rangeVersion,
-        replicas,
-        leaderNodeId,
-        (int) replicas.stream().filter(replica -> !replica.learner()).count());
-  }
-
   /** The first timeline that it may have; empty for "from the first". */
   public Optional<Identifier> start() {
     return identifier(startKey);

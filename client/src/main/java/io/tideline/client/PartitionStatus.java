@@ -43,40 +43,4 @@ public record PartitionStatus(
   public PartitionStatus {
     damage = List.copyOf(damage);
   }
-
-  /**
-   * Without a load and a medium.
-   *
-   * @deprecated the form of 0.1; give all components
-   */
-  @Deprecated(since = "0.2")
-  public PartitionStatus(
-      String nodeId,
-      PartitionInfo partition,
-      String role,
-      long term,
-      long appliedIndex,
-      long flushedIndex,
-      long memtableBytes,
-      long tableBytes,
-      int tableFiles,
-      String failure,
-      List<TableDamage> damage,
-      int damagedTableCount) {
-    this(
-        nodeId,
-        partition,
-        role,
-        term,
-        appliedIndex,
-        flushedIndex,
-        memtableBytes,
-        tableBytes,
-        tableFiles,
-        failure,
-        damage,
-        damagedTableCount,
-        0,
-        StorageType.ANY);
-  }
 }

@@ -53,14 +53,6 @@ public final class RosterSpec {
     return new RosterSpec(toWire().setFilter(WireValues.toWire(filter)));
   }
 
-  /**
-   * @deprecated use {@link #whereMember}
-   */
-  @Deprecated(since = "0.7")
-  public RosterSpec withFilter(Filter filter) {
-    return whereMember(filter);
-  }
-
   /** Only members who got the message of {@link #at}, or else the newest, and have not read it. */
   public RosterSpec unreadOnly() {
     return new RosterSpec(toWire().setUnreadOnly(true));

@@ -225,14 +225,6 @@ public final class ScanSpec {
       return this;
     }
 
-    /**
-     * @deprecated use {@link #where}
-     */
-    @Deprecated(since = "0.7")
-    public Builder filter(Filter filter) {
-      return where(filter);
-    }
-
     public Builder projection(Projection projection) {
       this.projection = projection;
       return this;

@@ -36,33 +36,6 @@ public record StoreOptions(
     boolean auditAll,
     String loading) {
 
-  /**
-   * Options without indexes, and with the default audit.
-   *
-   * @deprecated the form of 0.1; give all components
-   */
-  @Deprecated(since = "0.2")
-  public StoreOptions(
-      SequenceMode sequenceMode,
-      Optional<Duration> ttl,
-      OptionalLong retentionMaxEntries,
-      OptionalLong retentionMaxBytes,
-      StorageType storageType,
-      int replicas,
-      Duration dedupWindow) {
-    this(
-        sequenceMode,
-        ttl,
-        retentionMaxEntries,
-        retentionMaxBytes,
-        replicas,
-        dedupWindow,
-        storageType,
-        Optional.empty(),
-        Optional.empty(),
-        false);
-  }
-
   /** Of a store that is not being loaded. */
   public StoreOptions(
       SequenceMode sequenceMode,

@@ -156,7 +156,7 @@ class AsyncTailTest {
           String what =
               "%s %d..%d"
                   .formatted(
-                      InboxWorld.name(news.timeline().identifier()),
+                      ((Value.Text) news.timeline().identifier().values().get(0)).value(),
                       entries.get(0).sequenceId(),
                       entries.get(entries.size() - 1).sequenceId());
           Told one = new Told(what, new CompletableFuture<>());

@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,18 +28,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class AfterLostWritesTest {
 
   private static final TimelineKey ROOM = TimelineKey.of("conversations", "room");
-  private static final TimelineKey INBOX = TimelineKey.of("inbox", "ana");
-
-  private static final InboxSyncSpec SPEC =
-      InboxSyncSpec.builder(INBOX, ROOM.store())
-          .reference(
-              entry ->
-                  entry.message().getLong("seq").stream()
-                      .mapToObj(id -> InboxReference.copyOf(ROOM.identifier(), id))
-                      .findFirst())
-          .conversations(() -> Map.of(ROOM.identifier(), Membership.all()))
-          .limit(3)
-          .build();
 
   @TempDir private Path directory;
   private TestNode node;
@@ -49,11 +36,9 @@ final class AfterLostWritesTest {
   private void start(SequenceMode mode) throws Exception {
     node = TestNode.start(directory);
     client = TidelineClient.connect(node.server().info().address().grpcAddress());
-    for (TimelineKey key : List.of(ROOM, INBOX)) {
-      StoreSpec.Builder spec = StoreSpec.builder(key.store()).sequenceMode(mode);
-      spec.identifierField("id", IdentifierType.STRING).ttl(Duration.ofDays(1));
-      var _ = client.stores().create(spec.build());
-    }
+    StoreSpec.Builder spec = StoreSpec.builder(ROOM.store()).sequenceMode(mode);
+    spec.identifierField("id", IdentifierType.STRING).ttl(Duration.ofDays(1));
+    var _ = client.stores().create(spec.build());
   }
 
   @AfterEach
@@ -67,23 +52,13 @@ final class AfterLostWritesTest {
   void aDeviceWithLostEntriesIsToldAndReadsAgain(SequenceMode mode) throws Exception {
     start(mode);
     send("a", "b");
-    long inbox = client.head(INBOX).lastSequenceId();
     long room = client.head(ROOM).lastSequenceId();
     loseWrites(ROOM);
     send("c", "d", "e", "f");
 
-    assertThat(pull(InboxState.of(inbox, Map.of(ROOM.identifier(), room))))
-        .containsExactly("c", "d", "e", "f");
-    assertThat(pull(InboxState.of(inbox, Map.of(ROOM.identifier(), room + 20))))
-        .containsExactly("restarted conversations", "a", "b", "c", "d", "e", "f");
-    assertThat(pull(InboxState.ofNewDevice())).containsExactly("a", "b", "c", "d", "e", "f");
-
-    inbox = client.head(INBOX).lastSequenceId();
-    loseWrites(INBOX);
-    send("g");
-    assertThat(pull(InboxState.of(inbox + 20, Map.of(ROOM.identifier(), room + 20))))
-        .containsExactly(
-            "restarted inbox", "restarted conversations", "a", "b", "c", "d", "e", "f", "g");
+    assertThat(pull(room)).containsExactly("c", "d", "e", "f");
+    assertThat(pull(room + 20)).containsExactly("rewound", "a", "b", "c", "d", "e", "f");
+    assertThat(pull(0)).containsExactly("a", "b", "c", "d", "e", "f");
   }
 
   @Test
@@ -139,30 +114,24 @@ final class AfterLostWritesTest {
 
   private void send(String... texts) {
     for (String text : texts) {
-      Message message = Message.of("text", text);
-      long id = client.append(ROOM, message).sequenceId();
-      var _ = client.append(INBOX, message.toBuilder().put("seq", id).build());
+      var _ = client.append(ROOM, Message.of("text", text));
     }
   }
 
-  @SuppressWarnings("deprecation") // Older programs sync their own inboxes.
-  private List<String> pull(InboxState state) {
-    InboxSync sync = client.inboxSync(SPEC, state);
+  /** What a device is told that has all through this id. */
+  private List<String> pull(long position) {
+    SyncResult result =
+        client
+            .sync(SyncSpec.builder(ROOM.store()).after(ROOM.identifier(), position).build())
+            .getFirst()
+            .orThrow();
     List<String> told = new ArrayList<>();
-    InboxBatch batch;
-    do {
-      batch = sync.pull();
-      for (InboxEvent event : batch.events()) {
-        switch (event) {
-          case InboxEvent.Delivered one ->
-              told.add(one.entry().message().getString("text").orElseThrow());
-          case InboxEvent.Restarted one -> told.add("restarted " + one.timeline().store());
-          case InboxEvent.FellBack _, InboxEvent.Back _ -> {}
-          default -> told.add(event.toString());
-        }
-      }
-      assertThat(told).hasSizeLessThan(100);
-    } while (batch.hasMore());
+    if (result.coverage().rewound()) {
+      told.add("rewound");
+      told.addAll(pull(0));
+    } else {
+      result.entries().forEach(entry -> told.add(entry.message().getString("text").orElseThrow()));
+    }
     return told;
   }
 }

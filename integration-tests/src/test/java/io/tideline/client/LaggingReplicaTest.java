@@ -158,7 +158,7 @@ final class LaggingReplicaTest {
                     .messageKey("key")
                     .inboxes(STORE, List.of(ROOM.identifier()))
                     .build()));
-    all.put("conversations of an inbox", LaggingReplicaTest::readConversations);
+    all.put("sync", s -> s.sync(SyncSpec.builder(STORE).after(ROOM.identifier(), 0).build()));
     all.put("condition", refused(ErrorCode.CONDITION_FAILED, s -> s.append(early)));
     all.put("reused key", refused(ErrorCode.MESSAGE_KEY_REUSED, s -> s.append(reused)));
     all.put("recall", refused(ErrorCode.ENTRY_NOT_FOUND, s -> s.recall(ROOM, 1, false)));
@@ -186,19 +186,5 @@ final class LaggingReplicaTest {
         session.tail(TailSpec.builder(STORE).after(ROOM.identifier(), after).build())) {
       assertThat(tail.next(LONG)).containsInstanceOf(first);
     }
-  }
-
-  @SuppressWarnings("deprecation") // Older programs sync their own inboxes.
-  private static void readConversations(TidelineClient session) {
-    InboxSync sync =
-        session.inboxSync(
-            InboxSyncSpec.builder(NONE, STORE)
-                .reference(_ -> Optional.empty())
-                .conversations(() -> Map.of(ROOM.identifier(), Membership.all()))
-                .build(),
-            InboxState.ofNewDevice());
-    sync.readConversations();
-    assertThat(sync.pull().events()).hasOnlyElementsOfType(InboxEvent.FellBack.class);
-    assertThat(sync.pull().events()).hasAtLeastOneElementOfType(InboxEvent.Delivered.class);
   }
 }

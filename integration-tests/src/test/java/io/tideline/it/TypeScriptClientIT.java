@@ -4,7 +4,6 @@ import io.tideline.it.harness.ClosedNode;
 import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.Programs;
-import io.tideline.it.harness.Seed;
 import io.tideline.it.harness.ServerProcess;
 import io.tideline.it.harness.TypeScriptPackage;
 import io.tideline.server.FreePorts;
@@ -39,7 +38,6 @@ class TypeScriptClientIT {
       environment.putAll(
           Map.of(
               "CHROMIUM", chromium,
-              "SEED", Long.toString(Seed.random("inbox sync").nextLong()),
               "SITE_PORT", Integer.toString(sitePort),
               "TIDELINE_ADDRESS", node.endpoint(),
               "TIDELINE_HTTP_PORT", Integer.toString(node.httpPort())));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import io.tideline.client.AppendItem;
+import io.tideline.client.AppendOutcome;
 import io.tideline.client.ConversationListSpec;
 import io.tideline.client.Identifier;
 import io.tideline.client.Message;
@@ -34,6 +35,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -208,9 +210,9 @@ class RealNodeTest {
     typed(ExitCode.USAGE, "messenger send chat team ana -f=text=psst --ttl=0s");
     typed(ExitCode.OK, "messenger send chat team ana -f=text=psst --ttl=1h --wait");
 
-    assertThat(typed(ExitCode.OK, "messenger list chat bob --as-delivered"))
+    assertThat(typed(ExitCode.OK, "messenger list chat bob --from-inbox"))
         .containsPattern("team +2 .*psst");
-    assertThat(typed(ExitCode.OK, "messenger unread chat bob --as-delivered")).contains("2 unread");
+    assertThat(typed(ExitCode.OK, "messenger unread chat bob --from-inbox")).contains("2 unread");
     assertThat(typed(ExitCode.OK, "messenger sync chat bob --state"))
         .contains("2 unread, without 1..1, without 3..3, timer 2 d", "list_ended");
     assertThat(typed(ExitCode.OK, "messenger sync chat bob --state --recent=1 -o=json"))
@@ -341,6 +343,32 @@ class RealNodeTest {
           .containsExactly(Identifier.of("lunch"), Identifier.of("work"));
       assertThat(client.conversations(single.withPageToken(second))).hasSize(1);
     }
+  }
+
+  @Test
+  void unreadMessagesOfOthersAreCountedInTheOrderAskedUpToACap() {
+    run(ExitCode.OK, "store", "create", "talks", "--id", "name");
+    for (String sender : List.of("bob", "ana", "bob", "bob")) {
+      append("talks", "calm", "sender=" + sender);
+    }
+    try (TidelineClient client = TidelineClient.connect(endpoint)) {
+      client.cursors().commit(TimelineKey.of("talks", "calm"), "ana", 1);
+      client.recall(TimelineKey.of("talks", "calm"), 4, false);
+      AppendItem item = AppendItem.of(TimelineKey.of("talks", "busy"), Message.of("sender", "bob"));
+      for (int i = 0; i < 2; i++) {
+        client.appendAll(Collections.nCopies(600, item)).forEach(AppendOutcome::orThrow);
+      }
+    }
+    String count = "cursor unread talks empty calm busy --reader ana --not-from sender=ana";
+
+    assertThat(typed(ExitCode.OK, count + " -o json"))
+        .isEqualTo(
+            """
+      {"timeline":"empty","unread":0,"unchecked":0,"capped":false,"last_sequence_id":0,"cursor_sequence_id":0}
+      {"timeline":"calm","unread":1,"unchecked":0,"capped":false,"last_sequence_id":4,"cursor_sequence_id":1}
+      {"timeline":"busy","unread":1000,"unchecked":0,"capped":true,"last_sequence_id":1200,"cursor_sequence_id":0}
+      """);
+    assertThat(typed(ExitCode.OK, count)).contains("1,000+");
   }
 
   @Test

@@ -3,7 +3,6 @@ package io.tideline.it.clients;
 import static io.tideline.it.clients.JavaValues.identifier;
 import static io.tideline.it.clients.JavaValues.identifiers;
 import static io.tideline.it.clients.JavaValues.store;
-import static io.tideline.it.clients.JavaValues.timeline;
 import static io.tideline.it.clients.JavaValues.toJson;
 import static java.util.Objects.requireNonNull;
 
@@ -16,13 +15,6 @@ import io.tideline.client.CursorEvent;
 import io.tideline.client.CursorTail;
 import io.tideline.client.Entry;
 import io.tideline.client.Identifier;
-import io.tideline.client.InboxBatch;
-import io.tideline.client.InboxEvent;
-import io.tideline.client.InboxReference;
-import io.tideline.client.InboxState;
-import io.tideline.client.InboxSync;
-import io.tideline.client.InboxSyncSpec;
-import io.tideline.client.Membership;
 import io.tideline.client.SyncResult;
 import io.tideline.client.Tail;
 import io.tideline.client.TailEvent;
@@ -37,10 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -56,7 +45,6 @@ final class JavaDriver implements Driver {
   private @Nullable TidelineClient client;
   private @Nullable Tail tail;
   private @Nullable CursorTail cursorTail;
-  private byte[] inboxState = InboxState.ofNewDevice().toBytes();
 
   /** One that needs the call {@code connect} first. */
   JavaDriver() {}
@@ -95,7 +83,6 @@ final class JavaDriver implements Driver {
       case "next" -> next(request.required("count").asInt());
       case "tailCursors" -> tailCursors(request);
       case "nextCursor" -> nextCursor(request);
-      case "inbox" -> inbox(request);
       case "parallel" -> parallel(request.required("calls"));
       default -> new JavaCalls(client()).result(request);
     };
@@ -195,50 +182,6 @@ final class JavaDriver implements Driver {
     return Duration.ofNanos(nanos);
   }
 
-  @SuppressWarnings("deprecation") // Older programs sync their own inboxes.
-  private JsonNode inbox(JsonNode request) {
-    Map<Identifier, Membership> conversations = new HashMap<>();
-    for (JsonNode one : request.required("conversations")) {
-      conversations.put(
-          identifier(one.required("timeline")), Membership.after(one.required("after").asLong()));
-    }
-    InboxSyncSpec.Builder spec =
-        InboxSyncSpec.builder(timeline(request), request.required("conversationStore").asText())
-            .reference(JavaDriver::reference)
-            .conversations(() -> conversations);
-    if (request.has("pageSize")) {
-      spec.limit(request.get("pageSize").asInt());
-    }
-    InboxSync sync = client().inboxSync(spec.build(), InboxState.fromBytes(inboxState));
-    ObjectNode result = Trees.object().put("fellBack", false);
-    ArrayNode delivered = result.putArray("delivered");
-    InboxBatch batch;
-    do {
-      batch = sync.pull();
-      for (InboxEvent event : batch.events()) {
-        if (event instanceof InboxEvent.Delivered one) {
-          delivered.add(toJson(one.conversation(), one.entry()));
-        } else if (event instanceof InboxEvent.FellBack) {
-          result.put("fellBack", true);
-        }
-      }
-    } while (batch.hasMore());
-    inboxState = batch.state().toBytes();
-    return result;
-  }
-
-  private static Optional<InboxReference> reference(Entry entry) {
-    return entry
-        .message()
-        .getString("conversation")
-        .map(
-            conversation ->
-                new InboxReference(
-                    Identifier.of(conversation),
-                    entry.message().getLong("conversation_sequence_id").orElseThrow(),
-                    entry.message().get("text") != null));
-  }
-
   private JsonNode parallel(JsonNode calls) throws InterruptedException {
     JavaCalls java = new JavaCalls(client());
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -269,6 +212,5 @@ final class JavaDriver implements Driver {
     cursorTail = null;
     client = null;
     tailed.clear();
-    inboxState = InboxState.ofNewDevice().toBytes();
   }
 }

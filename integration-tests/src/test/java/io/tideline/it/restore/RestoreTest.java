@@ -12,13 +12,6 @@ import io.tideline.client.ErasureReport;
 import io.tideline.client.ErasureSpec;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
-import io.tideline.client.InboxBatch;
-import io.tideline.client.InboxEvent;
-import io.tideline.client.InboxReference;
-import io.tideline.client.InboxState;
-import io.tideline.client.InboxSync;
-import io.tideline.client.InboxSyncSpec;
-import io.tideline.client.Membership;
 import io.tideline.client.Message;
 import io.tideline.client.RestorePlan;
 import io.tideline.client.RestoreProgress;
@@ -27,6 +20,8 @@ import io.tideline.client.ScanSpec;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StorageType;
 import io.tideline.client.StoreInfo;
+import io.tideline.client.SyncResult;
+import io.tideline.client.SyncSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
@@ -42,7 +37,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -135,29 +129,18 @@ final class RestoreTest {
 
   @ParameterizedTest
   @EnumSource(names = {"DENSE", "MONOTONIC"})
-  @SuppressWarnings("deprecation") // Older programs sync their own inboxes.
   void aDeviceThatIsAheadOfTheBackupGetsEveryNewMessage(SequenceMode mode) {
     TimelineKey room = TimelineKey.of("rooms" + mode.ordinal(), "family");
     TimelineKey inbox = TimelineKey.of("inboxes" + mode.ordinal(), "ana");
     TimelineKey unborn = TimelineKey.of(room.store(), "born later");
     var _ = client.stores().create(Chats.store(room.store()).build());
     var _ = client.stores().create(Chats.store(inbox.store()).sequenceMode(mode).build());
-    InboxSyncSpec device =
-        InboxSyncSpec.builder(inbox, room.store())
-            .reference(
-                entry ->
-                    entry.message().getLong("seq").stream()
-                        .mapToObj(id -> InboxReference.copyOf(room.identifier(), id))
-                        .findFirst())
-            .conversations(() -> Map.of(room.identifier(), Membership.all()))
-            .build();
     send(room, inbox, "kept", 100);
     var _ = client.cursors().commit(room, "ana", 100);
     RestoreSpec backup = backUp();
     send(room, inbox, "lost", 20);
     var _ = client.append(unborn, Message.of("text", "lost"));
-    InboxSync before = client.inboxSync(device, InboxState.ofNewDevice());
-    assertThat(texts(pull(before))).hasSize(120);
+    assertThat(sync(room, 0).entries()).hasSize(120);
     long epoch = client.head(room).epoch();
     long inboxLast = client.head(inbox).lastSequenceId();
 
@@ -183,9 +166,13 @@ final class RestoreTest {
         .isEqualTo(20);
     assertThat(client.head(room).epoch()).isGreaterThan(epoch);
     assertThat(client.append(unborn, Message.of("text", "new")).sequenceId()).isGreaterThan(1);
-    List<InboxEvent> events = pull(client.inboxSync(device, before.state()));
-    assertThat(events).hasAtLeastOneElementOfType(InboxEvent.Restarted.class);
-    assertThat(texts(events)).endsWith(sent.toArray(String[]::new)).doesNotHaveDuplicates();
+    for (SyncResult news : List.of(sync(room, 120), sync(inbox, inboxLast))) {
+      assertThat(news.coverage().rewound()).as("%s", news.timeline()).isTrue();
+      assertThat(news.entries())
+          .extracting(entry -> entry.message().getString("text").orElseThrow())
+          .endsWith(sent.toArray(String[]::new))
+          .doesNotHaveDuplicates();
+    }
   }
 
   @Test
@@ -443,10 +430,10 @@ final class RestoreTest {
 
     assertThat(client.restores().restore(spec.withNewName("tiered2")).warnings())
         .noneMatch(warning -> warning.contains("--cold-after"));
-    assertThat(client.stores().coldAfter("tiered2")).contains(age);
+    assertThat(client.stores().definition("tiered2").coldAfter()).contains(age);
     assertThat(client.restores().restore(spec.withNewName("tiered3").withTtl(age)).warnings())
         .anyMatch(warning -> warning.contains("expire before they cool"));
-    assertThat(client.stores().coldAfter("tiered3")).isEmpty();
+    assertThat(client.stores().definition("tiered3").coldAfter()).isEmpty();
     withOtherNode(
         InstantSource.system(),
         other -> {
@@ -455,7 +442,7 @@ final class RestoreTest {
               .singleElement()
               .asString()
               .contains("without --cold-after", "HDD");
-          assertThat(other.stores().coldAfter("tiered")).isEmpty();
+          assertThat(other.stores().definition("tiered").coldAfter()).isEmpty();
         });
   }
 
@@ -546,22 +533,13 @@ final class RestoreTest {
     return texts;
   }
 
-  private static List<InboxEvent> pull(InboxSync sync) {
-    List<InboxEvent> events = new ArrayList<>();
-    InboxBatch batch;
-    do {
-      batch = sync.pull();
-      events.addAll(batch.events());
-    } while (batch.hasMore());
-    return events;
-  }
-
-  private static List<String> texts(List<InboxEvent> events) {
-    return events.stream()
-        .filter(InboxEvent.Delivered.class::isInstance)
-        .map(
-            event ->
-                ((InboxEvent.Delivered) event).entry().message().getString("text").orElseThrow())
-        .toList();
+  private static SyncResult sync(TimelineKey timeline, long after) {
+    SyncSpec spec =
+        SyncSpec.builder(timeline.store())
+            .after(timeline.identifier(), after)
+            .limitPerTimeline(1_000)
+            .limit(1_000)
+            .build();
+    return client.sync(spec).getFirst().orThrow();
   }
 }

@@ -20,7 +20,6 @@ import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.TlsOptions;
 import io.tideline.client.Unread;
-import io.tideline.client.UnreadFilter;
 import io.tideline.client.access.IssuerKeyPair;
 import io.tideline.client.access.UserTokenSigner;
 import io.tideline.proto.v1.IssuerKey;
@@ -97,7 +96,7 @@ final class UserClientTest {
   }
 
   @Test
-  void filteredUnreadCountsAllHerRangesAndNothingBetweenThem() {
+  void unreadCountsAllHerRangesAndNothingBetweenThem() {
     TimelineKey brief = talk("brief", 100);
     TestIssuer.join(node, "ana", "brief", 90, null, "0-10");
     TimelineKey busy = talk("busy", 400);
@@ -106,7 +105,7 @@ final class UserClientTest {
 
     assertThat(unread(ana, brief)).isEqualTo(new Unread(20, 100, 0, 0));
     var _ = ana.cursors().commit(busy, "ana", 5);
-    assertThat(unread(ana, busy)).isEqualTo(new Unread(195, 400, 5, 95));
+    assertThat(unread(ana, busy)).isEqualTo(new Unread(195, 400, 5, 0));
   }
 
   @Test
@@ -135,8 +134,7 @@ final class UserClientTest {
     assertThat(gateway.cursors().unreadMessages(TALKS, "ana", named).getFirst().orThrow())
         .isEqualTo(new Unread(4, 1_206, 0, 0));
     assertThat(ana.cursors().unreadMessages(TALKS, "ana", named).getFirst().orThrow())
-        .isEqualTo(new Unread(2, 1_206, 0, 0))
-        .isEqualTo(unread(ana, talk));
+        .isEqualTo(new Unread(2, 1_206, 0, 0));
     Conversation row =
         ana.conversations(ConversationListSpec.named(TALKS, named).withReader("ana"))
             .iterator()
@@ -198,11 +196,7 @@ final class UserClientTest {
     return StreamSupport.stream(scan.spliterator(), false).map(Entry::sequenceId).toList();
   }
 
-  @SuppressWarnings("deprecation") // UnreadFilter must keep working with a token.
   private static Unread unread(TidelineClient ana, TimelineKey talk) {
-    return ana.cursors()
-        .unread(TALKS, "ana", List.of(talk.identifier()), UnreadFilter.messages())
-        .getFirst()
-        .orThrow();
+    return ana.cursors().unread(TALKS, "ana", List.of(talk.identifier())).getFirst().orThrow();
   }
 }

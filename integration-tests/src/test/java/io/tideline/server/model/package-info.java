@@ -35,8 +35,7 @@
  *   <li><b>Settings and members that change between starts:</b> {@code ClusterStartTest}, {@code
  *       MissingPartsTest}
  *   <li><b>Concurrent appends:</b> {@code ClusterHostTest}
- *   <li><b>The Java client:</b> {@code InboxSyncModelTest}, {@code AppenderUnderFaultsTest}, {@code
- *       RoutesTest}
+ *   <li><b>The Java client:</b> {@code AppenderUnderFaultsTest}, {@code RoutesTest}
  *   <li><b>Malformed requests:</b> {@code HostileRequestTest}, {@code WireDiagnosisTest}, {@code
  *       PlainBatchTest}
  *   <li><b>Tens of thousands of tails:</b> {@code TimelineWatchersTest}

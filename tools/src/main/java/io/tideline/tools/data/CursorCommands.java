@@ -1,21 +1,29 @@
 package io.tideline.tools.data;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.Conversation;
+import io.tideline.client.ConversationListSpec;
 import io.tideline.client.Cursor;
 import io.tideline.client.CursorClient;
 import io.tideline.client.CursorResult;
+import io.tideline.client.Filter;
 import io.tideline.client.Identifier;
+import io.tideline.client.Projection;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.Unread;
-import io.tideline.client.UnreadFilter;
 import io.tideline.client.UnreadResult;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -205,8 +213,10 @@ public final class CursorCommands {
         "  tideline cursor unread conversations group:42 --reader ana",
         "  tideline cursor unread conversations group:42 --reader ana --not-from sender=ana"
       })
-  @SuppressWarnings("deprecation") // UnreadFilter gives "unchecked", and works with older nodes.
   public static final class CountUnread implements Callable<Integer> {
+    /** The most that a node counts in a timeline. */
+    private static final int UNREAD_MAX = 1_000;
+
     private final ToolContext context;
     @Mixin private TimelinesTarget target;
     @Mixin private ReaderOption reader;
@@ -228,19 +238,37 @@ public final class CursorCommands {
 
     @Override
     public Integer call() {
-      UnreadFilter filter = filter();
+      Filter ofOthers = filter();
       try (TidelineClient client = target.connect()) {
         List<Identifier> timelines = target.identifiers(client);
-        List<UnreadResult> results =
-            filter == null
-                ? client.cursors().unread(target.store(), reader.reader, timelines)
-                : client.cursors().unread(target.store(), reader.reader, timelines, filter);
-        target.output(context).list(UNREAD_COLUMNS, results.stream().map(CursorCommands::json), "");
-        return ExitCode.okIf(results.stream().allMatch(result -> result.error() == null));
+        List<ObjectNode> rows =
+            ofOthers == null
+                ? client.cursors().unread(target.store(), reader.reader, timelines).stream()
+                    .map(CursorCommands::json)
+                    .toList()
+                : count(client, timelines, ofOthers);
+        target.output(context).list(UNREAD_COLUMNS, rows.stream(), "");
+        return ExitCode.okIf(rows.stream().allMatch(row -> row.has("unread")));
       }
     }
 
-    private @Nullable UnreadFilter filter() {
+    /** Only a list of conversations counts with a filter. Its rows come in another order. */
+    private List<ObjectNode> count(
+        TidelineClient client, List<Identifier> timelines, Filter filter) {
+      ConversationListSpec list =
+          ConversationListSpec.named(target.store(), new LinkedHashSet<>(timelines))
+              .withReader(reader.reader)
+              .unreadWhere(filter)
+              .withUnreadLimit(UNREAD_MAX)
+              .withProjection(Projection.noFields());
+      Map<Identifier, ObjectNode> rows = new HashMap<>();
+      client.conversations(list).forEach(row -> rows.put(row.timeline().identifier(), json(row)));
+      return timelines.stream()
+          .map(timeline -> Objects.requireNonNull(rows.get(timeline)))
+          .toList();
+    }
+
+    private @Nullable Filter filter() {
       if (notFrom == null) {
         return null;
       }
@@ -249,8 +277,7 @@ public final class CursorCommands {
         throw new ParameterException(
             spec.commandLine(), "--not-from '" + notFrom + "' is not FIELD=TEXT, like sender=ana");
       }
-      return UnreadFilter.messages()
-          .notFrom(notFrom.substring(0, equals), notFrom.substring(equals + 1));
+      return Filter.not(Filter.equal(notFrom.substring(0, equals), notFrom.substring(equals + 1)));
     }
   }
 
@@ -269,7 +296,18 @@ public final class CursorCommands {
       return "";
     }
     long unchecked = row.path("unchecked").asLong();
-    return Humans.count(row.path("unread").asLong() - unchecked) + (unchecked > 0 ? "+" : "");
+    return Humans.count(row.path("unread").asLong() - unchecked)
+        + (row.path("capped").asBoolean() ? "+" : "");
+  }
+
+  private static ObjectNode json(Conversation row) {
+    TidelineException error = row.error();
+    if (error != null) {
+      return EntryJson.failed(row.timeline(), error);
+    }
+    Unread unread =
+        new Unread(row.unreadCount(), row.coverage().lastSequenceId(), row.cursorSequenceId(), 0);
+    return json(new UnreadResult(row.timeline(), unread, null)).put("capped", row.unreadCapped());
   }
 
   private static ObjectNode json(UnreadResult result) {

@@ -7,22 +7,19 @@ import org.jspecify.annotations.Nullable;
 /** What a {@link Messenger}'s list of conversations and its badge cover. Immutable. */
 public final class ListOptions {
 
-  private static final ListOptions DEFAULTS = new ListOptions(null, false, false, null, Map.of());
+  private static final ListOptions DEFAULTS = new ListOptions(null, false, null, Map.of());
 
   final @Nullable Filter filter;
-  final boolean isAsDelivered;
   final boolean isFromInbox;
   final @Nullable Filter messages;
   private final Map<String, Filter> counts;
 
   private ListOptions(
       @Nullable Filter filter,
-      boolean isAsDelivered,
       boolean isFromInbox,
       @Nullable Filter messages,
       Map<String, Filter> counts) {
     this.filter = filter;
-    this.isAsDelivered = isAsDelivered;
     this.isFromInbox = isFromInbox;
     this.messages = messages;
     this.counts = counts;
@@ -35,35 +32,20 @@ public final class ListOptions {
 
   /** Only conversations whose membership record matches, such as those not muted. */
   public ListOptions whereMember(Filter membershipFilter) {
-    return new ListOptions(membershipFilter, isAsDelivered, isFromInbox, messages, counts);
+    return new ListOptions(membershipFilter, isFromInbox, messages, counts);
   }
 
   /**
-   * @deprecated use {@link #whereMember}
-   */
-  @Deprecated(since = "0.7")
-  public ListOptions withFilter(Filter membershipFilter) {
-    return whereMember(membershipFilter);
-  }
-
-  /**
-   * Lets the answer lack what has not reached the user's inbox yet, and conversations that never
-   * had a member. It has the user's sends and read marks through this client. A call then costs by
-   * its answer, however many conversations the user has. Before cluster version 0.6 it changes
-   * nothing.
-   */
-  public ListOptions asDelivered() {
-    return new ListOptions(filter, true, isFromInbox, messages, counts);
-  }
-
-  /**
-   * As {@link #asDelivered}, but a list takes its rows from the user's inbox too, so it asks few
-   * nodes on any cluster. Rows that the inbox cannot give are read from their conversations. A row
-   * then shows an edit, a recall or new meta only once that is delivered. It saves nothing with
-   * {@link #whereMessage} or {@link #counting}, for a badge, and before cluster version 0.7.
+   * Reads mostly the user's inbox, so a call costs by its answer, however many conversations the
+   * user has. Rows that the inbox cannot give are read from their conversations, as are all rows
+   * with {@link #whereMessage} or {@link #counting}.
+   *
+   * <p>The answer may lack what has not reached the inbox yet, and conversations that never had a
+   * member. It has the user's sends and read marks through this client. A row shows an edit, a
+   * recall or new meta only once that is delivered.
    */
   public ListOptions fromInbox() {
-    return new ListOptions(filter, true, true, messages, counts);
+    return new ListOptions(filter, true, messages, counts);
   }
 
   /**
@@ -71,26 +53,18 @@ public final class ListOptions {
    * 0.6.
    */
   public ListOptions whereMessage(Filter messageFilter) {
-    return new ListOptions(filter, isAsDelivered, isFromInbox, messageFilter, counts);
-  }
-
-  /**
-   * @deprecated use {@link #whereMessage}
-   */
-  @Deprecated(since = "0.7")
-  public ListOptions withMessages(Filter messageFilter) {
-    return whereMessage(messageFilter);
+    return new ListOptions(filter, isFromInbox, messageFilter, counts);
   }
 
   /**
    * Also counts the unread messages that match, such as mentions, whatever {@link #whereMessage}
-   * says. A call has up to four counts; see {@link ConversationRow#count} and {@link
+   * says. A call has up to four counts; see {@link Conversation#count} and {@link
    * UnreadTotal#count}. Needs cluster version 0.6.
    */
   public ListOptions counting(String name, Filter messageFilter) {
     Map<String, Filter> more = new TreeMap<>(counts);
     more.put(Utf8.requireWellFormed(name), messageFilter);
-    return new ListOptions(filter, isAsDelivered, isFromInbox, messages, more);
+    return new ListOptions(filter, isFromInbox, messages, more);
   }
 
   Map<String, io.tideline.proto.v1.Filter> wireCounts() {
@@ -108,9 +82,8 @@ public final class ListOptions {
   public String toString() {
     return "ListOptions[filter="
         + filter
-        + ", asDelivered="
-        + isAsDelivered
-        + (isFromInbox ? ", fromInbox=true" : "")
+        + ", fromInbox="
+        + isFromInbox
         + (isFiltered() ? ", messages=" + messages + ", counts=" + counts : "")
         + "]";
   }

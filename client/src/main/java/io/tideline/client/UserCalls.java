@@ -89,16 +89,6 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
     return new FeedPage(calls.read(UserServiceGrpc.getReadFeedMethod(), request));
   }
 
-  Iterable<ConversationRow> rows(ListOptions options) {
-    return () ->
-        new PageIterator<>(
-            pageToken -> {
-              ConversationPage page = conversationPage(options, pageToken);
-              return new PageIterator.ListingPage<>(
-                  page.rows(), ByteString.copyFrom(page.nextPageToken()));
-            });
-  }
-
   Iterable<Conversation> conversations(ListOptions options) {
     return () ->
         new PageIterator<>(
@@ -110,10 +100,10 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
         ListUserConversationsRequest.newBuilder()
             .setStore(calls.store())
             .setUser(user)
-            .setAsDelivered(options.isAsDelivered)
+            .setAsDelivered(options.isFromInbox)
             .setFromInbox(options.isFromInbox)
             .setPageToken(pageToken);
-    if (options.isAsDelivered) {
+    if (options.isFromInbox) {
       request.addAllOwnWrites(ownWrites());
     }
     if (options.filter != null) {
@@ -147,8 +137,8 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
         TotalUnreadRequest.newBuilder()
             .setStore(calls.store())
             .setUser(user)
-            .setAsDelivered(options.isAsDelivered);
-    if (options.isAsDelivered) {
+            .setAsDelivered(options.isFromInbox);
+    if (options.isFromInbox) {
       request.addAllOwnWrites(ownWrites());
     }
     if (options.filter != null) {

@@ -38,14 +38,14 @@ public final class UserCommands {
   private UserCommands() {}
 
   /** Chooses between an exact answer and a quick one. */
-  static final class DeliveredFlag {
+  static final class FromInboxFlag {
     @Option(
-        names = "--as-delivered",
+        names = "--from-inbox",
         description = "Quicker with many conversations, but may lack what is not delivered yet.")
     private boolean isSet;
 
     ListOptions options() {
-      return isSet ? ListOptions.defaults().asDelivered() : ListOptions.defaults();
+      return isSet ? ListOptions.defaults().fromInbox() : ListOptions.defaults();
     }
   }
 
@@ -56,7 +56,7 @@ public final class UserCommands {
       footer = {
         "",
         "Examples:",
-        "  tideline messenger list chat bob --as-delivered",
+        "  tideline messenger list chat bob --from-inbox",
       })
   public static final class ListConversations extends MessengerCommand {
     private static final List<Column> COLUMNS =
@@ -68,7 +68,7 @@ public final class UserCommands {
     @Parameters(index = "1", paramLabel = "USER", description = "Name of the user.")
     private String user;
 
-    @Mixin private DeliveredFlag delivered;
+    @Mixin private FromInboxFlag delivered;
 
     public ListConversations(ToolContext context) {
       super(context);
@@ -109,7 +109,7 @@ public final class UserCommands {
     @Parameters(index = "1", paramLabel = "USER", description = "Name of the user.")
     private String user;
 
-    @Mixin private DeliveredFlag delivered;
+    @Mixin private FromInboxFlag delivered;
 
     public CountUnread(ToolContext context) {
       super(context);

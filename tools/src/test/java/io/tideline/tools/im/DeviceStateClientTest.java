@@ -48,7 +48,7 @@ class DeviceStateClientTest {
   private static final Duration DAY = Duration.ofDays(1);
   private static final Message HELLO = Message.of("text", "hello");
   private static final DeviceOptions STATE = DeviceOptions.defaults().withState();
-  private static final ListOptions AS_DELIVERED = ListOptions.defaults().asDelivered();
+  private static final ListOptions FROM_INBOX = ListOptions.defaults().fromInbox();
 
   private static ImNode node;
   private static TidelineClient client;
@@ -165,7 +165,7 @@ class DeviceStateClientTest {
       assertRefused(() -> refused.setTimer("locked", DAY), "PERMISSION_DENIED");
     }
     assertRefused(() -> as("gil").sync("hal", DevicePosition.START, STATE), "PERMISSION_DENIED");
-    assertRefused(() -> as("gil").unread("hal", AS_DELIVERED), "PERMISSION_DENIED");
+    assertRefused(() -> as("gil").unread("hal", FROM_INBOX), "PERMISSION_DENIED");
     assertThat(chat.history("hal", "locked").entries()).hasSize(1);
   }
 
@@ -230,7 +230,7 @@ class DeviceStateClientTest {
       page = own.sync(user, device.position(), STATE);
       device.apply(page);
     } while (page.hasMore());
-    for (ListOptions options : List.of(ListOptions.defaults(), AS_DELIVERED)) {
+    for (ListOptions options : List.of(ListOptions.defaults(), FROM_INBOX)) {
       assertThat(own.conversations(user, options))
           .map(DeviceStateClientTest::shown)
           .isEqualTo(device.conversations().stream().map(view -> shown(view.row())).toList());

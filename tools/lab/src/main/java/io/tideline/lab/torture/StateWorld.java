@@ -216,14 +216,10 @@ final class StateWorld implements AutoCloseable {
           .filter(id -> writer.hasRemoved(user, talk, id))
           .forEach(id -> findings.add(user + " can read the removed id " + id + " of " + talk));
     }
-    for (ListOptions options :
-        List.of(ListOptions.defaults().asDelivered(), ListOptions.defaults().fromInbox())) {
-      server
-          .with(options, messenger, user)
-          .difference(server)
-          .ifPresent(
-              what -> findings.add("with " + options + ", the list of " + user + " " + what));
-    }
+    server
+        .with(ListOptions.defaults().fromInbox(), messenger, user)
+        .difference(server)
+        .ifPresent(what -> findings.add("from the inbox, the list of " + user + " " + what));
     List<StateDevice> owned = new ArrayList<>(devices);
     owned.removeIf(device -> !device.user().equals(user));
     owned.add(device(user, Habit.NEW));

@@ -35,12 +35,11 @@ final class OneCallBackend implements Backend {
   static final String PREFIX = "chat";
   static final String INBOXES = PREFIX + "_inboxes";
   static final DeliverySettings DELIVERY = DeliverySettings.of(INBOXES, PREFIX + "_memberships");
-  static final ListOptions AS_DELIVERED = ListOptions.defaults().asDelivered();
 
   /** Rare, because a {@link Drain} counts the CPU time of each poll. */
   static final Duration DRAIN_POLL = Duration.ofMillis(200);
 
-  private static final ListOptions FROM_INBOX = ListOptions.defaults().fromInbox();
+  static final ListOptions FROM_INBOX = ListOptions.defaults().fromInbox();
 
   private static final Duration POLL = Duration.ofMillis(10);
   private static final Duration LAG_MAX = Duration.ofMinutes(5);

@@ -33,7 +33,7 @@ record ReadCosts(CostStage stage, Chats chats, CostRounds rounds) {
     expect(
         "the badge",
         unread,
-        stage.messenger().unread(account.user(), OneCallBackend.AS_DELIVERED).messages());
+        stage.messenger().unread(account.user(), OneCallBackend.FROM_INBOX).messages());
   }
 
   private void readAll(Account account) throws InterruptedException {
@@ -61,7 +61,7 @@ record ReadCosts(CostStage stage, Chats chats, CostRounds rounds) {
   private List<String> previews(Account account) {
     List<String> texts = new ArrayList<>();
     Iterator<Conversation> rows =
-        stage.messenger().conversations(account.user(), OneCallBackend.AS_DELIVERED).iterator();
+        stage.messenger().conversations(account.user(), OneCallBackend.FROM_INBOX).iterator();
     while (texts.size() < PAGE && rows.hasNext()) {
       texts.add(Conversations.text(Objects.requireNonNull(rows.next().orThrow().lastMessage())));
     }

@@ -9,19 +9,13 @@ public final class ConversationPage {
   /** As {@code ListConversationsResponse.is_filtered}. */
   final boolean isFiltered;
 
-  private final List<ConversationRow> rows;
   private final List<Conversation> conversations;
   private final ByteString nextPageToken;
 
-  ConversationPage(List<ConversationRow> rows, ByteString nextPageToken, boolean isFiltered) {
-    this.rows = rows;
-    this.conversations = rows.stream().map(ConversationRow::conversation).toList();
+  ConversationPage(List<Conversation> conversations, ByteString nextPageToken, boolean isFiltered) {
+    this.conversations = List.copyOf(conversations);
     this.nextPageToken = nextPageToken;
     this.isFiltered = isFiltered;
-  }
-
-  List<ConversationRow> rows() {
-    return rows;
   }
 
   /** The newest last message first. Timelines that could not be read end every page. */

@@ -9,7 +9,6 @@ public final class ConversationView {
 
   private final String name;
   private final Conversation row;
-  private final Optional<Duration> lastMessageTtl;
   private final boolean isMember;
   private final Departure departure;
   private final boolean isBanned;
@@ -21,7 +20,6 @@ public final class ConversationView {
   ConversationView(String store, String name, io.tideline.proto.v1.ConversationView wire) {
     this.name = name;
     this.row = WireConversations.fromWire(TimelineKey.of(store, name), wire.getRow());
-    this.lastMessageTtl = WireEntries.ttlOf(wire.getRow().getLastMessage().getTtlMs());
     this.isMember = wire.getMember();
     this.departure =
         switch (wire.getDeparture()) {
@@ -41,10 +39,9 @@ public final class ConversationView {
   }
 
   /** A copy with another row. */
-  ConversationView(ConversationView other, Conversation row, Optional<Duration> lastMessageTtl) {
+  ConversationView(ConversationView other, Conversation row) {
     this.name = other.name;
     this.row = row;
-    this.lastMessageTtl = lastMessageTtl;
     this.isMember = other.isMember;
     this.departure = other.departure;
     this.isBanned = other.isBanned;
@@ -61,11 +58,6 @@ public final class ConversationView {
   /** As in {@link Messenger#conversations}: last message, unread count, meta and member fields. */
   public Conversation row() {
     return row;
-  }
-
-  /** As {@link DeviceEvent#ttl}, of the row's last message. */
-  public Optional<Duration> lastMessageTtl() {
-    return lastMessageTtl;
   }
 
   /** False once the user has left. */

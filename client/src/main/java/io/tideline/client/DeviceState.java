@@ -61,7 +61,7 @@ public final class DeviceState {
   public synchronized void apply(DeviceEvent event) {
     String name = event.conversation();
     long id = event.sequenceId();
-    switch (event.type()) {
+    switch (event.kind()) {
       case MESSAGE -> hold(name).add(event);
       case CHANGED -> find(name).ifPresent(one -> one.replace(event));
       case DELETED -> find(name).ifPresent(one -> one.drop(id - 1, id));
@@ -106,11 +106,6 @@ public final class DeviceState {
    * sent before the user joined.
    */
   public synchronized List<Entry> messages(String conversation) {
-    return fullMessages(conversation).stream().map(FullEntry::entry).toList();
-  }
-
-  /** As {@link #messages}, with reactions, edit history and the mark for withheld content. */
-  public synchronized List<FullEntry> fullMessages(String conversation) {
     return find(conversation).map(one -> one.messages(clock.instant())).orElse(List.of());
   }
 

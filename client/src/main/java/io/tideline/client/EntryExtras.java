@@ -79,7 +79,7 @@ public final class EntryExtras {
     return targetExpired;
   }
 
-  /** As {@link FullEntry#earlier}. If there are any, loading it needs cluster version 0.6. */
+  /** As {@link Entry#earlier}. If there are any, loading it needs cluster version 0.6. */
   public List<EarlierVersion> earlier() {
     return earlier;
   }

@@ -2,6 +2,7 @@ package io.tideline.client;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
@@ -61,9 +62,6 @@ final class EntryReader {
   /** Whether the value that was read last is the text of JSON. */
   private boolean isJson;
 
-  /** Whether the entry that was read last has more than an {@link Entry} holds. */
-  private boolean hasMoreFields;
-
   EntryReader(ByteString reply) {
     this.reply = reply;
     this.in = reply.newCodedInput();
@@ -92,7 +90,7 @@ final class EntryReader {
     boolean recalled = false;
     long target = 0;
     int change = 0;
-    hasMoreFields = false;
+    io.tideline.proto.v1.Entry.Builder extras = null;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case SEQUENCE_ID -> sequenceId = in.readSInt64();
@@ -104,8 +102,8 @@ final class EntryReader {
         case TARGET -> target = in.readSInt64();
         case CHANGE -> change = in.readEnum();
         default -> {
-          hasMoreFields = true;
-          skip(tag);
+          extras = extras == null ? io.tideline.proto.v1.Entry.newBuilder() : extras;
+          extras.mergeFrom(wholeField(tag));
         }
       }
     }
@@ -118,19 +116,15 @@ final class EntryReader {
         revision,
         recalled,
         target,
-        WireEntries.fromWire(ChangeType.forNumber(change)));
+        WireEntries.fromWire(ChangeType.forNumber(change)),
+        extras == null ? Entry.NO_EXTRAS : extras.build());
   }
 
-  /** Few entries have further fields, so the generated parser reads those again. */
-  FullEntry fullEntry() throws IOException {
-    int start = in.getTotalBytesRead();
-    Entry entry = entry();
-    return new FullEntry(
-        entry,
-        hasMoreFields
-            ? io.tideline.proto.v1.Entry.parseDelimitedFrom(
-                reply.substring(start, in.getTotalBytesRead()).newInput())
-            : io.tideline.proto.v1.Entry.getDefaultInstance());
+  /** The field whose tag was just read, for the generated parser. Few entries have such fields. */
+  private ByteString wholeField(int tag) throws IOException {
+    int start = in.getTotalBytesRead() - CodedOutputStream.computeUInt32SizeNoTag(tag);
+    skip(tag);
+    return reply.substring(start, in.getTotalBytesRead());
   }
 
   /** Reads a TimelineId if it is one short text, as most are. Else null, and nothing is read. */

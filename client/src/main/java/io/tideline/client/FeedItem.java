@@ -3,11 +3,11 @@ package io.tideline.client;
 /** A post on a home feed. Immutable. */
 public final class FeedItem {
   private final String conversation;
-  private final FullEntry entry;
+  private final Entry entry;
 
   FeedItem(io.tideline.proto.v1.FeedItem wire) {
     this.conversation = WireNames.fromWire(wire.getConversation());
-    this.entry = new FullEntry(wire.getEntry());
+    this.entry = WireEntries.fromWire(wire.getEntry());
   }
 
   /** In a {@link Feed}, the author. */
@@ -17,10 +17,6 @@ public final class FeedItem {
 
   /** With the id that it has among the author's posts. */
   public Entry entry() {
-    return entry.entry();
-  }
-
-  public FullEntry fullEntry() {
     return entry;
   }
 

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -22,16 +21,12 @@ final class HeldConversation {
   private static final int UNREAD_MAX = 1_000;
 
   /**
-   * @param full null for a row's last message, which is only a preview
    * @param isListed whether it can be the last message, or unread
    */
-  private record Held(
-      Entry entry, Optional<Duration> ttl, @Nullable FullEntry full, boolean isListed) {
+  private record Held(Entry entry, boolean isListed) {
     Held(DeviceEvent event) {
       this(
           event.entry().orElseThrow(),
-          event.ttl(),
-          event.fullEntry().orElseThrow(),
           !event.entry().orElseThrow().recalled() && !event.isFilteredOut());
     }
 
@@ -56,7 +51,7 @@ final class HeldConversation {
   void set(ConversationView next) {
     Entry lastMessage = next.row().lastMessage();
     state = next;
-    last = lastMessage == null ? null : new Held(lastMessage, next.lastMessageTtl(), null, true);
+    last = lastMessage == null ? null : new Held(lastMessage, true);
     unreadCount = next.row().unreadCount();
     next.removed().forEach(ids -> drop(ids.after(), ids.through()));
   }
@@ -92,10 +87,10 @@ final class HeldConversation {
     messages.headMap(through, true).clear();
   }
 
-  List<FullEntry> messages(Instant now) {
+  List<Entry> messages(Instant now) {
     return messages.values().stream()
         .filter(one -> !hasExpired(one, now))
-        .map(one -> Objects.requireNonNull(one.full()))
+        .map(Held::entry)
         .toList();
   }
 
@@ -121,7 +116,7 @@ final class HeldConversation {
             row.membership(),
             row.coverage(),
             row.error());
-    return Optional.of(new ConversationView(state, present, shown.flatMap(Held::ttl)));
+    return Optional.of(new ConversationView(state, present));
   }
 
   Stream<Instant> expiriesAfter(Instant now) {
@@ -130,7 +125,7 @@ final class HeldConversation {
         .filter(one -> !hasExpired(one, now))
         .flatMap(
             one ->
-                Stream.concat(one.ttl().stream(), ofAll.stream())
+                Stream.concat(one.entry().ttl().stream(), ofAll.stream())
                     .map(one.entry().appendTime()::plus));
   }
 
@@ -163,7 +158,7 @@ final class HeldConversation {
   }
 
   private boolean hasExpired(Held message, Instant now) {
-    return message.hasReached(message.ttl(), now)
+    return message.hasReached(message.entry().ttl(), now)
         || (state != null && message.hasReached(state.ttl(), now));
   }
 }

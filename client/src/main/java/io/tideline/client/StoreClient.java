@@ -24,7 +24,6 @@ import io.tideline.proto.v1.StoreServiceGrpc;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -118,31 +117,6 @@ public final class StoreClient {
    */
   public StoreDefinition definition(String store) {
     return new StoreDefinition(wireStore(store));
-  }
-
-  /** As {@link StoreDefinition#annotations}. */
-  public Map<String, byte[]> annotations(String store) {
-    return definition(store).annotations();
-  }
-
-  /** As {@link StoreDefinition#changeRetention}. */
-  public Optional<Duration> changeRetention(String store) {
-    return definition(store).changeRetention();
-  }
-
-  /** As {@link StoreDefinition#coldAfter}. */
-  public Optional<Duration> coldAfter(String store) {
-    return definition(store).coldAfter();
-  }
-
-  /** As {@link StoreDefinition#hasTimeIds}. */
-  public boolean hasTimeIds(String store) {
-    return definition(store).hasTimeIds();
-  }
-
-  /** As {@link StoreDefinition#delivery}. */
-  public Optional<DeliverySettings> delivery(String store) {
-    return definition(store).delivery();
   }
 
   Store wireStore(String store) {

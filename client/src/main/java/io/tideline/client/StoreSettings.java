@@ -67,7 +67,7 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
   }
 
   /**
-   * Replaces what programs note about the store; {@link StoreClient#annotations} reads it.
+   * Replaces what programs note about the store; {@link StoreDefinition#annotations} reads it.
    *
    * @param annotations at most 16, of 32 KiB together with their names
    */

@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.PutRequest;
@@ -143,11 +144,6 @@ public final class TidelineClient implements AutoCloseable {
     return new StoreClient(core.caller(), core.requestIds(), settings);
   }
 
-  /** Reads entries with what {@link Entry} lacks, such as whether their content is withheld. */
-  public EntryClient entries() {
-    return new EntryClient(core.caller(), settings);
-  }
-
   /** Reads and writes the meta of timelines. */
   public MetaClient meta() {
     return new MetaClient(core.caller(), core.requestIds(), settings);
@@ -160,8 +156,7 @@ public final class TidelineClient implements AutoCloseable {
 
   /** Keeps how far readers have come, and counts what is unread. */
   public CursorClient cursors() {
-    return new CursorClient(
-        core, settings, (spec, deadline) -> withDeadline(deadline).syncAsync(spec));
+    return new CursorClient(core, settings);
   }
 
   /** Writes timelines as another store had them, with their ids, times and revisions. */
@@ -581,7 +576,26 @@ public final class TidelineClient implements AutoCloseable {
 
   /** As {@link #get}, without waiting. */
   public CompletableFuture<Optional<Entry>> getAsync(TimelineKey timeline, long sequenceId) {
-    return entries().get(timeline, sequenceId, WireEntries::fromWire);
+    GetRequest request =
+        GetRequest.newBuilder()
+            .setStore(timeline.store())
+            .setTimeline(WireValues.toWire(timeline.identifier()))
+            .setSequenceId(sequenceId)
+            .setRead(settings.readOptions())
+            .build();
+    return Futures.absentIf(
+        ErrorCode.ENTRY_NOT_FOUND,
+        core.caller()
+            .call(
+                TimelineServiceGrpc.getGetMethod(),
+                request,
+                WriteKind.READ,
+                timeline.store(),
+                settings),
+        response -> {
+          settings.saw(response.getSessionToken());
+          return WireEntries.fromWire(response.getEntry());
+        });
   }
 
   /** Reads a range lazily, page by page; nothing is fetched before the iteration begins. */
@@ -792,19 +806,6 @@ public final class TidelineClient implements AutoCloseable {
               settings.saw(reply.sessionToken());
               return MultiRead.sync(spec, reply.parts());
             });
-  }
-
-  /**
-   * What brings a device up to date from its user's inbox, and from his conversations where that is
-   * not enough.
-   *
-   * @param state where the device stands, as its last {@link InboxBatch} said
-   * @deprecated use {@link Messenger#sync} or {@link Messenger#tail}, and let the cluster write the
-   *     inboxes. {@link Messenger#createStores} takes over existing stores
-   */
-  @Deprecated(since = "0.7")
-  public InboxSync inboxSync(InboxSyncSpec spec, InboxState state) {
-    return new InboxSync(this, core.damage(), spec, state);
   }
 
   /**

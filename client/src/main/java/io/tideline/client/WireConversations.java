@@ -74,6 +74,8 @@ final class WireConversations {
 
   /** Of a row that is parsed already. */
   static Conversation fromWire(TimelineKey timeline, io.tideline.proto.v1.Conversation wire) {
+Map<String, Integer> counts = new TreeMap<>();
+wire.getCountsMap().forEach((name, count) -> counts.put(name, count.intValue()));
     return new Conversation(
         timeline,
         wire.hasLastMessage() ? WireEntries.fromWire(wire.getLastMessage()) : null,
@@ -83,12 +85,13 @@ final class WireConversations {
         WireValues.fromWire(wire.getMeta()),
         WireValues.fromWire(wire.getMembership()),
         WireEntries.fromWire(wire.getCoverage()),
-        wire.hasError() ? MultiRead.failure(wire.getError(), timeline.store()) : null);
+        wire.hasError() ? MultiRead.failure(wire.getError(), timeline.store()) : null,
+        counts);
   }
 
   private ConversationPage page(Consumer<ByteString> session) throws IOException {
     boolean isFiltered = false;
-    List<ConversationRow> conversations = new ArrayList<>();
+    List<Conversation> conversations = new ArrayList<>();
     ByteString nextPageToken = ByteString.EMPTY;
     ByteString sessionToken = ByteString.EMPTY;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -104,7 +107,7 @@ final class WireConversations {
     return new ConversationPage(conversations, nextPageToken, isFiltered);
   }
 
-  private ConversationRow conversation() throws IOException {
+  private Conversation conversation() throws IOException {
     int outer = reader.enter();
     Identifier timeline = null;
     Entry last = null;
@@ -135,18 +138,17 @@ final class WireConversations {
     if (timeline == null) {
       throw new IOException("a conversation has no timeline");
     }
-    Conversation row =
-        new Conversation(
-            new TimelineKey(store, timeline),
-            last,
-            unread,
-            isCapped,
-            cursor,
-            meta,
-            membership,
-            WireEntries.fromWire(coverage),
-            error == null ? null : MultiRead.failure(error, store));
-    return new ConversationRow(row, counts);
+    return new Conversation(
+        new TimelineKey(store, timeline),
+        last,
+        unread,
+        isCapped,
+        cursor,
+        meta,
+        membership,
+        WireEntries.fromWire(coverage),
+        error == null ? null : MultiRead.failure(error, store),
+        counts);
   }
 
   private Map<String, Integer> withCount(Map<String, Integer> counts) throws IOException {

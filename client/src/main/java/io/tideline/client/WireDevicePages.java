@@ -71,7 +71,7 @@ final class WireDevicePages {
     int kind = 0;
     String conversation = "";
     long sequenceId = 0;
-    FullEntry entry = null;
+    Entry entry = null;
     long expireMillis = 0;
     boolean isFilteredOut = false;
     io.tideline.proto.v1.ConversationView state = null;
@@ -80,7 +80,7 @@ final class WireDevicePages {
         case KIND -> kind = in.readEnum();
         case CONVERSATION -> conversation = conversation(reader);
         case SEQUENCE_ID -> sequenceId = in.readSInt64();
-        case ENTRY -> entry = reader.fullEntry();
+        case ENTRY -> entry = reader.entry();
         case EXPIRE_TIME_MS -> expireMillis = in.readInt64();
         case FILTERED_OUT -> isFilteredOut = in.readBool();
         case STATE -> state = reader.parse(io.tideline.proto.v1.ConversationView.parser());

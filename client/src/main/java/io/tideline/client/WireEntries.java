@@ -22,7 +22,20 @@ final class WireEntries {
         entry.getRevision(),
         entry.getRecalled(),
         entry.getTargetSequenceId(),
-        fromWire(entry.getChangeType()));
+        fromWire(entry.getChangeType()),
+        hasExtras(entry) ? entry.toBuilder().clearMessage().build() : Entry.NO_EXTRAS);
+  }
+
+  /** Whether it has a field that {@link Entry} reads from its extras. */
+  private static boolean hasExtras(io.tideline.proto.v1.Entry entry) {
+    return entry.getWithheld()
+        || entry.getAdditionsWithheld()
+        || entry.getTtlMs() != 0
+        || entry.getEditSequenceId() != 0
+        || entry.getEarlierCount() > 0
+        || entry.getReactionsCount() > 0
+        || entry.getTargetExpired()
+        || entry.hasOrigin();
   }
 
   /**

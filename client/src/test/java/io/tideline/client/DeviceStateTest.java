@@ -54,7 +54,7 @@ class DeviceStateTest {
   }
 
   @Test
-  void fullMessagesKeepReactionsEditHistoryAndTheMarkForWithheldContent() {
+  void messagesKeepReactionsEditHistoryAndTheMarkForWithheldContent() {
     var liked = message("a", 1, "bob").setKind(DEVICE_EVENT_KIND_CHANGED);
     liked.getEntryBuilder().addReactionsBuilder().setKind("like").setCount(2);
     liked.getEntryBuilder().addEarlierBuilder().setRevision(0);
@@ -62,7 +62,7 @@ class DeviceStateTest {
     withheld.getEntryBuilder().clearMessage().setWithheld(true);
     apply(message("a", 1, "bob"), liked, withheld);
 
-    assertThat(device.fullMessages("a"))
+    assertThat(device.messages("a"))
         .map(one -> one.reactions().keySet() + " " + one.earlier().size() + " " + one.isWithheld())
         .containsExactly("[like] 1 false", "[] 0 true");
   }

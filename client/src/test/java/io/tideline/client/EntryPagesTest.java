@@ -97,16 +97,26 @@ final class EntryPagesTest {
             .map(
                 event ->
                     List.of(
-                        event.type(),
-                        event.ttl(),
+                        event.kind(),
                         event.state().map(ConversationView::row),
                         event.conversation(),
                         event.sequenceId(),
                         event.entry(),
-                        event.isWithheld(),
-                        event.fullEntry().map(FullEntry::editSequenceId),
+                        event.entry().map(EntryPagesTest::extrasOf),
                         event.expireTime()))
             .toList());
+  }
+
+  /** What {@link Entry#equals} leaves out. */
+  private static List<Object> extrasOf(Entry entry) {
+    return List.of(
+        entry.isWithheld(),
+        entry.areAdditionsWithheld(),
+        entry.ttl(),
+        entry.editSequenceId(),
+        entry.earlier(),
+        entry.reactions(),
+        entry.isTargetExpired());
   }
 
   @Test
@@ -157,6 +167,13 @@ final class EntryPagesTest {
 
   private void assertSame(EntryPages.Reply read, EntryPages.Reply expected) {
     assertThat(read).as("seed %d", seed).isEqualTo(expected);
+    for (int i = 0; i < read.parts().size(); i++) {
+      assertThat(read.parts().get(i).entries())
+          .as("seed %d", seed)
+          .map(EntryPagesTest::extrasOf)
+          .isEqualTo(
+              expected.parts().get(i).entries().stream().map(EntryPagesTest::extrasOf).toList());
+    }
   }
 
   private static List<Entry> entries(List<io.tideline.proto.v1.Entry> entries) {

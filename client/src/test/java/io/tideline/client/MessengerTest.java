@@ -50,7 +50,7 @@ class MessengerTest {
             "ChangeMembers",
             request -> ChangeMembersResponse.newBuilder().setChangedCount(7).build());
     List<String> users = IntStream.range(0, 2_000).mapToObj(i -> "user" + i).toList();
-    MemberChange change = MemberChange.builder().join(users).leave("ana").requestId("r").build();
+    MemberChange change = MemberChange.builder().join(users).leave("ana").key("r").build();
 
     assertThat(chat.changeMembers("all", change).changedCount()).isEqualTo(21);
     assertThat(server.services().received("ChangeMembers", ChangeMembersRequest.class))
@@ -116,7 +116,8 @@ class MessengerTest {
               throw Status.INTERNAL.asRuntimeException();
             });
     assertThatThrownBy(chat::createStores).isInstanceOf(TidelineException.class);
-    assertThat(client.stores().annotations(chat.store())).containsOnlyKeys("owner", "adopting");
+    assertThat(client.stores().definition(chat.store()).annotations())
+        .containsOnlyKeys("owner", "adopting");
 
     server
         .services()
@@ -133,7 +134,7 @@ class MessengerTest {
     assertThat(server.services().received("AdoptMembers", AdoptMembersRequest.class))
         .extracting(request -> request.getPageToken().toStringUtf8())
         .containsExactly("", "", "next");
-    assertThat(client.stores().annotations(chat.store())).containsOnlyKeys("owner");
+    assertThat(client.stores().definition(chat.store()).annotations()).containsOnlyKeys("owner");
   }
 
   @Test

@@ -44,9 +44,8 @@ class ReleasedShapesTest {
       for (String name : releasedClasses(jar)) {
         Class<?> released = release.loadClass(name);
         if (isVisible(released) && (released.isRecord() || released.isSealed())) {
-          List<String> present = shape(Class.forName(name));
           compared.add(name);
-          if (!present.equals(shape(released))) {
+          if (hasChanged(released)) {
             changed.add(name);
           }
         }
@@ -57,6 +56,12 @@ class ReleasedShapesTest {
     assertThat(changed)
         .as("give new data a type or a method of its own, or list the type in %s", BREAKS)
         .containsExactlyInAnyOrderElementsOf(Files.readAllLines(BREAKS));
+  }
+
+  /** A removed type is left to japicmp, which reports it. */
+  private static boolean hasChanged(Class<?> released) {
+    Class<?> present = Class.forName(Value.class.getModule(), released.getName());
+    return present != null && !shape(present).equals(shape(released));
   }
 
   private static List<String> releasedClasses(Path release) throws IOException {

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.ConversationChange;
+import io.tideline.client.Entry;
 import io.tideline.client.Feed;
 import io.tideline.client.FeedItem;
 import io.tideline.client.FeedPage;
 import io.tideline.client.FeedSpec;
 import io.tideline.client.Filter;
-import io.tideline.client.FullEntry;
 import io.tideline.client.HistorySpec;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
@@ -149,7 +149,7 @@ final class FeedTest {
         .map(
             user ->
                 feed.posts(user, "ida", HistorySpec.newest())
-                    .fullEntries()
+                    .entries()
                     .getFirst()
                     .reactions()
                     .get("like")
@@ -217,7 +217,7 @@ final class FeedTest {
     asFeed.createStores(settings).follow("dora", "ana");
     Map<String, byte[]> own = Map.of("schema", new byte[] {2});
     client.stores().alter(old.store(), StoreAlteration.builder().annotations(own).build());
-    assertThat(client.stores().annotations(old.store()))
+    assertThat(client.stores().definition(old.store()).annotations())
         .containsOnlyKeys("schema", "tideline.feed");
     assertThat(old.isFeed()).isTrue();
     assertRefused("feed", () -> old.send("ana", "cy", hello));
@@ -271,16 +271,15 @@ final class FeedTest {
     }
 
     ReactionCount ofFan =
-        feed.home("fan0", FeedSpec.newest()).items().getFirst().fullEntry().reactions().get("like");
+        feed.home("fan0", FeedSpec.newest()).items().getFirst().entry().reactions().get("like");
     assertThat(List.of(ofFan.count(), ofFan.latest().size(), ofFan.isMine()))
         .isEqualTo(List.of((long) likes, 3, true));
-    assertThat(
-            feed.messenger().history("fan0", "author1-star").fullEntries().getFirst().reactions())
+    assertThat(feed.messenger().history("fan0", "author1-star").entries().getFirst().reactions())
         .containsValue(ofFan);
     assertThat(
             feed.messenger()
                 .history("idle", "author1-star")
-                .fullEntries()
+                .entries()
                 .getFirst()
                 .reactions()
                 .get("like")
@@ -319,8 +318,8 @@ final class FeedTest {
             fan -> feed.addReaction("edited", id, "fan" + fan, "like"),
             () -> feed.messenger().edit("edited", id, Message.of("text", "second")));
 
-    FullEntry post = feed.messenger().history("edited", "edited").fullEntries().getFirst();
-    assertThat(post.entry().message().getString("text")).hasValue("second");
+    Entry post = feed.messenger().history("edited", "edited").entries().getFirst();
+    assertThat(post.message().getString("text")).hasValue("second");
     assertThat(post.reactions().get("like").count()).isEqualTo(likes);
   }
 

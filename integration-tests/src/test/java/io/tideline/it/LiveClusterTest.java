@@ -383,8 +383,7 @@ final class LiveClusterTest {
     assertThat(others).isGreaterThan(own);
 
     ana.change("room", ConversationChange.by("ana").edit(own, text("hello")).build());
-    assertThat(admin.entries().get(chat.conversation("room"), own).orElseThrow().earlier())
-        .hasSize(1);
+    assertThat(admin.get(chat.conversation("room"), own).orElseThrow().earlier()).hasSize(1);
     ana.addReaction("room", others, "ana", "like");
     refused(
         CONDITION_FAILED,
@@ -425,7 +424,7 @@ final class LiveClusterTest {
     refused(NOT_A_MEMBER, () -> ana.send("room", "ana", text("still here?")));
     refused(PERMISSION_DENIED, () -> ana.describe("room"));
     ana.removeReaction("room", others, "ana", "like");
-    chat.change("room", ConversationChange.builder().close().build());
+    chat.change("room", ConversationChange.builder().end(ConversationChange.Ending.CLOSE).build());
     refused(PERMISSION_DENIED, () -> as("eve", node).send("room", "eve", text("is it closed?")));
   }
 

@@ -150,7 +150,7 @@ final class RestoredMessengerTest {
                 .restore(late.withStore(CONVERSATIONS).withNewName("copy"), CONVERSATIONS)
                 .warnings())
         .anyMatch(warning -> warning.contains("gets no delivery"));
-    assertThat(client.stores().delivery("copy")).isEmpty();
+    assertThat(client.stores().definition("copy").delivery()).isEmpty();
     assertThat(stores.restore(late, CONVERSATIONS).warnings())
         .anyMatch(warning -> warning.contains("cannot deliver until"));
 

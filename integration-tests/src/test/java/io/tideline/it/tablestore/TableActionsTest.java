@@ -250,7 +250,7 @@ class TableActionsTest {
   @Test
   void updatesAtOnceKeepEachOtherAndOtherAnnotations() throws Exception {
     sdk.createTable(queue("updated"));
-    Map<String, byte[]> annotations = tideline.stores().annotations("test-updated");
+    Map<String, byte[]> annotations = tideline.stores().definition("test-updated").annotations();
     annotations.put("owner", new byte[] {1});
     annotate("test-updated", annotations);
     TableOptions frozen = new TableOptions();
@@ -272,7 +272,7 @@ class TableActionsTest {
         .returns(7L, TableOptions::getMaxTimeDeviation)
         .returns(3_600, TableOptions::getTimeToLive);
     assertThat(options("test-updated").ttl()).contains(Duration.ofHours(1));
-    assertThat(tideline.stores().annotations("test-updated")).containsKey("owner");
+    assertThat(tideline.stores().definition("test-updated").annotations()).containsKey("owner");
     assertRefused(() -> update("absent", frozen), MISSING);
   }
 
@@ -321,7 +321,7 @@ class TableActionsTest {
     assertRefused(() -> describe("spoilt"), INVALID, "test-spoilt", "'tablestore' is damaged");
     assertThat(sdk.listTable().getTableNames()).contains("model", "spoilt");
 
-    annotate("test-spoilt", tideline.stores().annotations("test-model"));
+    annotate("test-spoilt", tideline.stores().definition("test-model").annotations());
     assertRefused(() -> describe("spoilt"), INVALID, "does not fit the store");
 
     annotate("test-spoilt", Map.of());

@@ -199,17 +199,18 @@ final class MemberAccessTest {
   void aMuteOpensNothingWhileDeliveryIsOffAndDeletedRecordsReturnAfterwards() {
     chat.join("off", "host", "pia");
     send("off");
-    DeliverySettings delivery = app.stores().delivery(STORE).orElseThrow();
+    DeliverySettings delivery = app.stores().definition(STORE).delivery().orElseThrow();
     cluster.node(0).switchDeliveryOff(STORE);
     try {
-      clients.forEach(client -> assertThat(client.stores().delivery(STORE)).isEmpty());
+      clients.forEach(client -> assertThat(client.stores().definition(STORE).delivery()).isEmpty());
       app.meta().put(record("quin", "off"), MUTED);
       assertThat(scan(phones("quin").getFirst(), "off")).isEmpty();
       app.meta().delete(record("pia", "off"));
       assertThat(app.meta().get(record("pia", "off"))).isEmpty();
     } finally {
       app.stores().alter(STORE, StoreAlteration.builder().delivery(delivery).build());
-      clients.forEach(client -> assertThat(client.stores().delivery(STORE)).isPresent());
+      clients.forEach(
+          client -> assertThat(client.stores().definition(STORE).delivery()).isPresent());
     }
 
     await()

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tideline.client.FullEntry;
+import io.tideline.client.Entry;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.RosterMember;
@@ -132,8 +132,8 @@ record KeptMessenger(PreviousRelease release) {
           .containsExactly("cy");
       assertThatThrownBy(() -> chat.send("team", "eli", Message.of("text", "no")))
           .hasMessageContaining("rules");
-      FullEntry four = client.entries().get(chat.conversation("team"), 4).orElseThrow();
-      assertThat(four.entry().message().getString("seen")).contains("yes");
+      Entry four = client.get(chat.conversation("team"), 4).orElseThrow();
+      assertThat(four.message().getString("seen")).contains("yes");
       assertThat(four.earlier()).hasSize(1);
       assertThat(four.reactions())
           .hasEntrySatisfying("like", like -> assertThat(like.latest()).containsExactly("bob"));
@@ -150,16 +150,12 @@ record KeptMessenger(PreviousRelease release) {
   }
 
   private static String texts(Messenger chat, String user, String conversation) {
-    return chat.history(user, conversation).fullEntries().reversed().stream()
+    return chat.history(user, conversation).entries().reversed().stream()
         .map(
-            full ->
-                full.entry()
-                    .message()
+            entry ->
+                full.message()
                     .getString("text")
-                    .orElse(
-                        full.entry().recalled()
-                            ? "recalled"
-                            : full.isWithheld() ? "withheld" : "?"))
+                    .orElse(entry.recalled() ? "recalled" : entry.isWithheld() ? "withheld" : "?"))
         .collect(Collectors.joining(" "));
   }
 

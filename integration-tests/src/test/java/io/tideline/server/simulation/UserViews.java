@@ -8,7 +8,6 @@ import io.tideline.client.DeviceState;
 import io.tideline.client.Entry;
 import io.tideline.client.FeedPage;
 import io.tideline.client.FeedSpec;
-import io.tideline.client.FullEntry;
 import io.tideline.client.ListOptions;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
@@ -51,18 +50,18 @@ record UserViews(List<String> conversations, InstantSource clock) {
 
   private static void addLists(Messenger chat, String user, List<String> lines) {
     ListOptions plain = ListOptions.defaults();
-    for (ListOptions options : List.of(plain, plain.asDelivered(), plain.fromInbox())) {
+    for (ListOptions options : List.of(plain, plain.fromInbox())) {
       chat.conversations(user, options).forEach(row -> lines.add(line(user, options, of(row))));
     }
-    lines.add(line(user, "badges", chat.unread(user), chat.unread(user, plain.asDelivered())));
+    lines.add(line(user, "badges", chat.unread(user), chat.unread(user, plain.fromInbox())));
   }
 
   private static void addMessages(Messenger chat, String user, List<String> lines) {
     for (Conversation row : chat.conversations(user)) {
       String name = row.timeline().identifier().getString(0);
-      for (FullEntry full : chat.history(user, name, 0, 1_000).fullEntries()) {
-        long id = full.entry().sequenceId();
-        lines.add(line(user, "reads", name, of(full), chat.readBy(name, id)));
+      for (Entry full : chat.history(user, name, 0, 1_000).entries()) {
+        long id = full.sequenceId();
+        lines.add(line(user, "reads", name, whole(full), chat.readBy(name, id)));
         if (!full.reactions().isEmpty()) {
           lines.add(
               line(user, name, chat.reactions(name, ReactionSpec.to(id).seenBy(user)).reactions()));
@@ -77,8 +76,7 @@ record UserViews(List<String> conversations, InstantSource clock) {
     do {
       page = chat.feed(user, spec);
       page.items()
-          .forEach(
-              item -> lines.add(line(user, "feed", item.conversation(), of(item.fullEntry()))));
+          .forEach(item -> lines.add(line(user, "feed", item.conversation(), whole(item.entry()))));
       spec = spec.withPageToken(page.nextPageToken());
     } while (page.hasMore());
     SearchSpec all =
@@ -100,8 +98,8 @@ record UserViews(List<String> conversations, InstantSource clock) {
       lines.add(
           line(user, "device", of(view.row()), view.departure(), view.isBanned(), view.ttl()));
       device
-          .fullMessages(view.name())
-          .forEach(full -> lines.add(line(user, "holds", view.name(), of(full))));
+          .messages(view.name())
+          .forEach(full -> lines.add(line(user, "holds", view.name(), whole(full))));
     }
   }
 
@@ -121,11 +119,11 @@ record UserViews(List<String> conversations, InstantSource clock) {
   }
 
   /** A load counts reactions anew, so it may name other users as the latest. */
-  private static String of(FullEntry full) {
+  private static String whole(Entry full) {
     Map<String, String> reactions = new TreeMap<>();
     full.reactions().forEach((kind, one) -> reactions.put(kind, line(one.count(), one.isMine())));
     return line(
-        of(full.entry()),
+        of(full),
         full.isWithheld(),
         full.areAdditionsWithheld(),
         full.ttl(),

@@ -53,7 +53,10 @@ public final class DroppedStoreCommands {
           return ExitCode.OK;
         }
         output.done("Recovered store " + name + ".", StoreJson.write(stores.recover(name)));
-        stores.delivery(name).ifPresent(delivery -> recoverTargets(stores, delivery, output));
+        stores
+            .definition(name)
+            .delivery()
+            .ifPresent(delivery -> recoverTargets(stores, delivery, output));
       }
       return ExitCode.OK;
     }

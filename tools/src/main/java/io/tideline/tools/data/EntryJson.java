@@ -6,7 +6,6 @@ import io.tideline.client.Coverage;
 import io.tideline.client.EarlierVersion;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
-import io.tideline.client.FullEntry;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
@@ -65,34 +64,6 @@ public final class EntryJson {
     return text.toString();
   }
 
-  /** With reactions, edit history and what is withheld. */
-  public static ObjectNode write(FullEntry full) {
-    ObjectNode json = write(full.entry());
-    full.reactions()
-        .forEach(
-            (kind, count) -> {
-              ObjectNode one = json.withArrayProperty("reactions").addObject();
-              count
-                  .latest()
-                  .forEach(
-                      one.put("kind", kind).put("count", count.count()).putArray("latest")::add);
-              if (count.isMine()) {
-                one.put("mine", true);
-              }
-            });
-    for (EarlierVersion version : full.earlier()) {
-      json.withArrayProperty("earlier")
-          .addObject()
-          .put("revision", version.revision())
-          .put("edit_time_ms", version.editTime().toEpochMilli())
-          .set("fields", ValueJson.write(version.fields()));
-    }
-    if (full.isWithheld()) {
-      json.put("withheld", true);
-    }
-    return full.areAdditionsWithheld() ? json.put("additions_withheld", true) : json;
-  }
-
   public static ObjectNode write(Entry entry) {
     ObjectNode json = Json.object();
     json.put("sequence_id", entry.sequenceId());
@@ -109,7 +80,30 @@ public final class EntryJson {
       json.put("change", entry.changeType().name().toLowerCase(Locale.ROOT));
     }
     json.set("fields", ValueJson.write(entry.message()));
-    return json;
+    entry
+        .reactions()
+        .forEach(
+            (kind, count) -> {
+              ObjectNode one = json.withArrayProperty("reactions").addObject();
+              count
+                  .latest()
+                  .forEach(
+                      one.put("kind", kind).put("count", count.count()).putArray("latest")::add);
+              if (count.isMine()) {
+                one.put("mine", true);
+              }
+            });
+    for (EarlierVersion version : entry.earlier()) {
+      json.withArrayProperty("earlier")
+          .addObject()
+          .put("revision", version.revision())
+          .put("edit_time_ms", version.editTime().toEpochMilli())
+          .set("fields", ValueJson.write(version.fields()));
+    }
+    if (entry.isWithheld()) {
+      json.put("withheld", true);
+    }
+    return entry.areAdditionsWithheld() ? json.put("additions_withheld", true) : json;
   }
 
   static ObjectNode write(Coverage coverage) {

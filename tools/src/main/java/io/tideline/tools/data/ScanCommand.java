@@ -3,7 +3,7 @@ package io.tideline.tools.data;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Coverage;
 import io.tideline.client.CoverageStatus;
-import io.tideline.client.FullPage;
+import io.tideline.client.Page;
 import io.tideline.client.Projection;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
@@ -124,7 +124,7 @@ public final class ScanCommand implements Callable<Integer> {
     ScanSpec next = firstPage(timeline, left);
     boolean trimmed = false;
     while (true) {
-      FullPage page = client.entries().scanPage(next);
+      Page page = client.scanPage(next);
       output.list(EntryJson.ENTRY_COLUMNS, page.entries().stream().map(EntryJson::write), "");
       Coverage coverage = page.coverage();
       trimmed |= coverage.isTrimmed();

@@ -1,6 +1,6 @@
 package io.tideline.tools.data;
 
-import io.tideline.client.FullEntry;
+import io.tideline.client.Entry;
 import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
@@ -48,7 +48,7 @@ public final class TimelineCommands {
     @Override
     public Integer call() {
       try (TidelineClient client = target.connect()) {
-        Optional<FullEntry> entry = client.entries().get(target.key(client), sequenceId);
+        Optional<Entry> entry = client.get(target.key(client), sequenceId);
         if (entry.isEmpty()) {
           throw new ToolException(
               ExitCode.FAILED,

@@ -104,7 +104,7 @@ public final class ConversationRestore {
       prepare();
       clear();
     }
-    Map<String, byte[]> noted = client.stores().annotations(scratch);
+    Map<String, byte[]> noted = client.stores().definition(scratch).annotations();
     boolean lacksLater = !noted.containsKey(HAS_LATER);
     long leftOut = copy(scratch, store, 0, true);
     steps.finish();
@@ -197,7 +197,8 @@ public final class ConversationRestore {
   /** The scratch store has the backup's limits, which may be lower than today's. */
   private void keepLater(long after) throws IOException {
     StoreOptions live = client.stores().definition(store).info().options();
-    Map<String, byte[]> annotations = new HashMap<>(client.stores().annotations(scratch));
+    Map<String, byte[]> annotations =
+        new HashMap<>(client.stores().definition(scratch).annotations());
     annotations.put(HAS_LATER, new byte[] {1});
     var _ =
         client

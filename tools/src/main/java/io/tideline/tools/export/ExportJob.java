@@ -4,10 +4,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Coverage;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
-import io.tideline.client.FullEntry;
-import io.tideline.client.FullPage;
 import io.tideline.client.Identifier;
 import io.tideline.client.Message;
+import io.tideline.client.Page;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreInfo;
@@ -185,10 +184,8 @@ final class ExportJob {
     }
     Coverage coverage;
     do {
-      FullPage page =
-          client
-              .entries()
-              .scanPage(ScanSpec.builder(timeline).from(expected).pageSize(PAGE_ENTRIES).build());
+      Page page =
+          client.scanPage(ScanSpec.builder(timeline).from(expected).pageSize(PAGE_ENTRIES).build());
       coverage = page.coverage();
       if (mustExist && !coverage.timelineExists()) {
         throw new ToolException(
@@ -204,10 +201,9 @@ final class ExportJob {
         expected = Math.max(expected, coverage.firstRetainedSequenceId());
         isTrimmed = true;
       }
-      for (FullEntry full : page.entries()) {
-        Entry entry = full.entry();
+      for (Entry entry : page.entries()) {
         requireAbove(conversation, expected - 1, entry.sequenceId());
-        write(conversation, full, reactions, threads, out);
+        write(conversation, entry, reactions, threads, out);
         countDeleted(entry.sequenceId() - expected, restored);
         expected = entry.sequenceId() + 1;
       }
@@ -248,19 +244,18 @@ final class ExportJob {
 
   private void write(
       String conversation,
-      FullEntry full,
+      Entry entry,
       ExportedReactions reactions,
       Optional<ExportedThreads> threads,
       OutputStream out)
       throws IOException {
-    Entry entry = full.entry();
     if (entry.kind() != EntryKind.MESSAGE || entry.recalled()) {
       return;
     }
-    ExportedReactions.Merged merged = reactions.mergeInto(full);
+    ExportedReactions.Merged merged = reactions.mergeInto(entry);
     Message.Builder message =
         threads.map(all -> all.link(entry, merged.message())).orElse(merged.message()).toBuilder();
-    full.ttl().ifPresent(ttl -> message.put(LogNote.TTL_MILLIS, ttl.toMillis()));
+    entry.ttl().ifPresent(ttl -> message.put(LogNote.TTL_MILLIS, ttl.toMillis()));
     ChatMessage chat;
     try {
       chat = ChatMapping.toChat(conversation, message.build(), entry.appendTime());
@@ -275,7 +270,7 @@ final class ExportJob {
     members.ifPresent(all -> all.exported(entry.sequenceId(), chat.timeMillis()));
     messages++;
     leftOutReactions += merged.leftOutCount();
-    leftOutVersions += full.earlier().size();
+    leftOutVersions += entry.earlier().size();
   }
 
   private static void writeLine(String json, OutputStream out) throws IOException {

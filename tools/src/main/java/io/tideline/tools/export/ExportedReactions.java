@@ -2,7 +2,7 @@ package io.tideline.tools.export;
 
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
-import io.tideline.client.FullEntry;
+import io.tideline.client.Entry;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.Reaction;
@@ -46,12 +46,12 @@ final class ExportedReactions {
                 .iterator());
   }
 
-  Merged mergeInto(FullEntry full) {
-    Message message = full.entry().message();
-    if (full.reactions().isEmpty()) {
+  Merged mergeInto(Entry entry) {
+    Message message = entry.message();
+    if (entry.reactions().isEmpty()) {
       return new Merged(message, 0);
     }
-    long id = full.entry().sequenceId();
+    long id = entry.sequenceId();
     Map<String, Set<String>> sets = new TreeMap<>();
     long bytes = message.encodedBytes();
     long leftOutCount = 0;

@@ -6,6 +6,7 @@ import io.tideline.client.DeviceOptions;
 import io.tideline.client.DevicePage;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.DeviceTail;
+import io.tideline.client.Entry;
 import io.tideline.client.Filter;
 import io.tideline.client.Messenger;
 import io.tideline.tools.cli.Column;
@@ -150,17 +151,17 @@ public final class DeviceSyncCommand extends MessengerCommand {
   private static ObjectNode json(DeviceEvent event) {
     ObjectNode json =
         Json.object()
-            .put("kind", event.type().name().toLowerCase(Locale.ROOT))
+            .put("kind", event.kind().name().toLowerCase(Locale.ROOT))
             .put("conversation", event.conversation())
             .put("sequence_id", event.sequenceId());
-    event.fullEntry().ifPresent(entry -> json.set("entry", EntryJson.write(entry)));
+    event.entry().ifPresent(entry -> json.set("entry", EntryJson.write(entry)));
     event.expireTime().ifPresent(time -> json.put("expire_time_ms", time.toEpochMilli()));
-    event.ttl().ifPresent(ttl -> json.put("ttl_ms", ttl.toMillis()));
+    event.entry().flatMap(Entry::ttl).ifPresent(ttl -> json.put("ttl_ms", ttl.toMillis()));
     event.state().ifPresent(view -> json.set("state", ConversationJson.write(view)));
     if (event.isFilteredOut()) {
       json.put("filtered_out", true);
     }
-    return event.isWithheld() ? json.put("withheld", true) : json;
+    return event.entry().filter(Entry::isWithheld).isPresent() ? json.put("withheld", true) : json;
   }
 
   private static String content(ObjectNode event) {

@@ -25,7 +25,7 @@ final class OldMembers {
   static void eraseOrWarn(TidelineClient client, String prefix, String user, Output output) {
     String store = prefix + "_members";
     Optional<DeliverySettings> delivery =
-        client.stores().delivery(client.messenger(prefix).store());
+        client.stores().definition(client.messenger(prefix).store()).delivery();
     if (delivery.isEmpty()) {
       return; // Nothing was taken over.
     }

@@ -10,12 +10,11 @@ import io.tideline.client.DevicePage;
 import io.tideline.client.DeviceState;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryExtras;
-import io.tideline.client.FullEntry;
-import io.tideline.client.FullPage;
 import io.tideline.client.Identifier;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MetaListSpec;
+import io.tideline.client.Page;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineHead;
@@ -122,14 +121,13 @@ final class UserExport {
     List<ObjectNode> lines = new ArrayList<>();
     List<ObjectNode> messages = new ArrayList<>();
     ScanSpec.Builder scan = ScanSpec.builder(conversation).messagesOnly().pageSize(PAGE_ENTRIES);
-    FullPage page;
+    Page page;
     do {
-      page = client.entries().scanPage(scan.build());
-      List<FullEntry> own = new ArrayList<>();
-      for (FullEntry full : page.entries()) {
-        Entry entry = full.entry();
+      page = client.scanPage(scan.build());
+      List<Entry> own = new ArrayList<>();
+      for (Entry entry : page.entries()) {
         if (Value.of(user).equals(entry.message().get(delivery.senderField()))) {
-          own.add(full);
+          own.add(entry);
         }
         kindsInLists(entry.message())
             .forEach(kind -> lines.add(reaction(name, entry.sequenceId(), kind)));
@@ -159,7 +157,7 @@ final class UserExport {
     }
   }
 
-  private List<ObjectNode> messages(TimelineKey conversation, List<FullEntry> own) {
+  private List<ObjectNode> messages(TimelineKey conversation, List<Entry> own) {
     if (own.isEmpty()) {
       return List.of();
     }
@@ -172,16 +170,13 @@ final class UserExport {
     Map<Long, EntryExtras> extras =
         through == 0
             ? Map.of()
-            : client
-                .history()
-                .conversations(chat.store())
-                .extras(conversation.identifier(), own.stream().map(FullEntry::entry).toList());
+            : client.history().conversations(chat.store()).extras(conversation.identifier(), own);
     List<ObjectNode> lines = new ArrayList<>();
-    for (FullEntry full : own) {
-      long id = full.entry().sequenceId();
-      ObjectNode line = line("message", name).setAll(EntryJson.write(full));
+    for (Entry entry : own) {
+      long id = entry.sequenceId();
+      ObjectNode line = line("message", name).setAll(EntryJson.write(entry));
       if (through != 0 && id <= through) {
-        withholdAfter(through, full, extras.getOrDefault(id, EntryExtras.NONE), line);
+        withholdAfter(through, entry, extras.getOrDefault(id, EntryExtras.NONE), line);
       }
       lines.add(line);
     }
@@ -190,8 +185,8 @@ final class UserExport {
 
   /** As a node does for a former member's reads. */
   private static void withholdAfter(
-      long through, FullEntry full, EntryExtras extras, ObjectNode line) {
-    if (full.editSequenceId() > through) {
+      long through, Entry entry, EntryExtras extras, ObjectNode line) {
+    if (entry.editSequenceId() > through) {
       line.put("withheld", true).remove(List.of("fields", "earlier", "reactions"));
       return;
     }

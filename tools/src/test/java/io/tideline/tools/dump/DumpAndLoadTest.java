@@ -258,8 +258,10 @@ class DumpAndLoadTest {
 
     run(source, ExitCode.OK, "load", file, "--as", "cool_load");
     run(source, ExitCode.OK, "copy", "cooling", "--from", from, "--as", "cool_copy");
-    assertThat(source.client.stores().coldAfter("cool_load")).contains(Duration.ofDays(30));
-    assertThat(source.client.stores().coldAfter("cool_copy")).contains(Duration.ofDays(30));
+    assertThat(source.client.stores().definition("cool_load").coldAfter())
+        .contains(Duration.ofDays(30));
+    assertThat(source.client.stores().definition("cool_copy").coldAfter())
+        .contains(Duration.ofDays(30));
 
     assertThat(run(target, ExitCode.FAILED, "load", file)).contains("SSD and HDD", "--cold-after");
     run(target, ExitCode.OK, "load", file, "--cold-after", "off");
@@ -274,8 +276,8 @@ class DumpAndLoadTest {
         "warm",
         "--cold-after",
         "off");
-    assertThat(target.client.stores().coldAfter("cooling")).isEmpty();
-    assertThat(target.client.stores().coldAfter("warm")).isEmpty();
+    assertThat(target.client.stores().definition("cooling").coldAfter()).isEmpty();
+    assertThat(target.client.stores().definition("warm").coldAfter()).isEmpty();
   }
 
   @Test
@@ -358,8 +360,8 @@ class DumpAndLoadTest {
     run(target, ExitCode.OK, "load", file);
     run(target, ExitCode.OK, "copy", "timed", "--from", from, "--as", "timed_copy");
 
-    assertThat(target.client.stores().hasTimeIds("timed")).isTrue();
-    assertThat(target.client.stores().hasTimeIds("timed_copy")).isTrue();
+    assertThat(target.client.stores().definition("timed").hasTimeIds()).isTrue();
+    assertThat(target.client.stores().definition("timed_copy").hasTimeIds()).isTrue();
   }
 
   @Test

@@ -91,7 +91,7 @@ public final class Messaging implements Callable<List<String>> {
 
   void storeTogether(List<DeviceEvent> events, byte[] position) {
     for (DeviceEvent event : events) {
-      if (event.type() == DeviceEvent.Type.MESSAGE) {
+      if (event.kind() == DeviceEvent.Kind.MESSAGE) {
         shown.add(text(event.entry().orElseThrow()));
       }
     }

@@ -1,7 +1,11 @@
 package io.tideline.client;
 
+import static io.tideline.proto.v1.Ending.ENDING_CLOSE;
+import static io.tideline.proto.v1.Ending.ENDING_DISSOLVE;
+import static io.tideline.proto.v1.Ending.ENDING_NONE;
+import static io.tideline.proto.v1.Ending.ENDING_UNSPECIFIED;
+
 import io.tideline.proto.v1.ChangeConversationRequest;
-import io.tideline.proto.v1.Ending;
 import io.tideline.proto.v1.MessageChange;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,10 +25,18 @@ import java.util.Set;
  * }</pre>
  *
  * <p>The parts take effect in this order, however they were given: join, share, meta, the change of
- * an earlier message, the new message, leave and ban, close. From cluster version 0.7, those who
+ * an earlier message, the new message, leave and ban, end. From cluster version 0.7, those who
  * leave get the new message, but neither the meta nor the edit.
  */
 public final class ConversationChange {
+  /** How a step ends its conversation. */
+  public enum Ending {
+    /** Removes all members, who keep their history. */
+    CLOSE,
+    /** Removes all members, and deletes the conversation's messages, meta and cursors. */
+    DISSOLVE
+  }
+
   /** Without store and timeline. */
   final ChangeConversationRequest wire;
 
@@ -198,8 +210,7 @@ public final class ConversationChange {
 
     private static Map<String, io.tideline.proto.v1.FieldOperation> operations(FieldChange change) {
       if (change.requestId() != null) {
-        throw new IllegalArgumentException(
-            "a part of a step takes no requestId; give it to the step");
+        throw new IllegalArgumentException("a part of a step takes no key; give it to the step");
       }
       change.requireDistinctFields();
       return WireOperations.toWire(change);
@@ -275,8 +286,8 @@ public final class ConversationChange {
     }
 
     /**
-     * Removes a message's {@link FullEntry#earlier}. It may follow an {@link #edit} of that
-     * message. Needs cluster version 0.7.
+     * Removes a message's {@link Entry#earlier}. It may follow an {@link #edit} of that message.
+     * Needs cluster version 0.7.
      */
     public Builder purgeEarlier(long sequenceId) {
       boolean isTarget = wire.getUpdate().getSequenceId() == sequenceId;
@@ -285,7 +296,7 @@ public final class ConversationChange {
     }
 
     /**
-     * Keeps what the edit replaces as {@link FullEntry#earlier}, until the message is removed.
+     * Keeps what the edit replaces as {@link Entry#earlier}, until the message is removed.
      *
      * @param versions how many the message keeps, 1 to 100
      */
@@ -307,36 +318,28 @@ public final class ConversationChange {
       return message(message);
     }
 
-    /**
-     * Removes all members, who keep their history. From then on, joins and messages fail with
-     * CONVERSATION_CLOSED.
-     */
-    public Builder close() {
-      return end(Ending.ENDING_CLOSE);
-    }
-
-    /** As {@link #close}, and deletes the conversation's messages, meta and cursors. */
-    public Builder dissolve() {
-      return end(Ending.ENDING_DISSOLVE);
-    }
-
-    private Builder end(Ending ending) {
-      requireFirst(wire.getEnding() == Ending.ENDING_UNSPECIFIED, "the ending");
-      wire.setEnding(ending);
+    /** Ends the conversation. From then on, joins and messages fail with CONVERSATION_CLOSED. */
+    public Builder end(Ending ending) {
+      requireFirst(wire.getEnding() == ENDING_UNSPECIFIED, "the ending");
+      wire.setEnding(
+          switch (ending) {
+            case CLOSE -> ENDING_CLOSE;
+            case DISSOLVE -> ENDING_DISSOLVE;
+          });
       return this;
     }
 
     /**
      * Names the step, so that a repetition within the dedup window gets the first answer. By
-     * default the client makes an id for its own retries.
+     * default the client makes a key for its own retries.
      *
-     * @param id 1 to 128 bytes
+     * @param key 1 to 128 bytes
      */
-    public Builder requestId(String id) {
-      if (id.isEmpty()) {
-        throw new IllegalArgumentException("the request id is empty; give 1 to 128 bytes");
+    public Builder key(String key) {
+      if (key.isEmpty()) {
+        throw new IllegalArgumentException("the key is empty; give 1 to 128 bytes");
       }
-      wire.setRequestId(Utf8.requireWellFormed(id));
+      wire.setRequestId(Utf8.requireWellFormed(key));
       return this;
     }
 
@@ -361,14 +364,14 @@ public final class ConversationChange {
       if (!ofTargets.isEmpty()) {
         request.getGuardBuilder().setTargetFilter(all(ofTargets));
       }
-      if (request.getEnding() != Ending.ENDING_UNSPECIFIED
+      if (request.getEnding() != ENDING_UNSPECIFIED
           && (!banned.isEmpty() || !unbanned.isEmpty() || request.getUpdate().getPurgeEarlier())) {
         // An older node would end the conversation, and ignore the rest.
         throw new IllegalArgumentException(
             "a step that ends a conversation takes no ban, unban or purge; make two steps");
       }
-      if (needsVersion07(request) && request.getEnding() == Ending.ENDING_UNSPECIFIED) {
-        request.setEnding(Ending.ENDING_NONE); // An older node refuses that, and ignores the rest.
+      if (needsVersion07(request) && request.getEnding() == ENDING_UNSPECIFIED) {
+        request.setEnding(ENDING_NONE); // An older node refuses that, and ignores the rest.
       }
       return new ConversationChange(request.build());
     }

@@ -55,7 +55,7 @@ public final class ConversationChangeResult {
     return wire.getReactionCount();
   }
 
-  /** Whether its request id was done before, so that this call has written nothing. */
+  /** Whether its key was done before, so that this call has written nothing. */
   public boolean isDuplicate() {
     return wire.getDuplicate();
   }

@@ -45,7 +45,7 @@ public final class ConversationExpiry {
     return timer;
   }
 
-  /** See {@link ConversationChange.Builder#close}. */
+  /** See {@link ConversationChange.Builder#end}. */
   public boolean isClosed() {
     return isClosed;
   }

@@ -30,7 +30,7 @@ public final class ConversationInfo {
     return isLarge;
   }
 
-  /** See {@link ConversationChange.Builder#close}. */
+  /** See {@link ConversationChange.Builder#end}. */
   public boolean isClosed() {
     return isClosed;
   }

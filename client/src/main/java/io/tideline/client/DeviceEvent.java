@@ -2,7 +2,6 @@ package io.tideline.client;
 
 import io.tideline.proto.v1.DeviceEventKind;
 import io.tideline.proto.v1.TimelineId;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -10,27 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** One piece of news for a device. */
 public final class DeviceEvent {
 
-  /**
-   * What has happened, for a device without state.
-   *
-   * @deprecated use {@link Type}, which covers all events
-   */
-  @Deprecated(since = "0.7")
-  public enum Kind {
-    MESSAGE,
-    CHANGED,
-    DELETED,
-    REWOUND,
-    DIRECT,
-    /**
-     * An event of {@linkplain DeviceOptions#withState state}, or one that this client is too old to
-     * know.
-     */
-    UNKNOWN
-  }
-
   /** What has happened. It may grow, so give a switch a default. */
-  public enum Type {
+  public enum Kind {
     /** The entry is a new message. It may be edited, recalled or withheld already. */
     MESSAGE,
     /** The entry is the present state of an earlier message. It may repeat. */
@@ -59,14 +39,14 @@ public final class DeviceEvent {
     LIST_STARTED,
     /** Drop the conversations that are still unconfirmed. */
     LIST_ENDED,
-    /** A type that this client is too old to know. */
+    /** A kind that this client is too old to know. */
     UNKNOWN
   }
 
-  private final Type type;
+  private final Kind kind;
   private final String conversation;
   private final long sequenceId;
-  private final Optional<FullEntry> entry;
+  private final Optional<Entry> entry;
   private final Optional<Instant> expireTime;
   private final boolean isFilteredOut;
   private final Optional<ConversationView> state;
@@ -76,7 +56,7 @@ public final class DeviceEvent {
         wire.getKind(),
         nameOf(wire.getConversation()),
         wire.getSequenceId(),
-        wire.hasEntry() ? new FullEntry(wire.getEntry()) : null,
+        wire.hasEntry() ? WireEntries.fromWire(wire.getEntry()) : null,
         wire.getExpireTimeMs(),
         wire.getFilteredOut(),
         wire.hasState()
@@ -91,23 +71,23 @@ public final class DeviceEvent {
       @Nullable DeviceEventKind kind,
       String conversation,
       long sequenceId,
-      @Nullable FullEntry entry,
+      @Nullable Entry entry,
       long expireMillis,
       boolean isFilteredOut,
       @Nullable ConversationView state) {
-    this.type =
+    this.kind =
         switch (kind == null ? DeviceEventKind.UNRECOGNIZED : kind) {
-          case DEVICE_EVENT_KIND_MESSAGE -> Type.MESSAGE;
-          case DEVICE_EVENT_KIND_CHANGED -> Type.CHANGED;
-          case DEVICE_EVENT_KIND_DELETED -> Type.DELETED;
-          case DEVICE_EVENT_KIND_REWOUND -> Type.REWOUND;
-          case DEVICE_EVENT_KIND_DIRECT -> Type.DIRECT;
-          case DEVICE_EVENT_KIND_STATE -> Type.STATE;
-          case DEVICE_EVENT_KIND_SKIPPED -> Type.SKIPPED;
-          case DEVICE_EVENT_KIND_GONE -> Type.GONE;
-          case DEVICE_EVENT_KIND_LIST_STARTED -> Type.LIST_STARTED;
-          case DEVICE_EVENT_KIND_LIST_ENDED -> Type.LIST_ENDED;
-          case DEVICE_EVENT_KIND_UNSPECIFIED, UNRECOGNIZED -> Type.UNKNOWN;
+          case DEVICE_EVENT_KIND_MESSAGE -> Kind.MESSAGE;
+          case DEVICE_EVENT_KIND_CHANGED -> Kind.CHANGED;
+          case DEVICE_EVENT_KIND_DELETED -> Kind.DELETED;
+          case DEVICE_EVENT_KIND_REWOUND -> Kind.REWOUND;
+          case DEVICE_EVENT_KIND_DIRECT -> Kind.DIRECT;
+          case DEVICE_EVENT_KIND_STATE -> Kind.STATE;
+          case DEVICE_EVENT_KIND_SKIPPED -> Kind.SKIPPED;
+          case DEVICE_EVENT_KIND_GONE -> Kind.GONE;
+          case DEVICE_EVENT_KIND_LIST_STARTED -> Kind.LIST_STARTED;
+          case DEVICE_EVENT_KIND_LIST_ENDED -> Kind.LIST_ENDED;
+          case DEVICE_EVENT_KIND_UNSPECIFIED, UNRECOGNIZED -> Kind.UNKNOWN;
         };
     this.conversation = conversation;
     this.sequenceId = sequenceId;
@@ -122,23 +102,8 @@ public final class DeviceEvent {
     return conversation.getFieldsCount() == 0 ? "" : WireNames.fromWire(conversation);
   }
 
-  public Type type() {
-    return type;
-  }
-
-  /**
-   * @deprecated use {@link #type}; this is UNKNOWN for the events of state
-   */
-  @Deprecated(since = "0.7")
   public Kind kind() {
-    return switch (type) {
-      case MESSAGE -> Kind.MESSAGE;
-      case CHANGED -> Kind.CHANGED;
-      case DELETED -> Kind.DELETED;
-      case REWOUND -> Kind.REWOUND;
-      case DIRECT -> Kind.DIRECT;
-      case STATE, SKIPPED, GONE, LIST_STARTED, LIST_ENDED, UNKNOWN -> Kind.UNKNOWN;
-    };
+    return kind;
   }
 
   /** Empty with DIRECT, LIST_STARTED and LIST_ENDED, and with a REWOUND of all. */
@@ -153,17 +118,7 @@ public final class DeviceEvent {
 
   /** As the conversation has it; only with MESSAGE, CHANGED and DIRECT. */
   public Optional<Entry> entry() {
-    return entry.map(FullEntry::entry);
-  }
-
-  /** As {@link #entry}, with all that the node has told of it. */
-  public Optional<FullEntry> fullEntry() {
     return entry;
-  }
-
-  /** Whether the entry lacks its content, because it was edited after the user had left. */
-  public boolean isWithheld() {
-    return entry.filter(FullEntry::isWithheld).isPresent();
   }
 
   /**
@@ -181,11 +136,6 @@ public final class DeviceEvent {
     return expireTime;
   }
 
-  /** The age at which the entry is deleted, if it was sent with a TTL or under a timer. */
-  public Optional<Duration> ttl() {
-    return entry.flatMap(FullEntry::ttl);
-  }
-
   /** Only with STATE. */
   public Optional<ConversationView> state() {
     return state;
@@ -194,7 +144,7 @@ public final class DeviceEvent {
   @Override
   public String toString() {
     return "DeviceEvent[kind="
-        + type
+        + kind
         + ", conversation="
         + conversation
         + ", sequenceId="

@@ -71,7 +71,7 @@ public final class Feed {
 
   /** Posts once, however often it is repeated with this key within the dedup window. */
   public ConversationChangeResult post(String author, Message post, String key) {
-    return post(author, ConversationChange.by(author).message(post).requestId(key));
+    return post(author, ConversationChange.by(author).message(post).key(key));
   }
 
   private ConversationChangeResult post(String author, ConversationChange.Builder post) {

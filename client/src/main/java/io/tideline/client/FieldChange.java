@@ -178,16 +178,16 @@ record FieldChange(
 
     /**
      * Names the update, so that it is applied once even if your program sends it again within the
-     * store's dedup window. Without an id, each call makes one up for its own retries.
+     * store's dedup window. Without a key, each call makes one up for its own retries.
      *
-     * @param id 1 to 128 bytes, unique among the updates of the entry or meta
+     * @param key 1 to 128 bytes, unique among the updates of the entry or meta
      */
-    public B requestId(String id) {
-      if (id.isEmpty()) {
-        throw new IllegalArgumentException("the request id is empty; give 1 to 128 bytes");
+    public B key(String key) {
+      if (key.isEmpty()) {
+        throw new IllegalArgumentException("the key is empty; give 1 to 128 bytes");
       }
 
-      this.requestId = Utf8.requireWellFormed(id);
+      this.requestId = Utf8.requireWellFormed(key);
       return self();
     }
 

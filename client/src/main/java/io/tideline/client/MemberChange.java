@@ -80,17 +80,17 @@ public final class MemberChange {
 
     /**
      * Names the change, so that a repetition within the dedup window gets the first answer and
-     * undoes no later change. By default the client makes an id for its own retries.
+     * undoes no later change. By default the client makes a key for its own retries.
      *
-     * @param id 1 to 120 bytes
+     * @param key 1 to 120 bytes
      */
-    public Builder requestId(String id) {
-      int size = Utf8.length(Utf8.requireWellFormed(id));
+    public Builder key(String key) {
+      int size = Utf8.length(Utf8.requireWellFormed(key));
       if (size < 1 || size > MemberCalls.REQUEST_ID_BYTES_MAX) {
         throw new IllegalArgumentException(
-            "a request id of " + size + " bytes; give it 1.." + MemberCalls.REQUEST_ID_BYTES_MAX);
+            "a key of " + size + " bytes; give it 1.." + MemberCalls.REQUEST_ID_BYTES_MAX);
       }
-      requestId = id;
+      requestId = key;
       return this;
     }
 

@@ -30,7 +30,7 @@ public final class MetaBatch {
   }
 
   /** Empty if each call makes one up. */
-  public Optional<String> requestId() {
+  public Optional<String> key() {
     return Optional.ofNullable(requestId);
   }
 
@@ -69,8 +69,8 @@ public final class MetaBatch {
      * Names the request with up to 128 bytes, so that the application can repeat it too. Within the
      * store's dedup window, an item that it has written is not written again.
      */
-    public Builder requestId(String id) {
-      this.requestId = id;
+    public Builder key(String key) {
+      this.requestId = key;
       return this;
     }
 

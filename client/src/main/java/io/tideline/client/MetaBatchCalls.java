@@ -22,8 +22,8 @@ record MetaBatchCalls(Caller caller, MessageKeys requestIds, CallSettings settin
   }
 
   CompletableFuture<List<MetaPutResult>> put(MetaBatch batch) {
-    if (batch.requestId().isPresent()) {
-      return put(batch, batch.requestId().get());
+    if (batch.key().isPresent()) {
+      return put(batch, batch.key().get());
     }
     // A cluster that is not finalized takes batches without an id.
     return Futures.then(

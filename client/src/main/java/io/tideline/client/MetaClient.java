@@ -84,8 +84,8 @@ public final class MetaClient {
   }
 
   /**
-   * Changes single fields. An update with a {@link FieldOperation}, {@code createIfAbsent} or a
-   * request id is retried after an unknown outcome. Errors: META_NOT_FOUND, CONDITION_FAILED.
+   * Changes single fields. An update with a {@link FieldOperation}, {@code createIfAbsent} or a key
+   * is retried after an unknown outcome. Errors: META_NOT_FOUND, CONDITION_FAILED.
    *
    * @return the new revision
    */
@@ -185,8 +185,8 @@ public final class MetaClient {
 
   /**
    * Puts the meta of up to 1,000 timelines, 4 MiB in all. Items fail alone, so check each result.
-   * Bad input refuses the whole batch. A request id makes retries safe, also after an unknown
-   * outcome, from cluster version 0.4 on.
+   * Bad input refuses the whole batch. A key makes retries safe, also after an unknown outcome,
+   * from cluster version 0.4 on.
    *
    * @return one result per item, in their order
    */

@@ -178,7 +178,11 @@ class RetryMatrixTest {
         new Operation(
             "ChangeConversation",
             WriteKind.REPEATABLE,
-            c -> c.messenger("chat").change("room", ConversationChange.by("ana").close().build())),
+            c ->
+                c.messenger("chat")
+                    .change(
+                        "room",
+                        ConversationChange.by("ana").end(ConversationChange.Ending.CLOSE).build())),
         new Operation(
             "SetMessageTimer",
             WriteKind.REPEATABLE,

@@ -265,7 +265,7 @@ final class JsonValuesTest {
             .update(
                 key, MetaUpdate.builder().set("call.status", "done").remove("call.pid").build());
     var _ = client.update(key, 2, EntryUpdate.builder().increment("call.cost", 0.25).build());
-    MetaUpdate charge = MetaUpdate.builder().increment("call.cost", 0.25).requestId("once").build();
+    MetaUpdate charge = MetaUpdate.builder().increment("call.cost", 0.25).key("once").build();
     for (int i = 0; i < 2; i++) {
       assertThat(client.meta().updateAndGet(key, charge).values().getDouble("call.cost"))
           .hasValue(0.25);

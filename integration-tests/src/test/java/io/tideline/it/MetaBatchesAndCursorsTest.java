@@ -109,7 +109,7 @@ class MetaBatchesAndCursorsTest {
             .insert(old.identifier(), MEMBER)
             .put(changed.identifier(), MEMBER)
             .insert(gone.identifier(), MEMBER)
-            .requestId("create the group")
+            .key("create the group")
             .build();
 
     List<MetaPutResult> first = client.meta().putAll(batch);
@@ -238,7 +238,7 @@ class MetaBatchesAndCursorsTest {
       var _ = own.cursors().commit(room, "ana", 1);
       MetaBatch.Builder batch = MetaBatch.builder("chat").put(room.identifier(), MEMBER);
       assertThat(own.meta().putAll(batch.build()).getFirst().orThrow()).isOne();
-      assertNotActive(() -> own.meta().putAll(batch.requestId("mine").build()));
+      assertNotActive(() -> own.meta().putAll(batch.key("mine").build()));
       assertNotActive(() -> own.cursors().set(room, "ana", 0));
       assertNotActive(() -> own.cursors().tailAll("chat", rooms).next(PATIENCE));
       IssuerSettings receipts =

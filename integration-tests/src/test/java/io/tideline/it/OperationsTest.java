@@ -302,7 +302,7 @@ final class OperationsTest {
                   room,
                   MetaUpdate.builder()
                       .addToSet("set", users(from, from + 1_000))
-                      .requestId("from " + from)
+                      .key("from " + from)
                       .build());
     }
     Optional<Meta> before = client.meta().get(room);
@@ -342,7 +342,7 @@ final class OperationsTest {
         "required");
     assertRefused(
         room,
-        MetaUpdate.builder().increment("n", 1).requestId("from 0"),
+        MetaUpdate.builder().increment("n", 1).key("from 0"),
         ErrorCode.MESSAGE_KEY_REUSED,
         "request_id",
         "");
@@ -420,10 +420,7 @@ final class OperationsTest {
   }
 
   private static EntryUpdate.Builder reaction(int user) {
-    return EntryUpdate.builder()
-        .addToSet("likes", user(user))
-        .increment("n", 1)
-        .requestId(user(user));
+    return EntryUpdate.builder().addToSet("likes", user(user)).increment("n", 1).key(user(user));
   }
 
   private static boolean isDone(@Nullable Throwable failure) {

@@ -168,7 +168,7 @@ final class RemovalsTest {
   @Test
   void nothingIsGuessedBeforeFinalizeAndARetryOutlastsIt(@TempDir Path data) throws Exception {
     TimelineKey room = TimelineKey.of("chat", "room");
-    EntryUpdate edit = EntryUpdate.builder().set("text", "dinner?").requestId("edit").build();
+    EntryUpdate edit = EntryUpdate.builder().set("text", "dinner?").key("edit").build();
     try (TestCluster old = TestCluster.start(data, 1, null, "cluster.auto_finalize=false");
         TidelineClient own = connect(old)) {
       var _ = own.append(room, TEXT);

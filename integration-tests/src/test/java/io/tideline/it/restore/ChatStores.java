@@ -66,7 +66,7 @@ record ChatStores(TidelineClient client) {
   DevicePosition sync(String user, DevicePosition from, List<String> texts) {
     DevicePage page = chat().sync(user, from);
     for (DeviceEvent event : page.events()) {
-      if (event.type() == DeviceEvent.Type.MESSAGE) {
+      if (event.kind() == DeviceEvent.Kind.MESSAGE) {
         event.entry().orElseThrow().message().getString("text").ifPresent(texts::add);
       }
     }

@@ -68,18 +68,18 @@ final class Phone {
 
   private void apply(DeviceEvent event) {
     String name = event.conversation();
-    if (event.type() == DeviceEvent.Type.REWOUND) {
+    if (event.kind() == DeviceEvent.Kind.REWOUND) {
       rewound.add(name);
     }
     if (hasState) {
       state.apply(event);
       return;
     }
-    if (event.type() == DeviceEvent.Type.REWOUND && name.isEmpty()) {
+    if (event.kind() == DeviceEvent.Kind.REWOUND && name.isEmpty()) {
       texts.clear();
     }
     NavigableMap<Long, String> messages = texts.computeIfAbsent(name, _ -> new TreeMap<>());
-    switch (event.type()) {
+    switch (event.kind()) {
       case MESSAGE, DIRECT ->
           assertThat(messages.put(event.sequenceId(), text(event.entry().orElseThrow())))
               .as("a message twice")

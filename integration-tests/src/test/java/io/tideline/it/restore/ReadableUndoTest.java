@@ -136,7 +136,11 @@ final class ReadableUndoTest {
     chat().clear("team", "bob", 2);
     assertThat(inPlace(0)).contains("bob has hidden or cleared all restored messages");
 
-    var _ = chat().change("team", ConversationChange.by("ana").dissolve().build());
+    var _ =
+        chat()
+            .change(
+                "team",
+                ConversationChange.by("ana").end(ConversationChange.Ending.DISSOLVE).build());
     chat().forget("team", "ana");
     chat().awaitDelivery("team");
     assertThat(inPlace(1)).contains("no member sees a restored message");

@@ -141,7 +141,7 @@ final class KeptMessengerTest {
     do {
       page = chat.sync(user, position);
       page.events().stream()
-          .filter(event -> event.type() == DeviceEvent.Type.MESSAGE)
+          .filter(event -> event.kind() == DeviceEvent.Kind.MESSAGE)
           .flatMap(event -> event.entry().orElseThrow().message().getString("text").stream())
           .forEach(texts::add);
       position = page.position();

@@ -82,7 +82,7 @@ public final class EditCommands {
       update.setAll(set);
       change.remove().forEach(update::remove);
       change.operations().forEach(update::apply);
-      change.requestId().ifPresent(update::requestId);
+      change.requestId().ifPresent(update::key);
       if (expectRevision != null) {
         update.expectedRevision(expectRevision);
       }

@@ -66,7 +66,7 @@ public final class FieldChangeOptions extends MessageOptions {
     update.setAll(set(context));
     remove.forEach(update::remove);
     operations().forEach(update::apply);
-    requestId().ifPresent(update::requestId);
+    requestId().ifPresent(update::key);
     return update;
   }
 

@@ -134,7 +134,7 @@ public final class StepCommand extends MessengerCommand {
     addContent(step);
     addEnding(step);
     if (requestId != null) {
-      step.requestId(requestId);
+      step.key(requestId);
     }
     print(chat.change(conversation, step.build()), output);
     return ExitCode.OK;
@@ -180,10 +180,10 @@ public final class StepCommand extends MessengerCommand {
       throw wrong("ending conversation " + conversation + " needs --yes: it cannot be undone");
     }
     if (closes) {
-      step.close();
+      step.end(ConversationChange.Ending.CLOSE);
     }
     if (dissolves) {
-      step.dissolve();
+      step.end(ConversationChange.Ending.DISSOLVE);
     }
   }
 

@@ -138,7 +138,7 @@ final class ModelDevice implements AutoCloseable {
   private void apply(DeviceEvent event) {
     Map<Long, Entry> messages = shown.computeIfAbsent(event.conversation(), _ -> new HashMap<>());
     long id = event.sequenceId();
-    switch (event.type()) {
+    switch (event.kind()) {
       case MESSAGE -> {
         Long last = lastIds.put(event.conversation(), id);
         if (last != null && last >= id) {

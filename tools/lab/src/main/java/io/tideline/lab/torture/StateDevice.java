@@ -125,7 +125,7 @@ final class StateDevice implements AutoCloseable {
 
   private void apply(DevicePage page) {
     for (DeviceEvent event : page.events()) {
-      switch (event.type()) {
+      switch (event.kind()) {
         case MESSAGE -> {
           Long last = lastIds.put(event.conversation(), event.sequenceId());
           if (last != null && last >= event.sequenceId()) {

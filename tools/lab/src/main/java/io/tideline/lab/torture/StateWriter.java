@@ -144,7 +144,8 @@ final class StateWriter {
       }
       case ERASE_USER -> messenger.eraseUser(AUTHOR, /* withMessages= */ true);
       case DISSOLVE -> {
-        messenger.change(talk, ConversationChange.builder().dissolve().build());
+        messenger.change(
+            talk, ConversationChange.builder().end(ConversationChange.Ending.DISSOLVE).build());
         removed.add(new Removed(talk, null, 0, last));
       }
     }

@@ -110,7 +110,7 @@ final class LargeGroupCost {
       messages =
           tail.next(Turn.CALL_MAX).stream()
               .flatMap(page -> page.events().stream())
-              .filter(event -> event.type() == DeviceEvent.Type.MESSAGE)
+              .filter(event -> event.kind() == DeviceEvent.Kind.MESSAGE)
               .map(event -> event.conversation() + "/" + event.sequenceId())
               .toList();
     }

@@ -51,13 +51,13 @@ record PositionCost(CostStage stage, Chats chats, CostRounds rounds) {
   }
 
   private DevicePosition syncAll(Account account) {
-    List<DeviceEvent.Type> kinds = new ArrayList<>();
+    List<DeviceEvent.Kind> kinds = new ArrayList<>();
     DevicePosition end =
-        stage.catchUp(account.user(), DevicePosition.START, event -> kinds.add(event.type()));
+        stage.catchUp(account.user(), DevicePosition.START, event -> kinds.add(event.kind()));
     expect(
         "a new device's messages",
         account.chats(),
-        Collections.frequency(kinds, DeviceEvent.Type.MESSAGE));
+        Collections.frequency(kinds, DeviceEvent.Kind.MESSAGE));
     rounds.table().add(account.label(), Map.of("position_bytes", (double) end.toBytes().length));
     return end;
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.base.Splitter;
 import io.tideline.it.harness.ClosedNode;
+import io.tideline.it.harness.Rename;
 import io.tideline.tools.cli.Json;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -84,7 +85,7 @@ final class ReleasedOutputTest {
     try (ClosedNode node = start(directory)) {
       for (Step step : steps(transcript)) {
         assertThat(step.output()).as("the recorded output of %s", step.command()).isNotEmpty();
-        Map<String, String> present = values(run(node, directory, step.command()));
+        Map<String, String> present = values(run(node, directory, Rename.applyAll(step.command())));
         values(step.output())
             .forEach(
                 (path, released) -> {

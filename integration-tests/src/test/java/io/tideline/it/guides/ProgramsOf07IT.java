@@ -3,13 +3,16 @@ package io.tideline.it.guides;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Splitter;
 import io.tideline.it.harness.PreviousRelease;
 import io.tideline.it.harness.ReleasedCli;
 import io.tideline.it.harness.ReleasedFiles;
+import io.tideline.it.harness.Rename;
 import io.tideline.tools.cli.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
@@ -18,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -96,6 +100,21 @@ final class ProgramsOf07IT {
     assertThat(values("total", "search monotonic --total lunch sender:bob")).containsExactly("5");
   }
 
+  @ParameterizedTest
+  @FieldSource("io.tideline.it.harness.Rename#SINCE_LAST_RELEASE")
+  void theChangelogGivesEachRenameThatItsProgramsGet(Rename rename) {
+    String newest = Splitter.on("\n## ").splitToList(Page.read("CHANGELOG.md").text()).get(1);
+
+    assertThat(newest.lines())
+        .as("a line of the changelog's newest section with both names in backticks")
+        .anyMatch(line -> hasCode(line, rename.name()) && hasCode(line, rename.successor()));
+  }
+
+  private static boolean hasCode(String line, String name) {
+    Pattern whole = Pattern.compile("(?<!\\w)" + Pattern.quote(name) + "(?!\\w)");
+    return new Page("CHANGELOG.md", line).inlineCode().stream().anyMatch(whole.asPredicate());
+  }
+
   @Test
   void itsGuideImportsAHistory(@TempDir Path directory) throws IOException {
     try (Reader reader = new Reader(directory, new Tally(), ProgramsOf07IT::released)) {
@@ -131,11 +150,11 @@ final class ProgramsOf07IT {
     }
   }
 
-  /** Its reader has changed nothing but the version of their dependency. */
+  /** Its reader has changed the version of their dependency, and made the changelog's renames. */
   private static Page released(String name) {
     return new Page(
         name,
-        ReleasedFiles.read(PreviousRelease.V0_7, name)
+        Rename.applyAll(ReleasedFiles.read(PreviousRelease.V0_7, name))
             .replace(">0.7.0<", ">" + System.getProperty("tideline.version") + "<"));
   }
 

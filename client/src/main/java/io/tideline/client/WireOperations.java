@@ -23,20 +23,18 @@ final class WireOperations {
   }
 
   private static Builder toWire(FieldOperation operation) {
-    if (operation instanceof FieldOperation.SetIfAbsent set) {
-      return builder().setSetIfAbsent(WireValues.toWire(set.value()));
-    }
-    if (operation instanceof FieldOperation.SetJsonIfAbsent set) {
-      return builder().setSetIfAbsent(WireValues.jsonToWire(set.text()));
-    }
-    if (operation instanceof FieldOperation.Increment increment) {
-      return builder().setIncrement(WireValues.toWire(increment.amount()));
-    }
-    if (operation instanceof FieldOperation.AddToSet add) {
-      return builder().setAddToSet(StringList.newBuilder().addAllValues(add.elements()));
-    }
-    FieldOperation.RemoveFromSet remove = (FieldOperation.RemoveFromSet) operation;
-    return builder().setRemoveFromSet(StringList.newBuilder().addAllValues(remove.elements()));
+    return switch (operation) {
+      case FieldOperation.SetIfAbsent set ->
+          builder().setSetIfAbsent(WireValues.toWire(set.value()));
+      case FieldOperation.SetJsonIfAbsent set ->
+          builder().setSetIfAbsent(WireValues.jsonToWire(set.text()));
+      case FieldOperation.Increment increment ->
+          builder().setIncrement(WireValues.toWire(increment.amount()));
+      case FieldOperation.AddToSet add ->
+          builder().setAddToSet(StringList.newBuilder().addAllValues(add.elements()));
+      case FieldOperation.RemoveFromSet remove ->
+          builder().setRemoveFromSet(StringList.newBuilder().addAllValues(remove.elements()));
+    };
   }
 
   private static Builder builder() {

@@ -23,44 +23,38 @@ final class WireQueries {
           "the query is nested deeper than " + Limits.QUERY_DEPTH_MAX + " levels; flatten it");
     }
     var out = io.tideline.proto.v1.Query.newBuilder();
-    if (query instanceof Query.SearchBox q) {
-      out.getSearchBoxBuilder().setField(q.field()).setText(q.text()).setPrefix(q.isPrefix());
-    } else if (query instanceof Query.Match q) {
-      out.getMatchBuilder()
-          .setField(q.field())
-          .setText(q.text())
-          .setMinimumMatch(q.minimumMatch())
-          .setPrefix(q.isPrefix());
-    } else if (query instanceof Query.Phrase q) {
-      out.getPhraseBuilder().setField(q.field()).setText(q.text()).setSlop(q.slop());
-    } else if (query instanceof Query.Terms q) {
-      out.getTermsBuilder()
-          .setField(q.field())
-          .addAllValues(q.values().stream().map(WireValues::toWire).toList());
-    } else if (query instanceof Query.Range q) {
-      out.setRange(range(q));
-    } else if (query instanceof Query.Prefix q) {
-      out.setPrefix(pattern(q.field(), q.prefix()));
-    } else if (query instanceof Query.Suffix q) {
-      out.setSuffix(pattern(q.field(), q.suffix()));
-    } else if (query instanceof Query.Wildcard q) {
-      out.setWildcard(pattern(q.field(), q.pattern()));
-    } else if (query instanceof Query.Exists q) {
-      out.setExists(q.field());
-    } else if (query instanceof Query.GeoDistance q) {
-      out.getGeoDistanceBuilder()
-          .setField(q.field())
-          .setCenter(WireValues.toWire(q.center()))
-          .setMeters(q.meters());
-    } else if (query instanceof Query.GeoBox q) {
-      out.getGeoBoxBuilder()
-          .setField(q.field())
-          .setSouthWest(WireValues.toWire(q.southWest()))
-          .setNorthEast(WireValues.toWire(q.northEast()));
-    } else if (query instanceof Query.Bool q) {
-      out.setBool(bool(q, depth + 1));
-    } else if (!(query instanceof Query.All)) {
-      throw new AssertionError("unknown kind of query " + query.getClass());
+    switch (query) {
+      case Query.SearchBox q ->
+          out.getSearchBoxBuilder().setField(q.field()).setText(q.text()).setPrefix(q.isPrefix());
+      case Query.Match q ->
+          out.getMatchBuilder()
+              .setField(q.field())
+              .setText(q.text())
+              .setMinimumMatch(q.minimumMatch())
+              .setPrefix(q.isPrefix());
+      case Query.Phrase q ->
+          out.getPhraseBuilder().setField(q.field()).setText(q.text()).setSlop(q.slop());
+      case Query.Terms q ->
+          out.getTermsBuilder()
+              .setField(q.field())
+              .addAllValues(q.values().stream().map(WireValues::toWire).toList());
+      case Query.Range q -> out.setRange(range(q));
+      case Query.Prefix q -> out.setPrefix(pattern(q.field(), q.prefix()));
+      case Query.Suffix q -> out.setSuffix(pattern(q.field(), q.suffix()));
+      case Query.Wildcard q -> out.setWildcard(pattern(q.field(), q.pattern()));
+      case Query.Exists q -> out.setExists(q.field());
+      case Query.GeoDistance q ->
+          out.getGeoDistanceBuilder()
+              .setField(q.field())
+              .setCenter(WireValues.toWire(q.center()))
+              .setMeters(q.meters());
+      case Query.GeoBox q ->
+          out.getGeoBoxBuilder()
+              .setField(q.field())
+              .setSouthWest(WireValues.toWire(q.southWest()))
+              .setNorthEast(WireValues.toWire(q.northEast()));
+      case Query.Bool q -> out.setBool(bool(q, depth + 1));
+      case Query.All _ -> {}
     }
     return out.build();
   }
@@ -99,16 +93,15 @@ final class WireQueries {
 
   static io.tideline.proto.v1.SearchScope toWire(SearchScope scope) {
     var out = io.tideline.proto.v1.SearchScope.newBuilder();
-    if (scope instanceof SearchScope.Timelines s) {
-      out.setTimelines(
-          TimelineList.newBuilder()
-              .addAllTimelines(s.timelines().stream().map(WireValues::toWire).toList()));
-    } else if (scope instanceof SearchScope.Prefix s) {
-      out.setPrefix(WireValues.toWire(s.leadingFields()));
-    } else if (scope instanceof SearchScope.ByMeta s) {
-      out.getMetaBuilder().setStore(s.store()).setQuery(toWire(s.query()));
-    } else if (!(scope instanceof SearchScope.WholeStore)) {
-      throw new AssertionError("unknown kind of scope " + scope.getClass());
+    switch (scope) {
+      case SearchScope.Timelines s ->
+          out.setTimelines(
+              TimelineList.newBuilder()
+                  .addAllTimelines(s.timelines().stream().map(WireValues::toWire).toList()));
+      case SearchScope.Prefix s -> out.setPrefix(WireValues.toWire(s.leadingFields()));
+      case SearchScope.ByMeta s ->
+          out.getMetaBuilder().setStore(s.store()).setQuery(toWire(s.query()));
+      case SearchScope.WholeStore _ -> {}
     }
     return out.build();
   }

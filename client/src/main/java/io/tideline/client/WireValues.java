@@ -144,18 +144,12 @@ final class WireValues {
 
   static io.tideline.proto.v1.Filter toWire(Filter filter) {
     io.tideline.proto.v1.Filter.Builder out = io.tideline.proto.v1.Filter.newBuilder();
-    if (filter instanceof Filter.Comparison f) {
-      out.setComparison(toComparison(f));
-    } else if (filter instanceof Filter.Exists f) {
-      out.setExists(f.field());
-    } else if (filter instanceof Filter.And f) {
-      out.setAnd(toWire(f.filters()));
-    } else if (filter instanceof Filter.Or f) {
-      out.setOr(toWire(f.filters()));
-    } else if (filter instanceof Filter.Not f) {
-      out.setNot(toWire(f.filter()));
-    } else {
-      throw new AssertionError("unknown kind of filter " + filter.getClass());
+    switch (filter) {
+      case Filter.Comparison f -> out.setComparison(toComparison(f));
+      case Filter.Exists f -> out.setExists(f.field());
+      case Filter.And f -> out.setAnd(toWire(f.filters()));
+      case Filter.Or f -> out.setOr(toWire(f.filters()));
+      case Filter.Not f -> out.setNot(toWire(f.filter()));
     }
     return out.build();
   }

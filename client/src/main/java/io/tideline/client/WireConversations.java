@@ -74,8 +74,8 @@ final class WireConversations {
 
   /** Of a row that is parsed already. */
   static Conversation fromWire(TimelineKey timeline, io.tideline.proto.v1.Conversation wire) {
-Map<String, Integer> counts = new TreeMap<>();
-wire.getCountsMap().forEach((name, count) -> counts.put(name, count.intValue()));
+    Map<String, Integer> counts = new TreeMap<>();
+    wire.getCountsMap().forEach((name, count) -> counts.put(name, count.intValue()));
     return new Conversation(
         timeline,
         wire.hasLastMessage() ? WireEntries.fromWire(wire.getLastMessage()) : null,

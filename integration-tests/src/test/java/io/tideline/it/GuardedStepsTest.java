@@ -244,7 +244,7 @@ final class GuardedStepsTest {
     assertThat(again.isDuplicate()).isTrue();
     assertThat(again.sequenceId()).isEqualTo(first.sequenceId());
     assertThat(again.editSums().getLong("replies")).hasValue(1);
-    assertThat(entry("thread", 1).entry().message().getLong("replies")).hasValue(1);
+    assertThat(entry("thread", 1).message().getLong("replies")).hasValue(1);
     assertRefused(
         "thread",
         ErrorCode.CONDITION_FAILED,
@@ -274,7 +274,7 @@ final class GuardedStepsTest {
             .onlyOwn()
             .build());
 
-    assertThat(entry("large", 1).entry().message().getLong("pins")).hasValue(1);
+    assertThat(entry("large", 1).message().getLong("pins")).hasValue(1);
     assertRefused(
         "large",
         ErrorCode.TOO_LARGE,
@@ -318,7 +318,7 @@ final class GuardedStepsTest {
 
     chat.change("edits", by("bob").recall(1, "mood").onlyOwnOr(IS_ADMIN).build());
 
-    assertThat(entry("edits", 1).entry().message()).isEqualTo(Message.of("mood", "fine"));
+    assertThat(entry("edits", 1).message()).isEqualTo(Message.of("mood", "fine"));
     assertThat(entry("edits", 1).earlier()).isEmpty();
   }
 
@@ -406,7 +406,7 @@ final class GuardedStepsTest {
     Message whole = Message.builder().put("sender", "cy").put("text", "moderated").build();
     chat.change("forged", by("ana").edit(id, whole).onlyOwnOr(IS_ADMIN).build());
 
-    assertThat(entry("forged", id).entry().message()).isEqualTo(whole);
+    assertThat(entry("forged", id).message()).isEqualTo(whole);
   }
 
   @Test
@@ -444,7 +444,7 @@ final class GuardedStepsTest {
         () -> chat.change("owed", by("ana").addReaction(1, "cy", "x").onlyOwnOr(IS_ADMIN).build()));
 
     chat.change("owed", by("cy").edit(1, adding("votes", "cy")).build());
-    assertThat(entry("owed", 1).entry().message().fields()).containsKey("votes");
+    assertThat(entry("owed", 1).message().fields()).containsKey("votes");
     changes.forEach(one -> chat.change("owed", one.apply(by("bob")).onlyOwnOr(IS_ADMIN).build()));
     assertThat(chat.history("ana", "owed").entries()).isEmpty();
   }

@@ -278,8 +278,7 @@ final class RulesAndBansTest {
       assertThat(synced(device, "ana", STATE).messages("tidy"))
           .hasSize(2)
           .allMatch(held -> held.reactions().isEmpty())
-          .allMatch(
-              held -> held.entry().message().fields().keySet().equals(Set.of("text", "sender")));
+          .allMatch(held -> held.message().fields().keySet().equals(Set.of("text", "sender")));
     }
   }
 
@@ -375,7 +374,7 @@ final class RulesAndBansTest {
         .isEmpty();
     assertThat(synced(new DeviceState("cy"), "cy", STATE).messages("counted"))
         .singleElement()
-        .matches(held -> held.entry().equals(told) && held.reactions().isEmpty());
+        .matches(held -> held.equals(told) && held.reactions().isEmpty());
     for (ListOptions options :
         List.of(ListOptions.defaults(), ListOptions.defaults().fromInbox())) {
       assertThat(chat.conversations("cy", options))

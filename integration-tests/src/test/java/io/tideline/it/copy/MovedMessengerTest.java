@@ -305,7 +305,7 @@ final class MovedMessengerTest {
     assertThat(run("messenger export-user later eve")).contains("Nothing is stored about eve");
     assertThat(moved.conversations("ana")).hasSize(1);
     assertThat(moved.history("ana", "team").entries())
-        .map(full -> full.entry().recalled() + " " + full.reactions())
+        .map(entry -> entry.recalled() + " " + entry.reactions())
         .containsExactly("true {}", "false {}");
     assertThat(client.head(moved.conversation("gone")).exists()).isFalse();
     assertThat(client.meta().get(moved.conversation("gone"))).isPresent();

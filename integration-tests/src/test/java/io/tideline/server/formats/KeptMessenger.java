@@ -153,7 +153,8 @@ record KeptMessenger(PreviousRelease release) {
     return chat.history(user, conversation).entries().reversed().stream()
         .map(
             entry ->
-                full.message()
+                entry
+                    .message()
                     .getString("text")
                     .orElse(entry.recalled() ? "recalled" : entry.isWithheld() ? "withheld" : "?"))
         .collect(Collectors.joining(" "));

@@ -131,7 +131,7 @@ class DeviceStateClientTest {
     assertAsServer(device, "cem");
     HistoryPage history = as("cem").history("cem", "spies");
     assertThat(history.entries())
-        .map(history::ttl)
+        .map(Entry::ttl)
         .containsExactly(Optional.empty(), Optional.of(DAY));
   }
 

@@ -146,7 +146,7 @@ final class ModelDevice implements AutoCloseable {
         }
         Entry entry = event.entry().orElseThrow();
         messages.put(id, entry);
-        event
+        entry
             .ttl()
             .ifPresent(
                 ttl -> ends.put(Map.entry(event.conversation(), id), entry.appendTime().plus(ttl)));

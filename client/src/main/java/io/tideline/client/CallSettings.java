@@ -81,19 +81,6 @@ record CallSettings(
         preferred);
   }
 
-  /** Still in its session, if it has one. */
-  CallSettings linearizable() {
-    return new CallSettings(
-        deadlineNanos,
-        retryPolicy,
-        ReadConsistency.LINEARIZABLE,
-        session,
-        patienceNanos,
-        token,
-        traces,
-        preferred);
-  }
-
   CallSettings withSession(Session newSession) {
     return new CallSettings(
         deadlineNanos,

@@ -20,12 +20,6 @@ final class Limits {
   /** Items of one batch append, and timelines of one multi-timeline read. */
   static final int ITEMS_MAX = 1_000;
 
-  /**
-   * Bytes that the timelines of one read take in its request, where the client chooses them: a
-   * little less than an end user may send.
-   */
-  static final int READ_TIMELINES_BYTES_MAX = 250 << 10;
-
   /** Bytes of one batch append. */
   static final int BATCH_BYTES_MAX = 4 << 20;
 

@@ -15,7 +15,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -105,18 +104,6 @@ public final class TidelineClient implements AutoCloseable {
    */
   public TidelineClient withReadConsistency(ReadConsistency consistency) {
     return new TidelineClient(core, settings.withConsistency(consistency));
-  }
-
-  /** Tells whether the deadline has passed of work that begins now and makes many calls. */
-  BooleanSupplier startDeadline() {
-    ClientClock clock = core.caller().clock();
-    long begun = clock.nanoTime();
-    return () -> clock.nanoTime() - begun >= settings.deadlineNanos();
-  }
-
-  /** Reads as LINEARIZABLE, and tells this object's session what it sees. */
-  TidelineClient linearizable() {
-    return new TidelineClient(core, settings.linearizable());
   }
 
   /**

@@ -4,9 +4,11 @@ import io.tideline.client.ConversationChange;
 import io.tideline.client.EntryKind;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
+import io.tideline.client.Identifier;
 import io.tideline.client.MemberChange;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
+import io.tideline.client.MetaBatch;
 import io.tideline.client.MetaUpdate;
 import io.tideline.client.ReadConsistency;
 import io.tideline.client.RosterMember;
@@ -138,12 +140,14 @@ public final class Im {
     } else {
       addFounders(conversation, users);
     }
-    try {
-      var _ = client.meta().insert(ImStores.conversation(conversation), Message.of("kind", kind));
-    } catch (TidelineException raced) {
-      if (raced.code() != ErrorCode.META_ALREADY_EXISTS) {
-        throw raced;
-      }
+    // The client retries a batch after an unknown outcome, but not a single insert.
+    MetaBatch meta =
+        MetaBatch.builder(ImStores.CONVERSATIONS)
+            .insert(Identifier.of(conversation), Message.of("kind", kind))
+            .build();
+    TidelineException error = client.meta().putAll(meta).getFirst().error();
+    if (error != null && error.code() != ErrorCode.META_ALREADY_EXISTS) {
+      throw error;
     }
   }
 

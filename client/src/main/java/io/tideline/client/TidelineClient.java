@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.PutRequest;
@@ -14,7 +15,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -106,18 +106,6 @@ public final class TidelineClient implements AutoCloseable {
     return new TidelineClient(core, settings.withConsistency(consistency));
   }
 
-  /** Tells whether the deadline has passed of work that begins now and makes many calls. */
-  BooleanSupplier startDeadline() {
-    ClientClock clock = core.caller().clock();
-    long begun = clock.nanoTime();
-    return () -> clock.nanoTime() - begun >= settings.deadlineNanos();
-  }
-
-  /** Reads as LINEARIZABLE, and tells this object's session what it sees. */
-  TidelineClient linearizable() {
-    return new TidelineClient(core, settings.linearizable());
-  }
-
   /**
    * The same connection, going on with a session that was begun elsewhere, for example in another
    * process: reads have consistency SESSION.
@@ -143,11 +131,6 @@ public final class TidelineClient implements AutoCloseable {
     return new StoreClient(core.caller(), core.requestIds(), settings);
   }
 
-  /** Reads entries with what {@link Entry} lacks, such as whether their content is withheld. */
-  public EntryClient entries() {
-    return new EntryClient(core.caller(), settings);
-  }
-
   /** Reads and writes the meta of timelines. */
   public MetaClient meta() {
     return new MetaClient(core.caller(), core.requestIds(), settings);
@@ -160,8 +143,7 @@ public final class TidelineClient implements AutoCloseable {
 
   /** Keeps how far readers have come, and counts what is unread. */
   public CursorClient cursors() {
-    return new CursorClient(
-        core, settings, (spec, deadline) -> withDeadline(deadline).syncAsync(spec));
+    return new CursorClient(core, settings);
   }
 
   /** Writes timelines as another store had them, with their ids, times and revisions. */
@@ -581,7 +563,26 @@ public final class TidelineClient implements AutoCloseable {
 
   /** As {@link #get}, without waiting. */
   public CompletableFuture<Optional<Entry>> getAsync(TimelineKey timeline, long sequenceId) {
-    return entries().get(timeline, sequenceId, WireEntries::fromWire);
+    GetRequest request =
+        GetRequest.newBuilder()
+            .setStore(timeline.store())
+            .setTimeline(WireValues.toWire(timeline.identifier()))
+            .setSequenceId(sequenceId)
+            .setRead(settings.readOptions())
+            .build();
+    return Futures.absentIf(
+        ErrorCode.ENTRY_NOT_FOUND,
+        core.caller()
+            .call(
+                TimelineServiceGrpc.getGetMethod(),
+                request,
+                WriteKind.READ,
+                timeline.store(),
+                settings),
+        response -> {
+          settings.saw(response.getSessionToken());
+          return WireEntries.fromWire(response.getEntry());
+        });
   }
 
   /** Reads a range lazily, page by page; nothing is fetched before the iteration begins. */
@@ -792,19 +793,6 @@ public final class TidelineClient implements AutoCloseable {
               settings.saw(reply.sessionToken());
               return MultiRead.sync(spec, reply.parts());
             });
-  }
-
-  /**
-   * What brings a device up to date from its user's inbox, and from his conversations where that is
-   * not enough.
-   *
-   * @param state where the device stands, as its last {@link InboxBatch} said
-   * @deprecated use {@link Messenger#sync} or {@link Messenger#tail}, and let the cluster write the
-   *     inboxes. {@link Messenger#createStores} takes over existing stores
-   */
-  @Deprecated(since = "0.7")
-  public InboxSync inboxSync(InboxSyncSpec spec, InboxState state) {
-    return new InboxSync(this, core.damage(), spec, state);
   }
 
   /**

@@ -159,7 +159,7 @@ public final class NodeMetrics implements AutoCloseable {
   /** The present values in Prometheus' text format. */
   public String scrape() {
     samplers.forEach(Runnable::run);
-    return DeprecatedNames.addTo(registry.scrape());
+    return registry.scrape();
   }
 
   @Override

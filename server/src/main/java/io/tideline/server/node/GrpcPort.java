@@ -26,7 +26,7 @@ import io.tideline.server.job.Jobs;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.GrpcServices;
 import io.tideline.server.service.NodeParts;
-import io.tideline.server.service.admin.JavaCallers;
+import io.tideline.server.service.admin.Version01Guard;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.local.LocalDoor;
 import io.tideline.server.service.monitor.ForwardedWrites;
@@ -168,7 +168,7 @@ final class GrpcPort {
             new TracedCalls());
     guards.forEach(builder::intercept);
     builder.intercept(new RetryBackoff());
-    builder.intercept(new JavaCallers());
+    builder.intercept(new Version01Guard());
     CallThreads.use(builder, threads);
     heartbeats.setRemoveOnCancelPolicy(true);
     NodeParts parts =

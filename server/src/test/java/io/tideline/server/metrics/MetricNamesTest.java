@@ -31,7 +31,7 @@ final class MetricNamesTest {
     try (TestNode node = TestNode.start(directory)) {
       node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
       node.append("im", "c", "hello");
-      page = DeprecatedNamesTest.currentPart(node.metrics());
+      page = node.metrics();
     }
     Files.writeString(Path.of("target", "metrics.txt"), page);
   }

@@ -166,9 +166,7 @@ final class MonitoringTest {
 
         A secured node has these metrics. [Monitoring](../operating/monitoring.md) says how to collect them.
         """);
-    listMetrics(reference, found("(?m)^# HELP (tideline_\\w+) (?!Deprecated)", page));
-    reference.add("## Deprecated names");
-    listMetrics(reference, found("(?m)^# HELP (\\w+) Deprecated", page));
+    listMetrics(reference, found("(?m)^# HELP (tideline_\\w+) ", page));
     reference.add("## Alerts");
     listAlerts(reference);
     reference.assertIsCurrent();
@@ -236,7 +234,7 @@ final class MonitoringTest {
 
   @Test
   void o1PromtoolTakesTheMetrics() throws Exception {
-    promtool(DeprecatedNamesTest.currentPart(page), "check", "metrics");
+    promtool(page, "check", "metrics");
   }
 
   @Test

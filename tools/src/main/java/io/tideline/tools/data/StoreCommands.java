@@ -125,9 +125,6 @@ public final class StoreCommands {
                 + " default is any: SSD while there is room.")
     private @Nullable StorageType storageType;
 
-    @Option(names = "--storage", hidden = true, description = "Deprecated: use --storage-type.")
-    private @Nullable StorageType storage;
-
     @Option(
         names = "--changes",
         paramLabel = "DURATION|off",
@@ -186,8 +183,6 @@ public final class StoreCommands {
       }
       if (storageType != null) {
         store.storageType(storageType);
-      } else if (storage != null) {
-        store.storageType(storage);
       }
     }
 
@@ -604,9 +599,7 @@ public final class StoreCommands {
                     + ".",
                 Json.object()
                     .put("name", target.store())
-                    .put("data_kept_until_ms", until.toEpochMilli())
-                    // Deprecated: its name in 0.1.
-                    .put("recoverable_until_ms", until.toEpochMilli()));
+                    .put("data_kept_until_ms", until.toEpochMilli()));
       }
       return ExitCode.OK;
     }

@@ -124,10 +124,8 @@ public final class StoreCalls {
     this.clock = clock;
   }
 
-  public Reply create(CreateStoreRequest sent, CallContext context) throws Exception {
-    OptionsLayout layout = OptionsLayout.of(sent);
-    CreateStoreRequest request =
-        sent.toBuilder().setOptions(layout.read(sent.getOptions())).build();
+  public Reply create(CreateStoreRequest request, CallContext context) throws Exception {
+    Version01Guard.check(request);
     StoreValidator.validate(request);
     if (!request.getOptions().getLoading().isEmpty()) {
       gate.require(ClusterVersion.V0_3, "loading a store");
@@ -200,7 +198,7 @@ public final class StoreCalls {
     }
     return Reply.of(
         CreateStoreResponse.newBuilder()
-            .setStore(layout.write(StoreProtos.store(store)))
+            .setStore(StoreProtos.store(store))
             .addAllPartitions(protos.partitions(store))
             .build());
   }
@@ -244,8 +242,7 @@ public final class StoreCalls {
             ? stores.require(request.getName(), context)
             : stores.requireCurrent(request.getName(), context);
     DescribeStoreResponse.Builder reply =
-        DescribeStoreResponse.newBuilder()
-            .setStore(OptionsLayout.ofCaller().write(StoreProtos.store(store)));
+        DescribeStoreResponse.newBuilder().setStore(StoreProtos.store(store));
     if (request.getWithoutPartitions()) {
       reply.setPartitionCount(store.partitions().size());
     } else {
@@ -267,17 +264,15 @@ public final class StoreCalls {
       if (context.permit().allows(Need.NEED_ANY_RIGHT, store.name())) {
         Store.Builder listed = StoreProtos.store(store).toBuilder();
         listed.getOptionsBuilder().clearAnnotations(); // Those of all stores fit no reply.
-        reply.addStores(OptionsLayout.ofCaller().write(listed.build()));
+        reply.addStores(listed);
       }
     }
     return Reply.of(reply.build());
   }
 
   public Reply alter(AlterStoreRequest sent, CallContext context) throws Exception {
-    OptionsLayout layout = OptionsLayout.of(sent);
-    AlterStoreRequest request =
-        feeds.keepingMark(
-            sent.toBuilder().setOptions(layout.read(sent.getOptions())).build(), catalog::find);
+    Version01Guard.check(sent);
+    AlterStoreRequest request = feeds.keepingMark(sent, catalog::find);
     StoreValidator.validate(request);
     if (request.getUpdateFieldsList().contains("loading")) {
       gate.require(ClusterVersion.V0_3, "loading a store");
@@ -343,8 +338,7 @@ public final class StoreCalls {
           schemas.of(request.getExpectedMetaIndex(), indexes.getMetaIndex()));
     }
     StoreDescriptor store = change(controller.alterStore(alter.build()), request, context);
-    return Reply.of(
-        AlterStoreResponse.newBuilder().setStore(layout.write(StoreProtos.store(store))).build());
+    return Reply.of(AlterStoreResponse.newBuilder().setStore(StoreProtos.store(store)).build());
   }
 
   private void requireDeliveryFits(AlterStoreRequest request, CallContext context)

@@ -116,7 +116,7 @@ public final class CursorCalls {
 
   public Reply countUnread(CountUnreadRequest request, CallContext context) throws Exception {
     CursorValidator.validate(request);
-    boolean wantsIds = IdCountingCallers.wantsIds(request);
+    boolean wantsIds = wantsIds(request);
     List<UnreadResult> results = new ArrayList<>();
     ByteString token =
         readMany(
@@ -154,6 +154,11 @@ public final class CursorCalls {
     return Reply.of(
         CountUnreadResponse.newBuilder().addAllResults(results).setSessionToken(token).build(),
         context);
+  }
+
+  /** Whether a request asks for a count of ids instead of messages. */
+  public static boolean wantsIds(CountUnreadRequest request) {
+    return request.getCountIds() && !request.getMessagesOnly();
   }
 
   /**

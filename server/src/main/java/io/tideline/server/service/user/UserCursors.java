@@ -28,7 +28,6 @@ import io.tideline.server.service.error.UserErrors;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.records.CursorCalls;
 import io.tideline.server.service.records.CursorWrites;
-import io.tideline.server.service.records.IdCountingCallers;
 import io.tideline.server.service.validate.CursorValidator;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -188,10 +187,7 @@ public final class UserCursors {
     SightedPages pages = SightedPages.after(reads, store, whole.getSessionToken(), context);
     SightedUnread counts =
         new SightedUnread(
-            pages,
-            store.options().getSequenceMode(),
-            sights.size(),
-            IdCountingCallers.wantsIds(request));
+            pages, store.options().getSequenceMode(), sights.size(), CursorCalls.wantsIds(request));
     CountUnreadResponse.Builder cut = CountUnreadResponse.newBuilder();
     for (int place = 0; place < sights.size(); place++) {
       UnreadResult result = whole.getResults(place);

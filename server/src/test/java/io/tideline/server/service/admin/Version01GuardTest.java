@@ -10,7 +10,6 @@ import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
-import io.tideline.proto.v1.ListStoresRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc.StoreServiceBlockingStub;
@@ -23,13 +22,15 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Store options from clients of 0.1, on three nodes with SSDs. Fields 5, 6 and 7 are storage type,
  * replicas and dedup window there, and replicas, dedup window and storage type here.
  */
 @Tag("slow")
-final class OptionsLayoutTest {
+final class Version01GuardTest {
 
   private static final String JAVA_0_1 = "shop/4 tideline-java/0.1.0-SNAPSHOT";
   private static final int HOUR = 3_600_000;
@@ -64,43 +65,27 @@ final class OptionsLayoutTest {
     cluster.close();
   }
 
-  @Test
-  void theJavaClientOf01IsTranslatedBothWays() {
-    StoreServiceBlockingStub old = client(JAVA_0_1);
-
-    assertThat(create(old, "any", "", new Fields(1, 0, 0))).isEqualTo(new Fields(1, 3, DAY));
-    assertThat(kept("any")).isEqualTo(new Fields(3, DAY, 0));
-
-    Fields ssd = new Fields(2, 1, HOUR);
-    assertThat(alter(old, "any", ssd, "storage_type", "replicas", "dedup_window_ms"))
-        .isEqualTo(ssd);
-    assertThat(kept("any")).isEqualTo(new Fields(1, HOUR, 1));
-    assertThat(described(old, "any")).isEqualTo(ssd);
-    assertThat(old.listStores(ListStoresRequest.getDefaultInstance()).getStoresList())
-        .filteredOn(store -> store.getName().equals("any"))
-        .map(store -> Fields.of(store.getOptions()))
-        .containsExactly(ssd);
-    assertThat(alter(old, "any", new Fields(0, 0, 0), "ttl_ms")).isEqualTo(ssd);
-
-    assertThatThrownBy(() -> create(old, "hdd", "", new Fields(3, 0, 0)))
-        .hasMessageContaining("options.storage_type asks for");
+  @ParameterizedTest
+  @ValueSource(strings = {JAVA_0_1, "tideline-java/7.3"})
+  void theJavaClientOf01CreatesNoStoreAlsoUnderTheVersionOfAnApplication(String agent) {
+    assertThatThrownBy(() -> create(client(agent), "old", "", new Fields(1, 0, 0)))
+        .hasMessageContainingAll("INVALID_ARGUMENT", "Tideline 0.1", "Update the client");
+    assertThatThrownBy(() -> kept("old")).hasMessageStartingWith("NOT_FOUND");
   }
 
   @Test
-  void itsRequestsAreTranslatedUnderTheVersionOfAnApplicationToo() {
-    StoreServiceBlockingStub merged = client("tideline-java/7.3");
+  void itsStorageTypeDoesNotBecomeACountOfReplicas() {
+    Fields before = create(client("other"), "kept", "", new Fields(3, DAY, 0));
 
-    create(merged, "merged", "", new Fields(1, 0, 0));
-    assertThat(kept("merged")).isEqualTo(new Fields(3, DAY, 0));
-    alter(merged, "merged", new Fields(2, 0, 0), "storage_type");
-    alter(merged, "merged", new Fields(0, 0, HOUR), "dedup_window_ms");
-    alter(merged, "merged", new Fields(0, 1, 0), "replicas");
-    assertThat(kept("merged")).isEqualTo(new Fields(1, HOUR, 1));
+    assertThatThrownBy(
+            () -> alter(client(JAVA_0_1), "kept", new Fields(1, 0, 0), "storage_type", "replicas"))
+        .hasMessageContainingAll("INVALID_ARGUMENT", "Tideline 0.1");
+    assertThat(kept("kept")).isEqualTo(before);
   }
 
   @Test
-  void aLaterJavaClientInAnApplicationOfThatVersionIsNotTranslated() {
-    StoreServiceBlockingStub later = client(JAVA_0_1);
+  void aLaterJavaClientIsServed() {
+    StoreServiceBlockingStub later = client("tideline-java/0.7.0");
 
     assertThat(create(later, "later", "id", new Fields(1, 0, 0))).isEqualTo(new Fields(1, DAY, 0));
     alter(later, "later", new Fields(0, 0, 1), "storage_type");
@@ -131,7 +116,7 @@ final class OptionsLayoutTest {
 
   private static void requireRefusal(StoreServiceBlockingStub client, Fields sent, String option) {
     assertThatThrownBy(() -> alter(client, "stock", sent, option))
-        .hasMessageContainingAll("INVALID_ARGUMENT", "options." + option, "Tideline 0.1");
+        .hasMessageContainingAll("INVALID_ARGUMENT", "options", "Tideline 0.1");
   }
 
   private static StoreServiceBlockingStub client(String userAgent) {
@@ -171,12 +156,10 @@ final class OptionsLayoutTest {
   }
 
   private static Fields kept(String name) {
-    return described(cluster.node(0).stores(), name);
-  }
-
-  private static Fields described(StoreServiceBlockingStub client, String name) {
     return Fields.of(
-        client
+        cluster
+            .node(0)
+            .stores()
             .describeStore(DescribeStoreRequest.newBuilder().setName(name).build())
             .getStore()
             .getOptions());

@@ -68,13 +68,13 @@ final class MessengerServices {
                 node.members().self().nodeId(), node.catalog(), node.eraser(), node.failing()),
             node.runner().memory(),
             node.monotonic());
-    this.rosters = new Rosters(shared.stores, shared.forwarding);
-    this.rosterListing = new RosterListing(shared.stores, shared.forwarding);
+    this.rosters = new Rosters(shared.stores, shared.partitions);
+    this.rosterListing = new RosterListing(shared.stores, shared.partitions);
     this.reactions =
-        new ReactionReads(shared.stores, shared.versions, shared.forwarding, shared.gate::self);
+        new ReactionReads(shared.stores, shared.versions, shared.partitions, shared.gate::self);
     this.indexes =
         new UserIndexes(
-            shared.stores, shared.forwarding, shared.repairs, shared.metaBatches, node.hints());
+            shared.stores, shared.partitions, shared.repairs, shared.metaBatches, node.hints());
     this.waits =
         new DeliveryWaits(
             node.catalog(),
@@ -209,7 +209,7 @@ final class MessengerServices {
             shared.cluster,
             node.monotonic()));
     UserHistory userHistory =
-        new UserHistory(shared.stores, shared.gate, shared.versions, shared.forwarding);
+        new UserHistory(shared.stores, shared.gate, shared.versions, shared.partitions);
     UserLists userLists =
         new UserLists(
             shared.stores,

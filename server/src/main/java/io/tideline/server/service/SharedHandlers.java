@@ -18,6 +18,7 @@ import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.repair.Inspections;
 import io.tideline.server.service.repair.RepairStatus;
 import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.StoreProtos;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
@@ -36,6 +37,7 @@ final class SharedHandlers {
   final Stores stores;
   final VersionGate versions;
   final Forwarding forwarding;
+  final PartitionReads partitions;
   final ClusterNodes cluster;
   final MessageValidator messages;
   final TimelineValidator validator;
@@ -63,6 +65,7 @@ final class SharedHandlers {
         new Stores(node.catalog(), node.router(), node.localReplicas(), node.members(), protos);
     versions = new VersionGate(node.catalog(), stores);
     forwarding = new Forwarding(node.members(), node.calls()::call, node.monotonic());
+    partitions = new PartitionReads(stores, forwarding);
     cluster = new ClusterNodes(node.catalog(), node.localReplicas(), node.members(), node.peers());
     messages =
         new MessageValidator(

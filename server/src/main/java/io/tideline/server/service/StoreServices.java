@@ -88,7 +88,7 @@ final class StoreServices {
     DroppedStoreCalls dropped =
         new DroppedStoreCalls(node.catalog(), node.controller(), shared.stores);
     RemovalEstimates estimates =
-        new RemovalEstimates(shared.stores, shared.forwarding, node.clock());
+        new RemovalEstimates(shared.stores, shared.partitions, node.clock());
     return new ServiceTable(StoreServiceGrpc.getServiceDescriptor(), node.runner(), false)
         .on(StoreServiceGrpc.getCreateStoreMethod(), live::create)
         .on(StoreServiceGrpc.getDescribeStoreMethod(), live::describe, live::describeToUser)

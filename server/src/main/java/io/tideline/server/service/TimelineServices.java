@@ -76,7 +76,7 @@ final class TimelineServices {
                 new ConversationRestores(
                         node.catalog(),
                         shared.stores,
-                        new Rosters(shared.stores, shared.forwarding),
+                        new Rosters(shared.stores, shared.partitions),
                         shared.versions,
                         node.controller()::noteConversationRestored)
                     ::step)

@@ -101,13 +101,9 @@ public final class AdminCalls {
     Check.range(
         FieldPath.of("partition_id"), id, 0, Long.MAX_VALUE, "0 stands for all of this node");
     Optional<PartitionDescriptor> placed = catalog.image().partition(id);
-    if (placed.isPresent()) {
-      Optional<Reply> elsewhere =
-          forwarding.write(
-              placed.get(), AdminServiceGrpc.getFlushPartitionsMethod(), request, context);
-      if (elsewhere.isPresent()) {
-        return elsewhere.get();
-      }
+    if (placed.isPresent() && forwarding.isElsewhere(placed.get(), context)) {
+      return forwarding.write(
+          placed.get(), AdminServiceGrpc.getFlushPartitionsMethod(), request, context);
     }
     List<Replica> partitions =
         id == 0

@@ -7,15 +7,13 @@ import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.EstimateRemovalRequest;
 import io.tideline.proto.v1.EstimateRemovalResponse;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.PartitionFailures;
-import io.tideline.server.service.routing.Forwarding;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.StoreValidator;
 import java.io.IOException;
@@ -43,12 +41,12 @@ public final class RemovalEstimates {
   private record Candidate(byte[] timeline, double weight, double priority) {}
 
   private final Stores stores;
-  private final Forwarding forwarding;
+  private final PartitionReads partitions;
   private final InstantSource clock;
 
-  public RemovalEstimates(Stores stores, Forwarding forwarding, InstantSource clock) {
+  public RemovalEstimates(Stores stores, PartitionReads partitions, InstantSource clock) {
     this.stores = stores;
-    this.forwarding = forwarding;
+    this.partitions = partitions;
     this.clock = clock;
   }
 
@@ -70,13 +68,16 @@ public final class RemovalEstimates {
         sum = sum.plus(one, (double) all.size() / sampled);
       }
     }
-    return Reply.of(
-        EstimateRemovalResponse.newBuilder()
-            .setEntries(Math.round(sum.entries()))
-            .setBytes(Math.round(sum.bytes()))
-            .setRemovedEntries(Math.round(sum.removedEntries()))
-            .setRemovedBytes(Math.round(sum.removedBytes()))
-            .build());
+    return Reply.of(rounded(sum));
+  }
+
+  private static EstimateRemovalResponse rounded(Amounts sum) {
+    return EstimateRemovalResponse.newBuilder()
+        .setEntries(Math.round(sum.entries()))
+        .setBytes(Math.round(sum.bytes()))
+        .setRemovedEntries(Math.round(sum.removedEntries()))
+        .setRemovedBytes(Math.round(sum.removedBytes()))
+        .build();
   }
 
   private Amounts of(
@@ -86,22 +87,20 @@ public final class RemovalEstimates {
       EstimateRemovalRequest request,
       CallContext context)
       throws Exception {
-    if (request.getPartitionId() == 0 && !forwarding.hasReplica(partition)) {
-      EstimateRemovalResponse there =
-          forwarding.read(
-              partition,
-              StoreServiceGrpc.getEstimateRemovalMethod(),
-              request.toBuilder().setPartitionId(partition.partitionId()).build(),
-              EstimateRemovalResponse.parser(),
-              context);
-      return new Amounts(
-          there.getEntries(), there.getBytes(), there.getRemovedEntries(), there.getRemovedBytes());
-    }
-    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
-    try (ReadView view = reads.view(stores.partition(store, partition));
-        Pace pace = new Pace(context)) {
-      return of(view, timelines, request.getOptions(), pace);
-    }
+    EstimateRemovalResponse one =
+        partitions.parsed(
+            store,
+            partition.start(),
+            StoreServiceGrpc.getEstimateRemovalMethod(),
+            request.toBuilder().setPartitionId(partition.partitionId()).build(),
+            context,
+            (view, _) -> {
+              try (Pace pace = new Pace(context)) {
+                return rounded(of(view, timelines, request.getOptions(), pace));
+              }
+            });
+    return new Amounts(
+        one.getEntries(), one.getBytes(), one.getRemovedEntries(), one.getRemovedBytes());
   }
 
   private Amounts of(ReadView view, int timelines, StoreOptions limits, Pace pace)

@@ -27,7 +27,6 @@ import io.tideline.proto.v1.LeaseSharesResponse;
 import io.tideline.proto.v1.ListConsumersRequest;
 import io.tideline.proto.v1.ListConsumersResponse;
 import io.tideline.proto.v1.Need;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.access.Caller;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.PartitionOptions;
@@ -40,7 +39,7 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.Forwarding;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.ChangeValidator;
@@ -69,6 +68,7 @@ public final class ConsumerCalls {
   private final Stores stores;
   private final VersionGate versions;
   private final Forwarding forwarding;
+  private final PartitionReads partitions;
   private final ChangeCalls changes;
   private final InstantSource clock;
 
@@ -84,6 +84,7 @@ public final class ConsumerCalls {
     this.versions = versions;
     this.stores = stores;
     this.forwarding = forwarding;
+    this.partitions = new PartitionReads(stores, forwarding);
     this.changes = changes;
     this.clock = clock;
   }
@@ -101,14 +102,9 @@ public final class ConsumerCalls {
                 .build();
     StoreDescriptor store = stores.require(request.getStore(), context);
     ChangeValidator.validate(request);
-    Optional<Reply> elsewhere =
-        forwarding.write(
-            store.partitions().getFirst(),
-            ConsumerServiceGrpc.getLeaseSharesMethod(),
-            request,
-            context);
-    if (elsewhere.isPresent()) {
-      return elsewhere.get();
+    PartitionDescriptor placed = store.partitions().getFirst();
+    if (forwarding.isElsewhere(placed, context)) {
+      return forwarding.write(placed, ConsumerServiceGrpc.getLeaseSharesMethod(), request, context);
     }
     context.reserve((long) ChangeCalls.POSITION_EXPANSION * request.getSerializedSize());
     return change(
@@ -118,7 +114,7 @@ public final class ConsumerCalls {
   private Optional<LeaseSharesResponse> tryLease(
       Partition first, LeaseSharesRequest request, CallContext context) throws Exception {
     Optional<ConsumerState> stored;
-    try (ReadView view = view(first, context)) {
+    try (ReadView view = PartitionReads.view(first, context)) {
       stored = ConsumerRecords.read(view, request.getConsumer());
       if (stored.isEmpty() && request.getLeave() && request.getSharesCount() == 0) {
         return Optional.of(LeaseSharesResponse.getDefaultInstance());
@@ -163,7 +159,7 @@ public final class ConsumerCalls {
       Partition first, String store, String name, ChangeStart start, CallContext context)
       throws Exception {
     FieldPath path = FieldPath.of("consumer");
-    try (ReadView view = view(first, context)) {
+    try (ReadView view = PartitionReads.view(first, context)) {
       if (ConsumerRecords.names(view).size() >= CONSUMERS_MAX) {
         throw Check.refuse(
             ERROR_REASON_QUOTA_EXCEEDED,
@@ -261,14 +257,9 @@ public final class ConsumerCalls {
     StoreDescriptor store = stores.require(request.getStore(), context);
     ChangeValidator.validate(request, store.schema());
     versions.require(ClusterVersion.V0_6, "AlterConsumer");
-    Optional<Reply> elsewhere =
-        forwarding.write(
-            store.partitions().getFirst(),
-            ConsumerServiceGrpc.getAlterConsumerMethod(),
-            request,
-            context);
-    return elsewhere.isPresent()
-        ? elsewhere.get()
+    PartitionDescriptor placed = store.partitions().getFirst();
+    return forwarding.isElsewhere(placed, context)
+        ? forwarding.write(placed, ConsumerServiceGrpc.getAlterConsumerMethod(), request, context)
         : change(
             store,
             request.getConsumer(),
@@ -319,25 +310,19 @@ public final class ConsumerCalls {
   public Reply list(ListConsumersRequest request, CallContext context) throws Exception {
     StoreValidator.validateName(FieldPath.of("store"), request.getStore());
     StoreDescriptor store = stores.requireCurrent(request.getStore(), context);
-    PartitionDescriptor first = store.partitions().getFirst();
-    ListConsumersResponse.Builder reply;
-    if (context.isForwarded() || forwarding.hasReplica(first)) {
-      try (ReadView view = view(stores.partition(store, first), context)) {
-        reply =
-            ListConsumersResponse.newBuilder()
-                .addAllConsumers(ConsumerLags.describe(store, view, clock.millis()));
-      }
-    } else {
-      reply =
-          forwarding
-              .read(
-                  first,
-                  ConsumerServiceGrpc.getListConsumersMethod(),
-                  request,
-                  ListConsumersResponse.parser(),
-                  context)
-              .toBuilder();
-    }
+    ListConsumersResponse.Builder reply =
+        partitions
+            .parsed(
+                store,
+                store.partitions().getFirst().start(),
+                ConsumerServiceGrpc.getListConsumersMethod(),
+                request,
+                context,
+                (view, _) ->
+                    ListConsumersResponse.newBuilder()
+                        .addAllConsumers(ConsumerLags.describe(store, view, clock.millis()))
+                        .build())
+            .toBuilder();
     if (!context.permit().allows(Need.NEED_READ, store.name())) {
       reply
           .getConsumersBuilderList()
@@ -353,14 +338,9 @@ public final class ConsumerCalls {
     StoreDescriptor store = stores.require(request.getStore(), context);
     String name = request.getConsumer();
     ChangeValidator.validateConsumer(name);
-    Optional<Reply> elsewhere =
-        forwarding.write(
-            store.partitions().getFirst(),
-            ConsumerServiceGrpc.getDeleteConsumerMethod(),
-            request,
-            context);
-    return elsewhere.isPresent()
-        ? elsewhere.get()
+    PartitionDescriptor placed = store.partitions().getFirst();
+    return forwarding.isElsewhere(placed, context)
+        ? forwarding.write(placed, ConsumerServiceGrpc.getDeleteConsumerMethod(), request, context)
         : change(store, name, context, first -> tryDelete(first, name, context));
   }
 
@@ -396,13 +376,9 @@ public final class ConsumerCalls {
 
   private static Optional<ConsumerState> read(Partition first, String name, CallContext context)
       throws Exception {
-    try (ReadView view = view(first, context)) {
+    try (ReadView view = PartitionReads.view(first, context)) {
       return ConsumerRecords.read(view, name);
     }
-  }
-
-  private static ReadView view(Partition first, CallContext context) throws Exception {
-    return new Reads(ReadOptions.getDefaultInstance(), context).view(first);
   }
 
   private static ConsumerWrite.Builder replacing(String name, ConsumerState before) {

@@ -11,14 +11,13 @@ import io.tideline.proto.internal.v1.NodeChangeServiceGrpc;
 import io.tideline.proto.v1.ChangeEvent;
 import io.tideline.proto.v1.ReadChangesRequest;
 import io.tideline.proto.v1.ReadChangesResponse;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.command.changes.RecentChanges;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.routing.Forwarding;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -57,6 +56,9 @@ public final class PartitionChanges {
   }
 
   /**
+   * Does not use {@link PartitionReads#parsed}, because both ways fill the caller's page, and the
+   * called method says whether the read may be forwarded.
+   *
    * @param mayForward false for a call that another node has passed on for this purpose
    */
   RangeReader.Progress read(
@@ -73,8 +75,8 @@ public final class PartitionChanges {
         return readElsewhere(partition, part, page, attempt.context());
       }
       long clockMillis = clock.millis();
-      Reads reads = new Reads(ReadOptions.getDefaultInstance(), attempt.context());
-      try (ReadView view = reads.view(stores.partition(store, partition))) {
+      try (ReadView view =
+          PartitionReads.view(stores.partition(store, partition), attempt.context())) {
         RecentChanges recent = recent(store, part).orElseGet(RecentChanges::new);
         return new RangeReader(view, recent, page, clockMillis, store.oldestEntryTimeMillis())
             .read(part);

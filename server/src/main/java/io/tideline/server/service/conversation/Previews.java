@@ -25,7 +25,6 @@ import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.Origin;
 import io.tideline.proto.v1.OriginKind;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.delivery.UserIndex;
 import io.tideline.server.command.format.TaggedKeys;
@@ -40,7 +39,7 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.OriginalEntry;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Forwarding;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -88,7 +87,8 @@ public record Previews(Stores stores, Forwarding forwarding, HeldHints hints, In
       CallContext context)
       throws Exception {
     PartitionDescriptor partition = all.inboxes().partitionOf(user);
-    if (!context.isForwarded() && !forwarding.hasReplica(partition)) {
+    // Not PartitionReads.parsed: a list that is read here should not pay for a request and a reply.
+    if (forwarding.isElsewhere(partition, context)) {
       ReadPreviewsRequest request =
           ReadPreviewsRequest.newBuilder()
               .setStore(all.conversations().name())
@@ -108,9 +108,7 @@ public record Previews(Stores stores, Forwarding forwarding, HeldHints hints, In
       Forwarding.requireCount(conversations.size(), there.size());
       return there;
     }
-    try (ReadView view =
-        new Reads(ReadOptions.getDefaultInstance(), context)
-            .view(stores.route(all.inboxes(), user))) {
+    try (ReadView view = PartitionReads.view(stores.route(all.inboxes(), user), context)) {
       List<Hint> held = hints.of(HeldHints.stampOf(all.conversations(), all.inboxes()), user, view);
       Map<ByteString, Undelivered> undelivered =
           Undelivered.of(UnsafeByteOperations.unsafeWrap(user), held, own);

@@ -6,7 +6,6 @@ import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.ClusterVersion;
-import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.InboxMark;
@@ -15,7 +14,6 @@ import io.tideline.proto.internal.v1.NodeInboxServiceGrpc;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
 import io.tideline.proto.internal.v1.UserIndexPage;
 import io.tideline.proto.v1.Meta;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.command.delivery.MemberStatus;
 import io.tideline.server.command.delivery.UserIndex;
@@ -29,8 +27,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.records.MetaBatches;
 import io.tideline.server.service.repair.RepairStatus;
 import io.tideline.server.service.routing.DeliveryStores;
-import io.tideline.server.service.routing.Forwarding;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import java.io.IOException;
 import java.util.List;
@@ -43,7 +40,7 @@ import java.util.function.BiPredicate;
  */
 public record UserIndexes(
     Stores stores,
-    Forwarding forwarding,
+    PartitionReads partitions,
     RepairStatus repairs,
     MetaBatches metas,
     HeldHints hints) {
@@ -53,11 +50,12 @@ public record UserIndexes(
   public Reply readForNode(ReadUserIndexRequest request, CallContext context) throws Exception {
     StoreDescriptor inboxes = stores.require(request.getStore(), context);
     Check.range(FieldPath.of("limit"), request.getLimit(), 1, LIMIT_MAX, "ask for less at once");
+    byte[] user = request.getUser().toByteArray();
     Check.required(
-        IdentifierCodec.isOf(request.getUser().toByteArray(), inboxes.schema()),
+        IdentifierCodec.isOf(user, inboxes.schema()),
         FieldPath.of("user"),
         "give an encoded identifier of the store");
-    return Reply.of(read(inboxes, request, context), context);
+    return Reply.of(read(inboxes, user, request, context), context);
   }
 
   /** The answer may name conversations of a store that once had these inboxes. */
@@ -66,6 +64,7 @@ public record UserIndexes(
       throws Exception {
     return read(
         all.inboxes(),
+        user,
         asked
             .setStore(all.inboxes().name())
             .setUser(ByteString.copyFrom(user))
@@ -75,21 +74,16 @@ public record UserIndexes(
   }
 
   private UserIndexPage read(
-      StoreDescriptor inboxes, ReadUserIndexRequest request, CallContext context) throws Exception {
-    byte[] user = request.getUser().toByteArray();
-    PartitionDescriptor partition = inboxes.partitionOf(user);
-    if (!context.isForwarded() && !forwarding.hasReplica(partition)) {
-      return forwarding.read(
-          partition,
-          NodeInboxServiceGrpc.getReadUserIndexMethod(),
-          request,
-          UserIndexPage.parser(),
-          context);
-    }
-    try (ReadView view =
-        new Reads(ReadOptions.getDefaultInstance(), context).view(stores.route(inboxes, user))) {
-      return readIn(view, user, request, hints.of(request.getHintStamp(), user, view), context);
-    }
+      StoreDescriptor inboxes, byte[] user, ReadUserIndexRequest request, CallContext context)
+      throws Exception {
+    return partitions.parsed(
+        inboxes,
+        user,
+        NodeInboxServiceGrpc.getReadUserIndexMethod(),
+        request,
+        context,
+        (view, _) ->
+            readIn(view, user, request, hints.of(request.getHintStamp(), user, view), context));
   }
 
   /**

@@ -21,7 +21,6 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.projection.Projector;
-import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
@@ -31,25 +30,30 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.io.IOException;
-import java.util.Optional;
 
 /** The reads of TimelineService that are about one timeline. */
 public final class TimelineReads {
 
   private static final FieldPath TIMELINE = FieldPath.of("timeline");
+  private static final FieldPath SEQUENCE_ID = FieldPath.of("sequence_id");
+  private static final FieldPath FROM = FieldPath.of("from_sequence_id");
+  private static final FieldPath TO = FieldPath.of("to_sequence_id");
 
   private final Stores stores;
   private final Forwarding forwarding;
+  private final PartitionReads partitions;
   private final TimelineValidator validator;
 
   public TimelineReads(Stores stores, Forwarding forwarding, TimelineValidator validator) {
     this.stores = stores;
     this.forwarding = forwarding;
+    this.partitions = new PartitionReads(stores, forwarding);
     this.validator = validator;
   }
 
@@ -58,42 +62,51 @@ public final class TimelineReads {
     StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
-    long id = request.getSequenceId();
     TimelineValidator.validateEntryId(
-        FieldPath.of("sequence_id"), id, store.options().getSequenceMode());
-    Partition partition = stores.route(store, key, request.getRoute());
-    Optional<Reply> elsewhere =
-        forwarding.read(
-            store.partitionOf(key), TimelineServiceGrpc.getGetMethod(), request, context);
-    if (elsewhere.isPresent()) {
-      return elsewhere.get();
-    }
-    Reads reads = new Reads(request.getRead(), context);
-    try (ReadView view = reads.view(partition)) {
-      TimelineFacts facts = TimelineFacts.read(view, key, store);
-      try (Pace pace = new Pace(context);
-          RowCursor rows = view.scan(key, id, id + 1, Direction.FORWARD)) {
-        if (!rows.next()) {
-          throw missing(store.name(), request.getTimeline(), id, facts)
-              .withSessionToken(Reads.tokenOf(partition, view))
-              .toException();
-        }
-        context.watch().rowsReturned(1);
-        Entry entry =
-            Projector.apply(request.getProjection(), new RowDecoder(context).decode(rows, pace));
-        return Reply.of(
-            GetResponse.newBuilder()
-                .setEntry(entry)
-                .setCoverage(
-                    PageReader.of(
-                        facts,
-                        CoverageStatus.COVERAGE_STATUS_COMPLETE,
-                        id + 1,
-                        id < facts.lastSequenceId()))
-                .setSessionToken(reads.token())
-                .build(),
-            context);
+        SEQUENCE_ID, request.getSequenceId(), store.options().getSequenceMode());
+    return partitions.encoded(
+        store,
+        key,
+        request.getRoute(),
+        request.getRead(),
+        TimelineServiceGrpc.getGetMethod(),
+        request,
+        context,
+        (view, reads) -> get(request, store, key, view, reads, context));
+  }
+
+  private static Reply get(
+      GetRequest request,
+      StoreDescriptor store,
+      byte[] key,
+      ReadView view,
+      Reads reads,
+      CallContext context)
+      throws Exception {
+    long id = request.getSequenceId();
+    TimelineFacts facts = TimelineFacts.read(view, key, store);
+    try (Pace pace = new Pace(context);
+        RowCursor rows = view.scan(key, id, id + 1, Direction.FORWARD)) {
+      if (!rows.next()) {
+        throw missing(store.name(), request.getTimeline(), id, facts)
+            .withSessionToken(reads.refusalToken())
+            .toException();
       }
+      context.watch().rowsReturned(1);
+      Entry entry =
+          Projector.apply(request.getProjection(), new RowDecoder(context).decode(rows, pace));
+      return Reply.of(
+          GetResponse.newBuilder()
+              .setEntry(entry)
+              .setCoverage(
+                  PageReader.of(
+                      facts,
+                      CoverageStatus.COVERAGE_STATUS_COMPLETE,
+                      id + 1,
+                      id < facts.lastSequenceId()))
+              .setSessionToken(reads.token())
+              .build(),
+          context);
     }
   }
 
@@ -129,11 +142,8 @@ public final class TimelineReads {
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     validateBounds(request, mode);
-    Partition partition = stores.route(store, key, request.getRoute());
-    int bytesMax = pageBytes(request.hasLimitBytes(), request.getLimitBytes());
-    if (request.getMessagesOnly()
-        && !context.isForwarded()
-        && !forwarding.hasReplica(store.partitionOf(key))) {
+    if (request.getMessagesOnly() && forwarding.isElsewhere(store.partitionOf(key), context)) {
+      var _ = stores.route(store, key, request.getRoute());
       ScanResponse there =
           forwarding.read(
               store.partitionOf(key),
@@ -143,16 +153,29 @@ public final class TimelineReads {
               context);
       return Reply.of(withoutChanges(there), context);
     }
-    Optional<Reply> elsewhere =
-        forwarding.read(
-            store.partitionOf(key), TimelineServiceGrpc.getScanMethod(), request, context);
-    if (elsewhere.isPresent()) {
-      return elsewhere.get();
-    }
+    return partitions.encoded(
+        store,
+        key,
+        request.getRoute(),
+        request.getRead(),
+        TimelineServiceGrpc.getScanMethod(),
+        request,
+        context,
+        (view, reads) -> scan(request, store, key, view, reads, decoder, context));
+  }
+
+  private static Reply scan(
+      ScanRequest request,
+      StoreDescriptor store,
+      byte[] key,
+      ReadView view,
+      Reads reads,
+      RowDecoder decoder,
+      CallContext context)
+      throws Exception {
+    int bytesMax = pageBytes(request.hasLimitBytes(), request.getLimitBytes());
     ReplyBuffer reply = new ReplyBuffer(context);
-    Reads reads = new Reads(request.getRead(), context);
-    try (ReadView view = reads.view(partition);
-        Pace pace = new Pace(context)) {
+    try (Pace pace = new Pace(context)) {
       TimelineFacts facts = TimelineFacts.read(view, key, store);
       PageRequest page = page(request, view, key, facts, bytesMax);
       Coverage coverage =
@@ -178,10 +201,8 @@ public final class TimelineReads {
   }
 
   public static void validateBounds(ScanRequest request, SequenceMode mode) {
-    TimelineValidator.validatePosition(
-        FieldPath.of("from_sequence_id"), request.getFromSequenceId(), mode);
-    TimelineValidator.validatePosition(
-        FieldPath.of("to_sequence_id"), request.getToSequenceId(), mode);
+    TimelineValidator.validatePosition(FROM, request.getFromSequenceId(), mode);
+    TimelineValidator.validatePosition(TO, request.getToSequenceId(), mode);
     if (request.hasFromTimeMs() && mode == SequenceMode.SEQUENCE_MODE_MANUAL) {
       throw Check.refuse(
           ERROR_REASON_SEQUENCE_MODE,

@@ -17,12 +17,12 @@ import io.tideline.proto.v1.GetCursorsResponse;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListCursorsResponse;
 import io.tideline.proto.v1.ReadOptions;
+import io.tideline.proto.v1.RouteHint;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UnreadResult;
 import io.tideline.server.command.format.CursorRecord;
 import io.tideline.server.command.format.RecordTables;
-import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
@@ -34,7 +34,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.RemoteRead;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.CursorValidator;
@@ -64,10 +64,12 @@ public final class CursorCalls {
 
   private final Stores stores;
   private final Forwarding forwarding;
+  private final PartitionReads partitions;
 
   public CursorCalls(Stores stores, Forwarding forwarding) {
     this.stores = stores;
     this.forwarding = forwarding;
+    this.partitions = new PartitionReads(stores, forwarding);
   }
 
   static CursorResult failed(Failure failure) {
@@ -206,26 +208,26 @@ public final class CursorCalls {
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     byte[] from = firstReader(request.getPageToken());
     int limit = request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT;
-    context.watch().usesTimeline(store.storeId(), key);
-    Partition partition = stores.route(store, key);
-    Optional<Reply> elsewhere =
-        forwarding.read(
-            store.partitionOf(key), CursorServiceGrpc.getListCursorsMethod(), request, context);
-    if (elsewhere.isPresent()) {
-      return elsewhere.get();
-    }
-    ListCursorsResponse.Builder reply = ListCursorsResponse.newBuilder();
-    try (ReadView view = new Reads(ReadOptions.getDefaultInstance(), context).view(partition)) {
-      reply.setSessionToken(Reads.tokenOf(partition, view));
-      Optional<TimelineHead> head = view.head(key);
-      if (head.isPresent()) {
-        Cursor common = Cursor.newBuilder().setTimeline(request.getTimeline()).build();
-        try (Pace pace = new Pace(context)) {
-          list(common, key, from, limit, head.get().epoch(), view, reply, pace, context);
-        }
-      }
-    }
-    return Reply.of(reply.build(), context);
+    return partitions.encoded(
+        store,
+        key,
+        RouteHint.getDefaultInstance(),
+        ReadOptions.getDefaultInstance(),
+        CursorServiceGrpc.getListCursorsMethod(),
+        request,
+        context,
+        (view, reads) -> {
+          ListCursorsResponse.Builder reply =
+              ListCursorsResponse.newBuilder().setSessionToken(reads.token());
+          Optional<TimelineHead> head = view.head(key);
+          if (head.isPresent()) {
+            Cursor common = Cursor.newBuilder().setTimeline(request.getTimeline()).build();
+            try (Pace pace = new Pace(context)) {
+              list(common, key, from, limit, head.get().epoch(), view, reply, pace, context);
+            }
+          }
+          return Reply.of(reply.build(), context);
+        });
   }
 
   /**

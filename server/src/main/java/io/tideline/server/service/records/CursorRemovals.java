@@ -10,7 +10,6 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.CursorServiceGrpc;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.RemoveCursorsRequest;
 import io.tideline.proto.v1.RemoveCursorsResponse;
 import io.tideline.server.command.Command;
@@ -25,7 +24,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.CompleteWrite;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.routing.WriteScatter;
@@ -82,17 +81,14 @@ public final class CursorRemovals {
       return write(request, store, timelines, start, null, context);
     }
     PartitionDescriptor partition = store.partitionOf(start);
-    Optional<Reply> elsewhere =
-        forwarding.write(partition, CursorServiceGrpc.getRemoveCursorsMethod(), request, context);
-    if (elsewhere.isPresent()) {
-      return elsewhere.get();
+    if (forwarding.isElsewhere(partition, context)) {
+      return forwarding.write(
+          partition, CursorServiceGrpc.getRemoveCursorsMethod(), request, context);
     }
     ReaderRecords wanted =
         new ReaderRecords(request.getReaderBytes().toByteArray(), request.getWithDevices());
     byte[] end = partition.end().length == 0 ? null : partition.end();
-    try (ReadView view =
-            new Reads(ReadOptions.getDefaultInstance(), context)
-                .view(stores.partition(store, partition));
+    try (ReadView view = PartitionReads.view(stores.partition(store, partition), context);
         Pace pace = new Pace(context)) {
       for (int table : ReaderRecords.TABLES) {
         try (RecordCursor records = view.records(table, start.length == 0 ? null : start, end)) {

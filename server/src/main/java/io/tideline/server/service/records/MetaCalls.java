@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.ReadView;
+import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.v1.DeleteMetaRequest;
@@ -22,7 +23,6 @@ import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.PutMetaResponse;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.proto.v1.UpdateMetaResponse;
@@ -48,6 +48,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.read.FieldSelection;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
@@ -80,6 +81,7 @@ public final class MetaCalls {
 
   private final Stores stores;
   private final Forwarding forwarding;
+  private final PartitionReads partitions;
   private final MetaValidator validator;
   private final MessageValidator messages;
   private final OperationWrites operations;
@@ -94,6 +96,7 @@ public final class MetaCalls {
     this.memberships = memberships;
     this.stores = stores;
     this.forwarding = forwarding;
+    this.partitions = new PartitionReads(stores, forwarding);
     this.validator = new MetaValidator(messages);
     this.messages = messages;
     this.operations = operations;
@@ -177,11 +180,10 @@ public final class MetaCalls {
       throws Exception {
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
     // The put depends on what was read, so it is decided where that can be read.
-    Optional<Reply> elsewhere =
-        forwarding.write(
-            store.partitionOf(key), MetaServiceGrpc.getUpdateMetaMethod(), request, context);
-    if (elsewhere.isPresent()) {
-      return Write.done(elsewhere.get());
+    PartitionDescriptor placed = store.partitionOf(key);
+    if (forwarding.isElsewhere(placed, context)) {
+      return Write.done(
+          forwarding.write(placed, MetaServiceGrpc.getUpdateMetaMethod(), request, context));
     }
     if (isAppliedInLog(request)) {
       return operate(request, store, partition, key, context);
@@ -256,7 +258,7 @@ public final class MetaCalls {
       throw contended(request, store);
     }
     MetaRecord present;
-    try (ReadView view = new Reads(ReadOptions.getDefaultInstance(), context).view(partition)) {
+    try (ReadView view = PartitionReads.view(partition, context)) {
       present = present(request, store, view, key, context);
     }
     Message merged =
@@ -364,30 +366,39 @@ public final class MetaCalls {
     StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
-    Partition partition = stores.route(store, key, request.getRoute());
-    Optional<Reply> elsewhere =
-        forwarding.read(
-            store.partitionOf(key), MetaServiceGrpc.getGetMetaMethod(), request, context);
-    if (elsewhere.isPresent()) {
-      return elsewhere.get();
-    }
-    Reads reads = new Reads(request.getRead(), context);
-    try (ReadView view = reads.view(partition)) {
-      MetaRecord present =
-          read(view, key)
-              .orElseThrow(
-                  () ->
-                      notFound(store, request.getTimeline())
-                          .withSessionToken(Reads.tokenOf(partition, view))
-                          .toException());
-      ReplyBuffer meta = new ReplyBuffer(context);
-      meta.encoded(Meta.FIELDS_FIELD_NUMBER, projected(present, request.getProjection()));
-      meta.append(head(request.getTimeline(), present).build());
-      ReplyBuffer reply = new ReplyBuffer(context);
-      reply.nested(GetMetaResponse.META_FIELD_NUMBER, meta);
-      reply.append(GetMetaResponse.newBuilder().setSessionToken(reads.token()).build());
-      return reply.toReply();
-    }
+    return partitions.encoded(
+        store,
+        key,
+        request.getRoute(),
+        request.getRead(),
+        MetaServiceGrpc.getGetMetaMethod(),
+        request,
+        context,
+        (view, reads) -> get(request, store, key, view, reads, context));
+  }
+
+  private static Reply get(
+      GetMetaRequest request,
+      StoreDescriptor store,
+      byte[] key,
+      ReadView view,
+      Reads reads,
+      CallContext context)
+      throws IOException {
+    MetaRecord present =
+        read(view, key)
+            .orElseThrow(
+                () ->
+                    notFound(store, request.getTimeline())
+                        .withSessionToken(reads.refusalToken())
+                        .toException());
+    ReplyBuffer meta = new ReplyBuffer(context);
+    meta.encoded(Meta.FIELDS_FIELD_NUMBER, projected(present, request.getProjection()));
+    meta.append(head(request.getTimeline(), present).build());
+    ReplyBuffer reply = new ReplyBuffer(context);
+    reply.nested(GetMetaResponse.META_FIELD_NUMBER, meta);
+    reply.append(GetMetaResponse.newBuilder().setSessionToken(reads.token()).build());
+    return reply.toReply();
   }
 
   public Write<Reply> planDelete(DeleteMetaRequest request, CallContext context) {

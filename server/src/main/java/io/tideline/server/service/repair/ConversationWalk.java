@@ -14,6 +14,7 @@ import io.tideline.server.erasure.Progress;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.routing.PartitionReads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +43,7 @@ final class ConversationWalk implements Walk {
   private Progress ask(Partition partition, CallContext context) throws Exception {
     List<Command.WriteConversation> rechecks = new ArrayList<>();
     List<byte[]> page;
-    try (ReadView view = Inspections.view(partition, context)) {
+    try (ReadView view = PartitionReads.view(partition, context)) {
       page = page(view, RecordTables.TAGGED);
       for (byte[] conversation : page) {
         if (ConversationRecords.state(view, conversation).isPresent()) {
@@ -71,7 +72,7 @@ final class ConversationWalk implements Walk {
   }
 
   private Progress awaitCourier(Partition partition, CallContext context) throws Exception {
-    try (ReadView view = Inspections.view(partition, context)) {
+    try (ReadView view = PartitionReads.view(partition, context)) {
       List<byte[]> page = page(view, RecordTables.DUE);
       for (byte[] conversation : page) {
         if (ConversationRecords.due(view, conversation)

@@ -20,6 +20,7 @@ import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.read.StoredEntry;
+import io.tideline.server.service.routing.PartitionReads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -71,7 +72,7 @@ final class InboxWalk implements Walk {
         new InboxRows(conversations.schema().stream().map(IdentifierField::getName).toList());
     List<Row> rows = new ArrayList<>();
     Place next;
-    try (ReadView view = Inspections.view(partition, context)) {
+    try (ReadView view = PartitionReads.view(partition, context)) {
       next = read(view, format, rows);
     }
     // Such rows are of another store that once had these inboxes.

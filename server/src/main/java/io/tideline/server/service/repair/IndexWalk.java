@@ -17,6 +17,7 @@ import io.tideline.server.command.format.TaggedKeys;
 import io.tideline.server.erasure.Progress;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.routing.PartitionReads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,7 +45,7 @@ final class IndexWalk implements Walk {
     long deliveryId = conversations.options().getDeliveryId();
     Map<ConversationProbe, Long> versions = new LinkedHashMap<>();
     byte[] next;
-    try (ReadView view = Inspections.view(partition, context)) {
+    try (ReadView view = PartitionReads.view(partition, context)) {
       next = read(view, deliveryId, versions);
     }
     Map<ConversationProbe, ConversationFacts> facts =

@@ -16,7 +16,6 @@ import io.tideline.proto.internal.v1.InspectRequest;
 import io.tideline.proto.internal.v1.InspectResponse;
 import io.tideline.proto.internal.v1.NodeRepairServiceGrpc;
 import io.tideline.proto.v1.Entry;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.command.IdFloor;
@@ -25,7 +24,6 @@ import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.delivery.KeptMetas;
 import io.tideline.server.command.delivery.RepairStamp;
 import io.tideline.server.identifier.IdentifierCodec;
-import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
@@ -36,7 +34,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Forwarding;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import java.io.IOException;
 import java.util.Collection;
@@ -125,11 +123,10 @@ public final class Inspections {
     return partition.replicas().size() == 1 && forwarding.hasReplica(partition);
   }
 
-  /** A linearizable view of a replica on this node; the caller closes it. */
-  static ReadView view(Partition partition, CallContext context) throws Exception {
-    return new Reads(ReadOptions.getDefaultInstance(), context).view(partition);
-  }
-
+  /**
+   * Does not use {@link PartitionReads#parsed}, because it must forward within a forwarded call
+   * too. That call has come for a membership record, whose conversation may lie on a third node.
+   */
   private InspectResponse ask(
       StoreDescriptor store,
       PartitionDescriptor partition,
@@ -158,7 +155,7 @@ public final class Inspections {
       List<ConversationProbe> probes,
       CallContext context)
       throws Exception {
-    try (ReadView view = view(stores.partition(store, partition), context);
+    try (ReadView view = PartitionReads.view(stores.partition(store, partition), context);
         Pace pace = new Pace(context)) {
       InspectResponse.Builder answer =
           InspectResponse.newBuilder()

@@ -15,6 +15,7 @@ import io.tideline.server.command.format.RecordTables;
 import io.tideline.server.erasure.Progress;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.routing.PartitionReads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -47,7 +48,7 @@ final class MembershipWalk implements Walk {
       throws Exception {
     Map<ConversationProbe, Message> records = new LinkedHashMap<>();
     byte[] next;
-    try (ReadView view = Inspections.view(partition, context)) {
+    try (ReadView view = PartitionReads.view(partition, context)) {
       next = read(view, records);
     }
     Map<ConversationProbe, ConversationFacts> facts =

@@ -22,6 +22,7 @@ import io.tideline.server.erasure.Progress;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.routing.DeliveryStores;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ final class RosterWalk implements Walk {
     List<DeliveryWrite.Builder> page = new ArrayList<>();
     List<DeliveryWrite.Builder> notices;
     byte[] next;
-    try (ReadView view = Inspections.view(partition, context)) {
+    try (ReadView view = PartitionReads.view(partition, context)) {
       if (!PartitionOptions.isActiveIn(view, ClusterVersion.V0_6)) {
         return Progress.WAITING; // Until then, a later change would give no notice.
       }

@@ -101,8 +101,11 @@ public final class Forwarding {
     this.peers = peers;
   }
 
-  /** Whether a call about this partition is to be passed on. */
-  boolean isElsewhere(PartitionDescriptor partition, CallContext context) {
+  /**
+   * Whether a call about this partition is to be forwarded. One that was forwarded stays here, so
+   * two nodes that disagree about the replicas cannot pass it back and forth.
+   */
+  public boolean isElsewhere(PartitionDescriptor partition, CallContext context) {
     return !context.isForwarded() && !hasReplica(partition);
   }
 
@@ -111,19 +114,17 @@ public final class Forwarding {
     return partition.isOn(nodeId);
   }
 
-  /** The whole reply to a read if it is to be passed on. */
-  public Optional<Reply> read(
+  /** The encoded reply to a read of a partition that {@link #isElsewhere}. */
+  public Reply read(
       PartitionDescriptor partition,
       MethodDescriptor<?, ?> method,
       Message request,
       CallContext context)
       throws Exception {
-    if (!isElsewhere(partition, context)) {
-      return Optional.empty();
-    }
+    assert isElsewhere(partition, context) : partition;
     byte[] reply = call(partition, method, request, context, true, PeerCalls.NO_LIMIT);
     context.reserve(reply.length);
-    return Optional.of(new Reply(reply, reply.length));
+    return new Reply(reply, reply.length);
   }
 
   /** The reply to a read of what is elsewhere; its objects are in memory of the call. */
@@ -215,20 +216,18 @@ public final class Forwarding {
   }
 
   /**
-   * The whole reply to a write that reads first, if it is to be passed on. It is small, and no want
-   * of memory may hide what was written.
+   * The encoded reply to a write that reads first, in a partition that {@link #isElsewhere}. It is
+   * small, and no want of memory may hide what was written.
    */
-  public Optional<Reply> write(
+  public Reply write(
       PartitionDescriptor partition,
       MethodDescriptor<?, ?> method,
       Message request,
       CallContext context)
       throws Exception {
-    if (!isElsewhere(partition, context)) {
-      return Optional.empty();
-    }
+    assert isElsewhere(partition, context) : partition;
     byte[] reply = call(partition, method, request, context, false, PeerCalls.NO_LIMIT);
-    return Optional.of(new Reply(reply, reply.length));
+    return new Reply(reply, reply.length);
   }
 
   /**

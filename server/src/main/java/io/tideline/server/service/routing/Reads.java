@@ -99,9 +99,10 @@ public final class Reads {
     }
   }
 
-  /** What a refusal tells its session of a view; without the rest, which may not fit a header. */
-  public static ByteString tokenOf(Partition partition, ReadView view) {
-    return SessionToken.of(partition.partitionId(), view.state().position().index());
+  /** What a refusal tells its session: only the first view, because more may not fit a header. */
+  public synchronized ByteString refusalToken() {
+    assert firstPartitionId != NO_PARTITION : "no view was taken";
+    return SessionToken.of(firstPartitionId, firstIndex);
   }
 
   /** Adds what another node's answer has shown. */

@@ -3,6 +3,7 @@
  * cannot serve it. This package knows no handler.
  *
  * <p>Start reading at {@link io.tideline.server.service.routing.Stores}, then {@link
+ * io.tideline.server.service.routing.PartitionReads} and {@link
  * io.tideline.server.service.routing.Forwarding}. Writes to several partitions go through {@link
  * io.tideline.server.service.routing.WriteScatter}.
  */

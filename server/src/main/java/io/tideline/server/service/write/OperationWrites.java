@@ -12,7 +12,6 @@ import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Need;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UpdateMode;
 import io.tideline.proto.v1.Value;
@@ -30,7 +29,7 @@ import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.MessageValidator;
 import java.util.List;
@@ -284,8 +283,7 @@ public final class OperationWrites {
   /** Throws why the subject cannot be updated, or has the update name the state that it needs. */
   private static void inspect(Subject subject, FieldUpdate.Builder update, CallContext context)
       throws Exception {
-    try (ReadView view =
-        new Reads(ReadOptions.getDefaultInstance(), context).view(subject.partition())) {
+    try (ReadView view = PartitionReads.view(subject.partition(), context)) {
       // A repetition need not meet the condition. It must not write if it is forgotten meanwhile.
       boolean isRepeated =
           FieldUpdates.isRemembered(view, subject.key(), subject.sequenceId(), update);

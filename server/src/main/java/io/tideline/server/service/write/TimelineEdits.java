@@ -10,6 +10,7 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.v1.ChangeType;
@@ -51,6 +52,7 @@ import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.read.TimelineFacts;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
@@ -58,7 +60,6 @@ import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -417,9 +418,10 @@ public final class TimelineEdits {
       EntryCall call, MethodDescriptor<Q, ?> method, Q request, CallContext context, Here here)
       throws Exception {
     EditTarget target = target(call, context);
-    Optional<Reply> elsewhere =
-        forwarding.write(target.store().partitionOf(target.key()), method, request, context);
-    return elsewhere.isPresent() ? Write.done(elsewhere.get()) : here.plan(target);
+    PartitionDescriptor placed = target.store().partitionOf(target.key());
+    return forwarding.isElsewhere(placed, context)
+        ? Write.done(forwarding.write(placed, method, request, context))
+        : here.plan(target);
   }
 
   private EditTarget target(EntryCall call, CallContext context) {
@@ -529,8 +531,7 @@ public final class TimelineEdits {
   }
 
   private static void requireDeletable(EditTarget target, CallContext context) throws Exception {
-    try (ReadView view =
-        new Reads(ReadOptions.getDefaultInstance(), context).view(target.partition())) {
+    try (ReadView view = PartitionReads.view(target.partition(), context)) {
       Entry entry = present(view, target, context).entry();
       if (target.store().options().hasDelivery()) {
         target.requireMessage(entry, "deleted from a store with delivery");

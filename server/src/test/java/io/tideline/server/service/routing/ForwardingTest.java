@@ -68,7 +68,7 @@ class ForwardingTest {
     assertThat(forwarding.isElsewhere(partition("n2", "n3", "n4"), context)).isTrue();
     assertThat(forwarding.isElsewhere(partition("n2", "n3", "n4"), forwarded)).isFalse();
     assertThat(forwarding.isElsewhere(partition(), context)).as("it is everywhere").isFalse();
-    assertThat(read(forwarded)).isFalse();
+    assertThatThrownBy(() -> read(forwarded)).isInstanceOf(AssertionError.class);
     assertThat(asked).isEmpty();
   }
 
@@ -76,9 +76,9 @@ class ForwardingTest {
   void theNodeThatAnsweredIsAskedFirstTheNextTime() throws Exception {
     failing.put("n2", silent(Status.UNAVAILABLE, false));
     failing.put("n3", told(ErrorReason.ERROR_REASON_CORRUPTION));
-    assertThat(read(context)).isTrue();
+    assertThat(read(context)).isEqualTo(REPLY);
     assertThat(asked).containsExactly("n2", "n3", "n4");
-    assertThat(read(context)).isTrue();
+    assertThat(read(context)).isEqualTo(REPLY);
     assertThat(asked).endsWith("n4", "n4");
   }
 
@@ -138,7 +138,7 @@ class ForwardingTest {
     assertThat(reads(ReadTurns.READS_OF_ONE)).containsOnlyKeys("n2");
     assertThat(reads(300)).isEqualTo(Map.of("n2", 100L, "n3", 100L, "n4", 100L));
     asked.clear();
-    assertThat(write()).isTrue();
+    assertThat(write()).isEqualTo(REPLY);
     assertThat(asked).containsExactly("n2");
     now.addAndGet(1_000);
     assertThat(reads(ReadTurns.READS_OF_ONE)).as("few again").containsOnlyKeys("n2");
@@ -155,7 +155,7 @@ class ForwardingTest {
           slow.add(asked.getLast());
           assertThatCode(() -> meanwhile.putAll(reads(300))).doesNotThrowAnyException();
         };
-    assertThat(read(context)).isTrue();
+    assertThat(read(context)).isEqualTo(REPLY);
     assertThat(meanwhile).hasSize(2).doesNotContainKey(slow.getFirst());
     assertThat(reads(300)).containsEntry(slow.getFirst(), 100L);
   }
@@ -172,7 +172,7 @@ class ForwardingTest {
     for (int i = 0; i < count; i++) {
       assertThat(
               read(new CallContext(null, 30_000, new CallMemory(1 << 20, MonotonicClock.SYSTEM))))
-          .isTrue();
+          .isEqualTo(REPLY);
     }
     return asked.stream().collect(Collectors.groupingBy(node -> node, Collectors.counting()));
   }
@@ -181,7 +181,7 @@ class ForwardingTest {
   void aReadThatWasSentIsRepeatedElsewhere() throws Exception {
     failing.put("n2", silent(Status.DEADLINE_EXCEEDED, true));
     failing.put("n3", told(ErrorReason.ERROR_REASON_REPLICA_FAILED));
-    assertThat(read(context)).isTrue();
+    assertThat(read(context)).isEqualTo(REPLY);
     assertThat(asked).containsExactly("n2", "n3", "n4");
   }
 
@@ -209,7 +209,7 @@ class ForwardingTest {
     failing.put("n2", silent(Status.UNAVAILABLE, true));
     assertThat(refusal(() -> write()).reason()).isEqualTo(ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN);
     assertThat(asked).containsExactly("n2");
-    assertThat(write()).as("the next one begins elsewhere").isTrue();
+    assertThat(write()).as("the next one begins elsewhere").isEqualTo(REPLY);
     assertThat(asked).containsExactly("n2", "n3");
   }
 
@@ -217,7 +217,7 @@ class ForwardingTest {
   void aWriteGoesOnOnlyWhereItWasSurelyNotDone() throws Exception {
     failing.put("n2", silent(Status.UNAVAILABLE, false));
     failing.put("n3", told(ErrorReason.ERROR_REASON_SHUTTING_DOWN));
-    assertThat(write()).isTrue();
+    assertThat(write()).isEqualTo(REPLY);
     assertThat(asked).containsExactly("n2", "n3", "n4");
     for (ErrorReason reason :
         List.of(
@@ -241,30 +241,30 @@ class ForwardingTest {
             others.reserve(SMALL);
           }
         };
-    assertThat(write()).isTrue();
+    assertThat(write()).isEqualTo(REPLY);
     assertThat(refusal(() -> read(context)).reason())
         .as("a read may be made again")
         .isEqualTo(ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES);
   }
 
-  private boolean read(CallContext by) throws Exception {
+  private byte[] read(CallContext by) throws Exception {
     return forwarding
         .read(
             partition("n2", "n3", "n4"),
             MetaServiceGrpc.getGetMetaMethod(),
             GetMetaRequest.getDefaultInstance(),
             by)
-        .isPresent();
+        .bytes();
   }
 
-  private boolean write() throws Exception {
+  private byte[] write() throws Exception {
     return forwarding
         .write(
             partition("n2", "n3", "n4"),
             MetaServiceGrpc.getUpdateMetaMethod(),
             GetMetaRequest.getDefaultInstance(),
             context)
-        .isPresent();
+        .bytes();
   }
 
   private static Failure refusal(org.assertj.core.api.ThrowableAssert.ThrowingCallable call) {

@@ -9,7 +9,6 @@ import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.DescribeBacklogRequest;
 import io.tideline.proto.v1.DescribeBacklogResponse;
 import io.tideline.proto.v1.PartitionBacklog;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.catalog.Router;
 import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Members;
@@ -22,7 +21,7 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.repair.RepairStatus;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
 import java.util.HashMap;
@@ -120,7 +119,7 @@ public final class BacklogCalls {
   }
 
   private PartitionBacklog describe(Partition partition, CallContext context) throws Exception {
-    try (ReadView view = new Reads(ReadOptions.getDefaultInstance(), context).view(partition)) {
+    try (ReadView view = PartitionReads.view(partition, context)) {
       return courier.backlog(partition.partitionId(), view).build();
     } catch (FailureException refused) {
       return unknown(partition.partitionId(), refused.failure().message());

@@ -9,7 +9,6 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.NodeDeliveryServiceGrpc;
 import io.tideline.proto.internal.v1.PollDeliveryRequest;
 import io.tideline.proto.internal.v1.PollDeliveryResponse;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.Router;
 import io.tideline.server.clock.Backoff;
@@ -28,7 +27,7 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -209,7 +208,7 @@ public final class DeliveryWaits {
       return PollDeliveryResponse.getDefaultInstance();
     }
     Progress wanted;
-    try (ReadView view = new Reads(ReadOptions.getDefaultInstance(), context).view(partition)) {
+    try (ReadView view = PartitionReads.view(partition, context)) {
       wanted =
           Progress.of(request.getWanted())
               .min(Courier.goal(view, request.getConversation().toByteArray()));

@@ -14,7 +14,6 @@ import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.Projection;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.SyncResponse;
@@ -36,7 +35,7 @@ import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.routing.Listing;
 import io.tideline.server.service.routing.ManyTimelines;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.validate.Identifiers;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -260,13 +259,14 @@ final class ClusterSources implements Sources, AutoCloseable {
   private boolean isInboxHere() {
     return readers
         .indexes()
+        .partitions()
         .forwarding()
         .hasReplica(device.stores().inboxes().partitionOf(device.user()));
   }
 
   private ReadView openView() throws Exception {
-    return new Reads(ReadOptions.getDefaultInstance(), context)
-        .view(readers.indexes().stores().route(device.stores().inboxes(), device.user()));
+    return PartitionReads.view(
+        readers.indexes().stores().route(device.stores().inboxes(), device.user()), context);
   }
 
   /** Before anything that may wait. */

@@ -9,7 +9,6 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.v1.MemberServiceGrpc;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.SetConversationTtlRequest;
 import io.tideline.proto.v1.SetConversationTtlResponse;
 import io.tideline.proto.v1.SetMessageTimerRequest;
@@ -20,13 +19,12 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.routing.Forwarding;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.MemberValidator;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Optional;
 
 /** MemberService.SetConversationTtl and SetMessageTimer. */
 public final class ConversationTtls {
@@ -51,14 +49,12 @@ public final class ConversationTtls {
     var _ = stores.requireConversations(request.getStore(), context);
     Conversation conversation =
         Conversation.of(stores.requireWritable(request.getStore(), context), request.getTimeline());
-    Optional<Reply> elsewhere =
-        forwarding.write(
-            conversation.partition(),
-            MemberServiceGrpc.getSetConversationTtlMethod(),
-            request,
-            context);
-    if (elsewhere.isPresent()) {
-      return elsewhere.get();
+    if (forwarding.isElsewhere(conversation.partition(), context)) {
+      return forwarding.write(
+          conversation.partition(),
+          MemberServiceGrpc.getSetConversationTtlMethod(),
+          request,
+          context);
     }
     long ttlMillis = request.getTtlMs();
     if (ttlMillis != 0 && !request.getRemoveOlder()) {
@@ -85,8 +81,7 @@ public final class ConversationTtls {
   private void requireNothingOlder(Conversation conversation, long ttlMillis, CallContext context)
       throws Exception {
     byte[] key = conversation.key();
-    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
-    try (ReadView view = reads.view(stores.route(conversation.store(), key));
+    try (ReadView view = PartitionReads.view(stores.route(conversation.store(), key), context);
         RowCursor messages =
             MessageRows.scan(view, key, Long.MIN_VALUE, Long.MAX_VALUE, Direction.FORWARD)) {
       long present =

@@ -10,7 +10,6 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
 import io.tideline.manager.ClusterVersion;
-import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
 import io.tideline.proto.internal.v1.ReadReactionsRequest;
@@ -21,7 +20,6 @@ import io.tideline.proto.v1.ListReactionsRequest;
 import io.tideline.proto.v1.ListReactionsResponse;
 import io.tideline.proto.v1.Reaction;
 import io.tideline.proto.v1.ReactionCount;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.command.delivery.ReactionRecords;
 import io.tideline.server.fields.ReactionCounts;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -34,9 +32,8 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.read.StoredEntry;
-import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.PageTokens;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.Identifiers;
@@ -48,7 +45,7 @@ import java.util.List;
 
 /** Reads the reactions to a conversation's messages, linearizably and from any node. */
 public record ReactionReads(
-    Stores stores, VersionGate versions, Forwarding forwarding, OwnRemovals.Caller caller) {
+    Stores stores, VersionGate versions, PartitionReads partitions, OwnRemovals.Caller caller) {
 
   /** What a parsed reaction takes beside its bytes. */
   private static final int OBJECT_BYTES = 160;
@@ -146,19 +143,23 @@ public record ReactionReads(
       throws Exception {
     StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] conversation = request.getConversation().toByteArray();
-    PartitionDescriptor partition = store.partitionOf(conversation);
-    if (!context.isForwarded() && !forwarding.hasReplica(partition)) {
-      return forwarding.read(
-          partition,
-          NodeRosterServiceGrpc.getReadReactionsMethod(),
-          request,
-          ReadReactionsResponse.parser(),
-          context);
-    }
+    return partitions.parsed(
+        store,
+        conversation,
+        NodeRosterServiceGrpc.getReadReactionsMethod(),
+        request,
+        context,
+        (view, _) -> read(request, store, conversation, view, context));
+  }
 
-    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
-    try (ReadView view = reads.view(stores.route(store, conversation));
-        Pace pace = new Pace(context)) {
+  private static ReadReactionsResponse read(
+      ReadReactionsRequest request,
+      StoreDescriptor store,
+      byte[] conversation,
+      ReadView view,
+      CallContext context)
+      throws Exception {
+    try (Pace pace = new Pace(context)) {
       if (request.getAskedCount() > 0) {
         return lookUp(view, conversation, request, pace);
       }

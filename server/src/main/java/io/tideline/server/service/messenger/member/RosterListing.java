@@ -13,7 +13,6 @@ import io.tideline.proto.v1.ConversationTtl;
 import io.tideline.proto.v1.ErasedBans;
 import io.tideline.proto.v1.ListConversationTtlsRequest;
 import io.tideline.proto.v1.ListConversationTtlsResponse;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.command.delivery.Bans;
 import io.tideline.server.command.delivery.ConversationRecords;
 import io.tideline.server.command.format.RecordTables;
@@ -23,9 +22,8 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.PageTokens;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
 import java.io.IOException;
@@ -42,11 +40,11 @@ public final class RosterListing {
   private static final int BAN_BYTES = 256 << 10;
 
   private final Stores stores;
-  private final Forwarding forwarding;
+  private final PartitionReads partitions;
 
-  public RosterListing(Stores stores, Forwarding forwarding) {
+  public RosterListing(Stores stores, PartitionReads partitions) {
     this.stores = stores;
-    this.forwarding = forwarding;
+    this.partitions = partitions;
   }
 
   /** NodeRosterService.ListRosters. */
@@ -102,18 +100,24 @@ public final class RosterListing {
     StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] start =
         (request.getStart().isEmpty() ? request.getPrefix() : request.getStart()).toByteArray();
-    PartitionDescriptor partition = store.partitionOf(start);
-    if (!context.isForwarded() && !forwarding.hasReplica(partition)) {
-      return forwarding.read(
-          partition,
-          NodeRosterServiceGrpc.getListRostersMethod(),
-          request,
-          ListRostersResponse.parser(),
-          context);
-    }
-    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
-    try (ReadView view = reads.view(stores.partition(store, partition));
-        Pace pace = new Pace(context)) {
+
+    return partitions.parsed(
+        store,
+        start,
+        NodeRosterServiceGrpc.getListRostersMethod(),
+        request,
+        context,
+        (view, _) -> page(request, store.partitionOf(start), start, view, context));
+  }
+
+  private static ListRostersResponse page(
+      ListRostersRequest request,
+      PartitionDescriptor partition,
+      byte[] start,
+      ReadView view,
+      CallContext context)
+      throws Exception {
+    try (Pace pace = new Pace(context)) {
       ListRostersResponse.Builder page = ListRostersResponse.newBuilder();
       byte[] next = firstAt(view, start.length == 0 ? TaggedKeys.consumersEnd() : start, request);
       long banBytes = 0;

@@ -6,7 +6,6 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
-import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.MemberState;
 import io.tideline.proto.internal.v1.NamedMember;
@@ -15,7 +14,6 @@ import io.tideline.proto.internal.v1.ReadRosterRequest;
 import io.tideline.proto.internal.v1.ReadRosterResponse;
 import io.tideline.proto.v1.ListMembersRequest;
 import io.tideline.proto.v1.ListMembersResponse;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.MessageRows;
@@ -35,9 +33,8 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.FieldSelection;
-import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.PageTokens;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.MemberValidator;
 import java.io.IOException;
@@ -51,11 +48,11 @@ public final class Rosters {
   private static final int OBJECT_BYTES = 128;
 
   private final Stores stores;
-  private final Forwarding forwarding;
+  private final PartitionReads partitions;
 
-  public Rosters(Stores stores, Forwarding forwarding) {
+  public Rosters(Stores stores, PartitionReads partitions) {
     this.stores = stores;
-    this.forwarding = forwarding;
+    this.partitions = partitions;
   }
 
   /** MemberService.ListMembers. Former members take room in a page, so it may even be empty. */
@@ -106,33 +103,37 @@ public final class Rosters {
   public ReadRosterResponse read(ReadRosterRequest request, CallContext context) throws Exception {
     StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] conversation = request.getConversation().toByteArray();
-    PartitionDescriptor partition = store.partitionOf(conversation);
-    if (!context.isForwarded() && !forwarding.hasReplica(partition)) {
-      return forwarding.read(
-          partition,
-          NodeRosterServiceGrpc.getReadRosterMethod(),
-          request,
-          ReadRosterResponse.parser(),
-          context);
+    return partitions.parsed(
+        store,
+        conversation,
+        NodeRosterServiceGrpc.getReadRosterMethod(),
+        request,
+        context,
+        (view, _) -> read(request, store, conversation, view, context));
+  }
+
+  private static ReadRosterResponse read(
+      ReadRosterRequest request,
+      StoreDescriptor store,
+      byte[] conversation,
+      ReadView view,
+      CallContext context)
+      throws Exception {
+    ReadRosterResponse.Builder page = page(view, conversation, request, context);
+    ConversationRecords.state(view, conversation).ifPresent(page::setState);
+    if (IdFloor.detached(view) instanceof UnexpiredView unexpired
+        && unexpired.hasEnded(conversation)) {
+      page.setOverdueSinceMs(ExpiryRecords.next(view, conversation))
+          .setReadTimeMs(unexpired.nowMillis());
     }
-    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
-    try (ReadView view = reads.view(stores.route(store, conversation))) {
-      ReadRosterResponse.Builder page = page(view, conversation, request, context);
-      ConversationRecords.state(view, conversation).ifPresent(page::setState);
-      if (IdFloor.detached(view) instanceof UnexpiredView unexpired
-          && unexpired.hasEnded(conversation)) {
-        page.setOverdueSinceMs(ExpiryRecords.next(view, conversation))
-            .setReadTimeMs(unexpired.nowMillis());
-      }
-      if (request.getWithCursors()) {
-        addCursors(view, conversation, page, context);
-      }
-      if (request.getSenderOf() != 0) {
-        senderOf(view, store, conversation, request.getSenderOf(), context)
-            .ifPresent(page::setSender);
-      }
-      return page.build();
+    if (request.getWithCursors()) {
+      addCursors(view, conversation, page, context);
     }
+    if (request.getSenderOf() != 0) {
+      senderOf(view, store, conversation, request.getSenderOf(), context)
+          .ifPresent(page::setSender);
+    }
+    return page.build();
   }
 
   private static Optional<Value> senderOf(

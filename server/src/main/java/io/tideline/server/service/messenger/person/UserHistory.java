@@ -7,7 +7,6 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ReadHistoryRequest;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -18,22 +17,20 @@ import io.tideline.server.service.messenger.member.Conversation;
 import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.read.PageReader;
 import io.tideline.server.service.read.TimelineFacts;
-import io.tideline.server.service.routing.Forwarding;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.user.UserGate;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.UserValidator;
 import java.io.IOException;
-import java.util.Optional;
 
 /**
  * UserService.ReadHistory. One view of one replica gives the member and the page. A node without a
  * replica passes the whole call on, with the user named.
  */
 public record UserHistory(
-    Stores stores, UserGate gate, VersionGate versions, Forwarding forwarding) {
+    Stores stores, UserGate gate, VersionGate versions, PartitionReads partitions) {
   private static final FieldPath USER = FieldPath.of("user");
 
   public Reply read(ReadHistoryRequest request, CallContext context) throws Exception {
@@ -48,19 +45,26 @@ public record UserHistory(
         Identifiers.encode(
             FieldPath.of("timeline"), request.hasTimeline(), request.getTimeline(), store.schema());
     Conversation conversation = new Conversation(store, request.getTimeline(), key);
-    Optional<Reply> elsewhere =
-        forwarding.read(
-            conversation.partition(),
-            UserServiceGrpc.getReadHistoryMethod(),
-            request.toBuilder().setUser(self).build(),
-            context);
-    if (elsewhere.isPresent()) {
-      return elsewhere.get();
-    }
+    ReadHistoryRequest named =
+        self.equals(request.getUser()) ? request : request.toBuilder().setUser(self).build();
+    return partitions.encoded(
+        store,
+        key,
+        UserServiceGrpc.getReadHistoryMethod(),
+        named,
+        context,
+        (view, _) -> page(request, conversation, user, view, context));
+  }
 
-    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
-    try (ReadView view = reads.view(stores.route(store, key));
-        Pace pace = new Pace(context)) {
+  private static Reply page(
+      ReadHistoryRequest request,
+      Conversation conversation,
+      byte[] user,
+      ReadView view,
+      CallContext context)
+      throws Exception {
+    byte[] key = conversation.key();
+    try (Pace pace = new Pace(context)) {
       MemberReader reader =
           request.getAsVisitor()
               ? MemberReader.visit(view, key, user)
@@ -74,7 +78,9 @@ public record UserHistory(
         case AROUND_TIME_MS ->
             page.around(
                 firstIdSince(
-                    request.getAroundTimeMs(), reader, TimelineFacts.read(view, key, store)));
+                    request.getAroundTimeMs(),
+                    reader,
+                    TimelineFacts.read(view, key, conversation.store())));
       };
     }
   }

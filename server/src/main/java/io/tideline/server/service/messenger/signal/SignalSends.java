@@ -9,7 +9,6 @@ import io.tideline.proto.internal.v1.PutSignalResponse;
 import io.tideline.proto.internal.v1.SignalWrite;
 import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.IdentifierValue;
-import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.SendSignalRequest;
 import io.tideline.proto.v1.SendSignalResponse;
 import io.tideline.proto.v1.SignalServiceGrpc;
@@ -23,7 +22,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.messenger.member.Conversation;
 import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.routing.Forwarding;
-import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.user.UserGate;
@@ -54,14 +53,13 @@ public record SignalSends(
     IdentifierValue sender = gate.self(store, request.getUser(), context);
     ByteString user = conversation.user(USER, sender, stores.userField(store));
     PartitionDescriptor partition = conversation.partition();
-    if (!context.isForwarded() && !forwarding.hasReplica(partition)) {
-      return forwarding
-          .read(
-              partition,
-              SignalServiceGrpc.getSendSignalMethod(),
-              request.toBuilder().setUser(sender).build(),
-              context)
-          .orElseThrow();
+    // Not PartitionReads: a signal has an effect after its read. It may be repeated like a read.
+    if (forwarding.isElsewhere(partition, context)) {
+      return forwarding.read(
+          partition,
+          SignalServiceGrpc.getSendSignalMethod(),
+          request.toBuilder().setUser(sender).build(),
+          context);
     }
     SignalWrite.Builder write =
         SignalWrite.newBuilder()
@@ -88,8 +86,7 @@ public record SignalSends(
       Conversation conversation, ByteString user, boolean clears, CallContext context)
       throws Exception {
     byte[] key = conversation.key();
-    Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
-    try (ReadView view = reads.view(stores.route(conversation.store(), key))) {
+    try (ReadView view = PartitionReads.view(stores.route(conversation.store(), key), context)) {
       MemberReader reader = MemberReader.open(view, key, user.toByteArray());
       if (!reader.isStranger() && reader.state().hasEnded()) {
         throw conversation.refuse(TimelineWrites.closed());

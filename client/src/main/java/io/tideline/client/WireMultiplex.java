@@ -52,7 +52,11 @@ final class WireMultiplex {
   private static final Metadata.Key<String> METHODS =
       Metadata.Key.of("tideline-multiplex-methods", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** Calls of other services never open a stream. */
+  /**
+   * The services with the option {@code multiplexed}; calls of others never open a stream. To read
+   * the option would make each program parse the protos' descriptors at its first call. So {@code
+   * MultiplexedServicesTest} compares this list with the protos.
+   */
   private static final Set<String> SERVICES =
       Set.of(
           TimelineServiceGrpc.SERVICE_NAME,

@@ -5,7 +5,7 @@ import com.google.protobuf.Message;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What a method's line in the audit log has. {@link AuditRules} declares one for each. */
+/** What a method's line in the audit log has. {@link AuditRules} makes one for each. */
 sealed interface AuditRule {
 
   /**

@@ -1,9 +1,11 @@
 package io.tideline.server.access;
 
+import static com.google.common.base.Preconditions.checkArgument;
 import static io.tideline.server.access.ContentUse.NONE;
 import static io.tideline.server.access.ContentUse.READ;
 import static io.tideline.server.access.ContentUse.SEARCHED;
 
+import com.google.protobuf.Descriptors;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
@@ -11,22 +13,17 @@ import com.google.protobuf.TextFormat;
 import io.grpc.MethodDescriptor;
 import io.tideline.manager.IssuerImage;
 import io.tideline.proto.v1.AccessServiceGrpc;
-import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.AlterConsumerRequest;
-import io.tideline.proto.v1.BackupServiceGrpc;
-import io.tideline.proto.v1.ChangeServiceGrpc;
+import io.tideline.proto.v1.AuditedAs;
 import io.tideline.proto.v1.ConsumerServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
-import io.tideline.proto.v1.DeliveryServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.HistoryServiceGrpc;
-import io.tideline.proto.v1.InboxServiceGrpc;
 import io.tideline.proto.v1.MemberServiceGrpc;
 import io.tideline.proto.v1.MessengerRules;
 import io.tideline.proto.v1.MetaServiceGrpc;
-import io.tideline.proto.v1.RestoreServiceGrpc;
+import io.tideline.proto.v1.NeedsOption;
 import io.tideline.proto.v1.SearchServiceGrpc;
-import io.tideline.proto.v1.SignalServiceGrpc;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
@@ -39,8 +36,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * The one declaration of what the audit log records of each method, and with that of what an
- * erasure redacts. A node with an audited method that lacks one does not start.
+ * What the audit log records of each method, and with that what an erasure redacts. The option
+ * {@code audited_as} of a method chooses its rule. This class has the rules that need code.
  */
 final class AuditRules {
   /** Larger ones are split points, or not valid; their text would be several times as large. */
@@ -51,67 +48,45 @@ final class AuditRules {
 
   private static final AuditRules ALL = new AuditRules();
 
-  private final Map<String, AuditRule> byMethod = new HashMap<>();
+  /** By {@link MethodRule#name}. */
+  private final Map<String, AuditRule> custom = new HashMap<>();
 
   private AuditRules() {
-    declareWrites();
     declareReads();
-    declareChanges();
     declareSummaries();
   }
 
   /**
-   * @param method as {@link MethodRule#name}
-   * @throws IllegalArgumentException if it has none
+   * @throws IllegalArgumentException if the proto names no rule, or one that does not fit
    */
-  static AuditRule of(String method) {
-    AuditRule rule = ALL.byMethod.get(method);
-    if (rule == null) {
-      throw new IllegalArgumentException(
-          method + " does not say what the audit log records of it; declare that in AuditRules");
-    }
-    return rule;
+  static AuditRule of(String name, Descriptors.MethodDescriptor method) {
+    AuditedAs declared = method.getOptions().getExtension(NeedsOption.auditedAs);
+    AuditRule custom = ALL.custom.get(name);
+    checkArgument(
+        (custom != null) == (declared == AuditedAs.AUDITED_AS_CUSTOM),
+        "%s needs both AUDITED_AS_CUSTOM and a rule in AuditRules, or neither",
+        name);
+    return switch (declared) {
+      case AUDITED_AS_NAMES -> new AuditRule.OfContent(_ -> NONE, null);
+      case AUDITED_AS_READ -> new AuditRule.OfContent(_ -> READ, null);
+      case AUDITED_AS_FIND -> new AuditRule.OfContent(_ -> READ, method.getOutputType());
+      case AUDITED_AS_REQUEST -> {
+        checkArgument(
+            !NamedIdentifiers.hasField(method.getInputType(), AuditRules::isUnredactable),
+            "%s has content or users, so it needs a summary",
+            name);
+        yield new AuditRule.OfChange(AuditRules::print);
+      }
+      case AUDITED_AS_CUSTOM -> Objects.requireNonNull(custom);
+      case AUDITED_AS_UNSPECIFIED, UNRECOGNIZED ->
+          throw new IllegalArgumentException(
+              name
+                  + " does not say what the audit log records of it; give it the option (tideline.v1.audited_as)");
+    };
   }
 
-  private void declareWrites() {
-    showsNoContent(
-        TimelineServiceGrpc.getAppendMethod(),
-        TimelineServiceGrpc.getBatchAppendMethod(),
-        TimelineServiceGrpc.getFanOutMethod(),
-        TimelineServiceGrpc.getPutMethod(),
-        TimelineServiceGrpc.getUpdateMethod(),
-        TimelineServiceGrpc.getRecallMethod(),
-        TimelineServiceGrpc.getDeleteMethod(),
-        TimelineServiceGrpc.getTrimMethod(),
-        TimelineServiceGrpc.getDeleteTimelineMethod(),
-        MetaServiceGrpc.getPutMetaMethod(),
-        MetaServiceGrpc.getUpdateMetaMethod(),
-        MetaServiceGrpc.getBatchPutMetaMethod(),
-        MetaServiceGrpc.getDeleteMetaMethod(),
-        CursorServiceGrpc.getCommitCursorsMethod(),
-        CursorServiceGrpc.getSetCursorsMethod(),
-        MemberServiceGrpc.getChangeMembersMethod(),
-        MemberServiceGrpc.getChangeConversationMethod(),
-        MemberServiceGrpc.getUpdateMemberMethod(),
-        MemberServiceGrpc.getSetConversationTtlMethod(),
-        MemberServiceGrpc.getSetMessageTimerMethod(),
-        DeliveryServiceGrpc.getAwaitDeliveryMethod(),
-        SignalServiceGrpc.getSendSignalMethod(),
-        UserServiceGrpc.getHideMessagesMethod(),
-        UserServiceGrpc.getForgetConversationMethod());
-  }
-
+  /** The projection or the filter of these requests decides what they can learn. */
   private void declareReads() {
-    showsNoContent(
-        TimelineServiceGrpc.getHeadsMethod(),
-        TimelineServiceGrpc.getListTimelinesMethod(),
-        CursorServiceGrpc.getGetCursorsMethod(),
-        CursorServiceGrpc.getListCursorsMethod(),
-        CursorServiceGrpc.getTailCursorsMethod(),
-        CursorServiceGrpc.getCountUnreadMethod(),
-        MemberServiceGrpc.getListMembersMethod(),
-        MemberServiceGrpc.getListConversationTtlsMethod(),
-        ConsumerServiceGrpc.getLeaseSharesMethod());
 
     reads(TimelineServiceGrpc.getGetMethod(), get -> ContentUse.of(get.getProjection()));
     reads(TimelineServiceGrpc.getScanMethod(), ContentUse::of);
@@ -119,17 +94,8 @@ final class AuditRules {
     reads(TimelineServiceGrpc.getSyncMethod(), sync -> ContentUse.of(sync.getProjection()));
     reads(TimelineServiceGrpc.getTailMethod(), tail -> ContentUse.of(tail.getProjection()));
     reads(TimelineServiceGrpc.getBatchReadMethod(), ContentUse::of);
-    reads(TimelineServiceGrpc.getCheckDeliveryMethod(), _ -> READ);
     reads(MetaServiceGrpc.getGetMetaMethod(), get -> ContentUse.of(get.getProjection()));
     reads(MetaServiceGrpc.getBatchGetMetaMethod(), get -> ContentUse.of(get.getProjection()));
-    reads(MemberServiceGrpc.getQueryMembersMethod(), _ -> READ);
-    reads(HistoryServiceGrpc.getReadMemberExtrasMethod(), _ -> READ);
-    reads(SearchServiceGrpc.getAggregateMethod(), _ -> READ);
-    reads(UserServiceGrpc.getReadHistoryMethod(), _ -> READ);
-    reads(UserServiceGrpc.getListReactionsMethod(), _ -> READ);
-    // The line of a stream is written before its first reply.
-    reads(InboxServiceGrpc.getTailInboxMethod(), _ -> READ);
-    reads(SignalServiceGrpc.getTailSignalsMethod(), _ -> READ);
     reads(
         UserServiceGrpc.getTotalUnreadMethod(),
         total ->
@@ -137,62 +103,16 @@ final class AuditRules {
                 ? SEARCHED
                 : NONE);
 
-    finds(TimelineServiceGrpc.getListConversationsMethod(), _ -> READ);
     finds(MetaServiceGrpc.getListMetaMethod(), list -> ContentUse.of(list.getProjection()));
     finds(SearchServiceGrpc.getSearchMessagesMethod(), search -> ContentUse.of(search.getPage()));
     finds(SearchServiceGrpc.getSearchMetaMethod(), search -> ContentUse.of(search.getPage()));
-    finds(ChangeServiceGrpc.getReadChangesMethod(), _ -> READ);
-    finds(InboxServiceGrpc.getSyncInboxMethod(), _ -> READ);
-    finds(UserServiceGrpc.getReadFeedMethod(), _ -> READ);
-    finds(UserServiceGrpc.getListUserConversationsMethod(), _ -> READ);
-  }
-
-  private void declareChanges() {
-    isSummarized(StoreServiceGrpc.getCreateStoreMethod(), AuditRules::printWithoutRules);
-    isSummarized(StoreServiceGrpc.getAlterStoreMethod(), AuditRules::printWithoutRules);
-    isSummarized(StoreServiceGrpc.getEstimateRemovalMethod(), AuditRules::printWithoutRules);
-    isPrintedWhole(
-        StoreServiceGrpc.getDropStoreMethod(),
-        StoreServiceGrpc.getRecoverStoreMethod(),
-        StoreServiceGrpc.getPurgeStoreMethod(),
-        ConsumerServiceGrpc.getDeleteConsumerMethod(),
-        HistoryServiceGrpc.getRestoreConversationMethod(),
-        AdminServiceGrpc.getFlushPartitionsMethod(),
-        AdminServiceGrpc.getCompactStoreMethod(),
-        AdminServiceGrpc.getCancelJobMethod(),
-        AdminServiceGrpc.getTransferLeaderMethod(),
-        AdminServiceGrpc.getSplitPartitionMethod(),
-        AdminServiceGrpc.getMergePartitionsMethod(),
-        AdminServiceGrpc.getMoveReplicaMethod(),
-        AdminServiceGrpc.getCancelMoveMethod(),
-        AdminServiceGrpc.getDrainNodeMethod(),
-        AdminServiceGrpc.getRemoveNodeMethod(),
-        AdminServiceGrpc.getSetBalanceMethod(),
-        AdminServiceGrpc.getSetHomeMethod(),
-        AdminServiceGrpc.getFinalizeUpgradeMethod(),
-        AdminServiceGrpc.getReloadConfigMethod(),
-        BackupServiceGrpc.getCreateBackupMethod(),
-        BackupServiceGrpc.getStartBackupMethod(),
-        BackupServiceGrpc.getForgetBackupTargetMethod(),
-        RestoreServiceGrpc.getRestoreMethod(),
-        AccessServiceGrpc.getCreateAccountMethod(),
-        AccessServiceGrpc.getListAccountsMethod(),
-        AccessServiceGrpc.getAlterAccountMethod(),
-        AccessServiceGrpc.getDropAccountMethod(),
-        AccessServiceGrpc.getCreateTokenMethod(),
-        AccessServiceGrpc.getRevokeTokenMethod(),
-        AccessServiceGrpc.getCreateAccessKeyMethod(),
-        AccessServiceGrpc.getRevokeAccessKeyMethod(),
-        AccessServiceGrpc.getCheckAccessMethod(),
-        AccessServiceGrpc.getEnforceAccessMethod(),
-        AccessServiceGrpc.getCreateIssuerMethod(),
-        AccessServiceGrpc.getListIssuersMethod(),
-        AccessServiceGrpc.getAlterIssuerMethod(),
-        AccessServiceGrpc.getDropIssuerMethod());
   }
 
   /** These requests have content, or names that are to leave the disks. */
   private void declareSummaries() {
+    isSummarized(StoreServiceGrpc.getCreateStoreMethod(), AuditRules::printWithoutRules);
+    isSummarized(StoreServiceGrpc.getAlterStoreMethod(), AuditRules::printWithoutRules);
+    isSummarized(StoreServiceGrpc.getEstimateRemovalMethod(), AuditRules::printWithoutRules);
     isSummarized(
         AccessServiceGrpc.getRevokeUserMethod(),
         revoke ->
@@ -229,12 +149,6 @@ final class AuditRules {
         });
   }
 
-  private void showsNoContent(MethodDescriptor<?, ?>... methods) {
-    for (MethodDescriptor<?, ?> method : methods) {
-      declare(method, new AuditRule.OfContent(_ -> NONE, null));
-    }
-  }
-
   /** A read of the timelines that its request names. */
   private <Q> void reads(MethodDescriptor<Q, ?> method, Function<Q, ContentUse> use) {
     declare(method, new AuditRule.OfContent(untyped(method, use), null));
@@ -247,23 +161,12 @@ final class AuditRules {
         new AuditRule.OfContent(untyped(method, use), typeOf(method.getResponseMarshaller())));
   }
 
-  private void isPrintedWhole(MethodDescriptor<?, ?>... methods) {
-    for (MethodDescriptor<?, ?> method : methods) {
-      if (NamedIdentifiers.hasField(
-          typeOf(method.getRequestMarshaller()), AuditRules::isUnredactable)) {
-        throw new IllegalStateException(
-            method.getFullMethodName() + " has content or users, so it needs a summary");
-      }
-      declare(method, new AuditRule.OfChange(AuditRules::print));
-    }
-  }
-
   private <Q> void isSummarized(MethodDescriptor<Q, ?> method, Function<Q, String> summary) {
     declare(method, new AuditRule.OfChange(untyped(method, summary)));
   }
 
   private void declare(MethodDescriptor<?, ?> method, AuditRule rule) {
-    if (byMethod.put(MethodRule.nameOf(method), rule) != null) {
+    if (custom.put(MethodRule.nameOf(method), rule) != null) {
       throw new IllegalStateException(method.getFullMethodName() + " is declared twice");
     }
   }

@@ -1,5 +1,6 @@
 package io.tideline.server.access;
 
+import com.google.protobuf.DescriptorProtos.ServiceOptions;
 import com.google.protobuf.Descriptors;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
@@ -14,8 +15,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may call a method, as its proto says. A method of which nothing is known has no rule, and a
- * node that would serve it does not start.
+ * Who may call a method and how a node treats its calls, as the options of {@code needs.proto} say.
+ * A method of which nothing is known has no rule, and a node that would serve it does not start.
  */
 public final class MethodRule {
   /** For whom a method is. */
@@ -45,6 +46,10 @@ public final class MethodRule {
   private final List<UserAction> userActions;
   private final boolean isTail;
   private final @Nullable AuditRule audit;
+  private final boolean managesContent;
+  private final boolean readsByLease;
+  private final boolean isMultiplexed;
+  private final boolean countsAsTraffic;
 
   private MethodRule(String name, Audience audience) {
     this.name = name;
@@ -55,6 +60,10 @@ public final class MethodRule {
     this.userActions = List.of();
     this.isTail = false;
     this.audit = null;
+    this.managesContent = false;
+    this.readsByLease = false;
+    this.isMultiplexed = false;
+    this.countsAsTraffic = false;
   }
 
   private MethodRule(
@@ -69,7 +78,14 @@ public final class MethodRule {
     this.isForUsers = method.getOptions().getExtension(NeedsOption.forEndUsers);
     this.userActions = List.copyOf(method.getOptions().getExtension(NeedsOption.userActions));
     this.isTail = need == Need.NEED_READ && method.isServerStreaming();
-    this.audit = UNAUDITED.contains(need) ? null : AuditRules.of(name);
+    this.audit = UNAUDITED.contains(need) ? null : AuditRules.of(name, method);
+    this.managesContent = method.getOptions().getExtension(NeedsOption.managesContent);
+    this.readsByLease = method.getOptions().getExtension(NeedsOption.readsByLease);
+    ServiceOptions service = method.getService().getOptions();
+    boolean isUnary = !method.isClientStreaming() && !method.isServerStreaming();
+    this.isMultiplexed = isUnary && service.getExtension(NeedsOption.multiplexed);
+    this.countsAsTraffic =
+        isUnary && need != Need.NEED_ANY_RIGHT && service.getExtension(NeedsOption.countsAsTraffic);
   }
 
   /**
@@ -153,6 +169,26 @@ public final class MethodRule {
 
   boolean isTail() {
     return isTail;
+  }
+
+  /** Whether it needs manage, but only works on the content of a partition. */
+  boolean managesContent() {
+    return managesContent;
+  }
+
+  /** Whether it reads by leases on a node that allows them. */
+  public boolean readsByLease() {
+    return readsByLease;
+  }
+
+  /** Whether the Multiplex streams of clients carry it. */
+  public boolean isMultiplexed() {
+    return isMultiplexed;
+  }
+
+  /** Whether a node's traffic counts its calls. */
+  public boolean countsAsTraffic() {
+    return countsAsTraffic;
   }
 
   /** Only of a method whose calls the audit log may record. */

@@ -9,13 +9,7 @@ import static io.tideline.proto.v1.Right.RIGHT_READ;
 import io.grpc.Metadata;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.proto.v1.AccountKind;
-import io.tideline.proto.v1.ConsumerServiceGrpc;
-import io.tideline.proto.v1.CursorServiceGrpc;
-import io.tideline.proto.v1.StoreServiceGrpc;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * What a node may do for a caller whom it has checked. It passes the call on under its own
@@ -37,16 +31,6 @@ public final class NodeRights {
           List.of(RIGHT_MONITOR, RIGHT_OPERATE),
           List.of(RIGHT_READ, RIGHT_APPEND, RIGHT_EDIT));
 
-  /** The methods that need manage, but only work on the content of a partition. */
-  private static final Set<String> MANAGING_CONTENT =
-      Stream.of(
-              ConsumerServiceGrpc.getAlterConsumerMethod(),
-              ConsumerServiceGrpc.getDeleteConsumerMethod(),
-              CursorServiceGrpc.getRemoveCursorsMethod(),
-              StoreServiceGrpc.getEstimateRemovalMethod())
-          .map(MethodRule::nameOf)
-          .collect(Collectors.toUnmodifiableSet());
-
   private static final String JOIN = MethodRule.nameOf(ReplicaServiceGrpc.getJoinMethod());
 
   private NodeRights() {}
@@ -58,6 +42,6 @@ public final class NodeRights {
 
   /** Whether other nodes take a method's call with {@link #FORWARDED_BY}. */
   public static boolean mayPassOn(MethodRule method) {
-    return STANDING.meets(method.need(), "store") || MANAGING_CONTENT.contains(method.name());
+    return STANDING.meets(method.need(), "store") || method.managesContent();
   }
 }

@@ -3,6 +3,7 @@ package io.tideline.server.service;
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.NodeHeatServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.server.access.MethodRule;
 import io.tideline.server.metrics.ProcessResources;
 import io.tideline.server.service.admin.AdminCalls;
 import io.tideline.server.service.admin.BalanceCalls;
@@ -74,12 +75,20 @@ final class AdminServices {
             node.catalog(), shared.stores, node.members(), node.calls(), node.controller().heat());
   }
 
-  List<ServerServiceDefinition> definitions() {
+  /**
+   * @param others the services whose traffic is reported
+   */
+  List<ServerServiceDefinition> definitions(List<ServerServiceDefinition> others) {
     ServiceTable table =
         new ServiceTable(AdminServiceGrpc.getServiceDescriptor(), node.runner(), false);
     bindNodes(table);
     bindPartitions(table);
-    bindFigures(table);
+    bindFigures(
+        table,
+        others.stream()
+            .flatMap(service -> service.getServiceDescriptor().getMethods().stream())
+            .map(MethodRule::of)
+            .toList());
     return List.of(
         table.build(),
         new ServiceTable(NodeHeatServiceGrpc.getServiceDescriptor(), node.runner(), false)
@@ -173,7 +182,7 @@ final class AdminServices {
         .on(AdminServiceGrpc.getListOperatorsMethod(), operators::list);
   }
 
-  private void bindFigures(ServiceTable table) {
+  private void bindFigures(ServiceTable table, List<MethodRule> methods) {
     HotTimelineCalls hotTimelines =
         new HotTimelineCalls(
             node.catalog(), node.localReplicas(), node.members(), node.peers(), shared.stores);
@@ -189,7 +198,11 @@ final class AdminServices {
     HealthCalls health = new HealthCalls(node.catalog(), shared.protos, reports, node.monotonic());
     TrafficHistory history =
         new TrafficHistory(
-                node.clock(), node.runner()::totals, node.writtenEntries(), ProcessResources::read)
+                node.clock(),
+                methods,
+                node.runner()::totals,
+                node.writtenEntries(),
+                ProcessResources::read)
             .recordBy(node.tailThreads().timer());
     TrafficCalls traffic = new TrafficCalls(node.members(), node.peers(), history);
     SlowCalls slowCalls =

@@ -60,7 +60,7 @@ public final class GrpcServices {
                     node.warnings().get(), streams.consumerLags.warnings(), tails.tails.warnings())
                 .flatMap(List::stream)
                 .toList();
-    definitions =
+    List<ServerServiceDefinition> served =
         Stream.of(
                 tails.definitions(),
                 timelines.definitions(multiplexer),
@@ -73,9 +73,13 @@ public final class GrpcServices {
                     new ServiceTable(
                             PeerStreamServiceGrpc.getServiceDescriptor(), node.runner(), false)
                         .onDuplex(PeerStreamServiceGrpc.getCarryMethod(), peerStreams::open)
-                        .build()),
-                new AdminServices(node, shared, warnings).definitions())
+                        .build()))
             .flatMap(List::stream)
+            .toList();
+    definitions =
+        Stream.concat(
+                served.stream(),
+                new AdminServices(node, shared, warnings).definitions(served).stream())
             .toList();
     multiplexer.carry(definitions);
     peerStreams.carryForPeers(definitions, node.replicaWrites(), node.catalog());

@@ -1,5 +1,8 @@
 package io.tideline.server.service;
 
+import static io.tideline.server.service.rpc.Binding.forUsers;
+import static io.tideline.server.service.rpc.Binding.networkThreadFirst;
+
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.NodeDeliveryServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
@@ -112,13 +115,18 @@ final class MessengerServices {
             .onWrite(
                 MemberServiceGrpc.getChangeConversationMethod(),
                 steps::plan,
-                (request, context) -> users.change(request, steps::takeAllowed, context))
-            .onRead(MemberServiceGrpc.getListMembersMethod(), rosters::list, members::list)
+                forUsers((request, context) -> users.change(request, steps::takeAllowed, context)))
+            .on(
+                MemberServiceGrpc.getListMembersMethod(),
+                rosters::list,
+                forUsers(members::list),
+                networkThreadFirst())
             .on(
                 MemberServiceGrpc.getUpdateMemberMethod(),
                 updates::update,
-                (request, context) -> users.updateMember(request, updates::update, context))
-            .on(MemberServiceGrpc.getQueryMembersMethod(), queries::query, members::query)
+                forUsers(
+                    (request, context) -> users.updateMember(request, updates::update, context)))
+            .on(MemberServiceGrpc.getQueryMembersMethod(), queries::query, forUsers(members::query))
             .on(MemberServiceGrpc.getSetConversationTtlMethod(), ttls::set)
             .on(MemberServiceGrpc.getSetMessageTimerMethod(), ttls::setTimer)
             .on(MemberServiceGrpc.getListConversationTtlsMethod(), rosterListing::listTtls)
@@ -164,7 +172,11 @@ final class MessengerServices {
             .on(NodeDeliveryServiceGrpc.getPollDeliveryMethod(), waits::poll)
             .build(),
         new ServiceTable(InboxServiceGrpc.getServiceDescriptor(), node.runner(), true)
-            .onRead(InboxServiceGrpc.getSyncInboxMethod(), inboxes::sync, inboxes::sync)
+            .on(
+                InboxServiceGrpc.getSyncInboxMethod(),
+                inboxes::sync,
+                forUsers(inboxes::sync),
+                networkThreadFirst())
             .onStream(InboxServiceGrpc.getTailInboxMethod(), inboxes::tail, inboxes::tail)
             .build(),
         new ServiceTable(NodeMemberServiceGrpc.getServiceDescriptor(), node.runner(), true)
@@ -172,10 +184,11 @@ final class MessengerServices {
             .build(),
         new ServiceTable(NodeInboxServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeInboxServiceGrpc.getReadUserIndexMethod(), indexes::readForNode)
-            .onRead(
+            .on(
                 NodeInboxServiceGrpc.getReadPreviewsMethod(),
                 new Previews(shared.stores, shared.forwarding, node.hints(), node.clock())
-                    ::readForNode)
+                    ::readForNode,
+                networkThreadFirst())
             .build(),
         new ServiceTable(NodeRepairServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeRepairServiceGrpc.getInspectMethod(), shared.inspections::inspect)
@@ -222,17 +235,35 @@ final class MessengerServices {
     OwnRemovals removals = new OwnRemovals(shared.stores, shared.versions, shared.gate::self);
     return List.of(
         new ServiceTable(UserServiceGrpc.getServiceDescriptor(), node.runner(), true)
-            .onRead(UserServiceGrpc.getReadHistoryMethod(), userHistory::read, userHistory::read)
-            .onRead(
-                UserServiceGrpc.getListUserConversationsMethod(), userLists::list, userLists::list)
-            .onRead(
+            .on(
+                UserServiceGrpc.getReadHistoryMethod(),
+                userHistory::read,
+                forUsers(userHistory::read),
+                networkThreadFirst())
+            .on(
+                UserServiceGrpc.getListUserConversationsMethod(),
+                userLists::list,
+                forUsers(userLists::list),
+                networkThreadFirst())
+            .on(
                 UserServiceGrpc.getTotalUnreadMethod(),
                 userLists::totalUnread,
-                userLists::totalUnread)
-            .onRead(UserServiceGrpc.getReadFeedMethod(), userLists::feed, userLists::feed)
-            .on(UserServiceGrpc.getListReactionsMethod(), reactions::list, reactions::list)
-            .on(UserServiceGrpc.getHideMessagesMethod(), removals::hide, removals::hide)
-            .on(UserServiceGrpc.getForgetConversationMethod(), removals::forget, removals::forget)
+                forUsers(userLists::totalUnread),
+                networkThreadFirst())
+            .on(
+                UserServiceGrpc.getReadFeedMethod(),
+                userLists::feed,
+                forUsers(userLists::feed),
+                networkThreadFirst())
+            .on(
+                UserServiceGrpc.getListReactionsMethod(),
+                reactions::list,
+                forUsers(reactions::list))
+            .on(UserServiceGrpc.getHideMessagesMethod(), removals::hide, forUsers(removals::hide))
+            .on(
+                UserServiceGrpc.getForgetConversationMethod(),
+                removals::forget,
+                forUsers(removals::forget))
             .on(UserServiceGrpc.getEraseUserMethod(), erase::eraseUser)
             .build(),
         new ServiceTable(ErasureServiceGrpc.getServiceDescriptor(), node.runner(), false)

@@ -1,5 +1,8 @@
 package io.tideline.server.service;
 
+import static io.tideline.server.service.rpc.Binding.delayingRefusals;
+import static io.tideline.server.service.rpc.Binding.forUsers;
+
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
@@ -51,17 +54,23 @@ final class SearchServices {
     QueryParsing parsing = new QueryParsing(shared.stores, node.clock());
     return List.of(
         new ServiceTable(SearchServiceGrpc.getServiceDescriptor(), node.runner(), true)
-            .onDelayingRefusals(
+            .on(
                 SearchServiceGrpc.getSearchMessagesMethod(),
                 search::searchMessages,
-                new UserSearches(shared.gate, search::searchMessages)::search,
-                lateRefusals)
-            .onDelayingRefusals(
-                SearchServiceGrpc.getSearchMetaMethod(), search::searchMeta, lateRefusals)
-            .onDelayingRefusals(
-                SearchServiceGrpc.getAggregateMethod(), search::aggregate, lateRefusals)
-            .onDelayingRefusals(
-                SearchServiceGrpc.getParseQueryMethod(), parsing::parse, lateRefusals)
+                forUsers(new UserSearches(shared.gate, search::searchMessages)::search),
+                delayingRefusals(lateRefusals))
+            .on(
+                SearchServiceGrpc.getSearchMetaMethod(),
+                search::searchMeta,
+                delayingRefusals(lateRefusals))
+            .on(
+                SearchServiceGrpc.getAggregateMethod(),
+                search::aggregate,
+                delayingRefusals(lateRefusals))
+            .on(
+                SearchServiceGrpc.getParseQueryMethod(),
+                parsing::parse,
+                delayingRefusals(lateRefusals))
             .on(SearchServiceGrpc.getDescribeIndexesMethod(), descriptions::describe)
             .build(),
         new ServiceTable(PartitionSearchServiceGrpc.getServiceDescriptor(), node.runner(), false)

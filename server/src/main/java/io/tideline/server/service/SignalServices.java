@@ -1,5 +1,8 @@
 package io.tideline.server.service;
 
+import static io.tideline.server.service.rpc.Binding.forUsers;
+import static io.tideline.server.service.rpc.Binding.networkThreadFirst;
+
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.NodeSignalServiceGrpc;
 import io.tideline.proto.v1.SignalServiceGrpc;
@@ -53,13 +56,20 @@ final class SignalServices {
             shared.stores, shared.versions, shared.forwarding, shared.gate, board, tails);
     return List.of(
         new ServiceTable(SignalServiceGrpc.getServiceDescriptor(), node.runner(), true)
-            .onRead(SignalServiceGrpc.getSendSignalMethod(), sends::send, sends::send)
+            .on(
+                SignalServiceGrpc.getSendSignalMethod(),
+                sends::send,
+                forUsers(sends::send),
+                networkThreadFirst())
             .onStream(SignalServiceGrpc.getTailSignalsMethod(), reads::tail, reads::tail)
             .build(),
         // On the network's thread, the pieces of a draft keep their order.
         new ServiceTable(NodeSignalServiceGrpc.getServiceDescriptor(), node.runner(), true)
-            .onRead(NodeSignalServiceGrpc.getPutSignalMethod(), sends::put)
-            .onRead(NodeSignalServiceGrpc.getReadSignalsMethod(), reads::readForNode)
+            .on(NodeSignalServiceGrpc.getPutSignalMethod(), sends::put, networkThreadFirst())
+            .on(
+                NodeSignalServiceGrpc.getReadSignalsMethod(),
+                reads::readForNode,
+                networkThreadFirst())
             .build());
   }
 

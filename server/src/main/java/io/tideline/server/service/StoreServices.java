@@ -1,5 +1,7 @@
 package io.tideline.server.service;
 
+import static io.tideline.server.service.rpc.Binding.forUsers;
+
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
 import io.tideline.proto.internal.v1.SeedServiceGrpc;
@@ -91,7 +93,10 @@ final class StoreServices {
         new RemovalEstimates(shared.stores, shared.partitions, node.clock());
     return new ServiceTable(StoreServiceGrpc.getServiceDescriptor(), node.runner(), false)
         .on(StoreServiceGrpc.getCreateStoreMethod(), live::create)
-        .on(StoreServiceGrpc.getDescribeStoreMethod(), live::describe, live::describeToUser)
+        .on(
+            StoreServiceGrpc.getDescribeStoreMethod(),
+            live::describe,
+            forUsers(live::describeToUser))
         .on(StoreServiceGrpc.getListStoresMethod(), live::list)
         .on(StoreServiceGrpc.getAlterStoreMethod(), live::alter)
         .on(StoreServiceGrpc.getDropStoreMethod(), live::drop)
@@ -120,7 +125,7 @@ final class StoreServices {
         .on(
             AccessServiceGrpc.getDescribeCallerMethod(),
             access::describeCaller,
-            access::describeCaller)
+            forUsers(access::describeCaller))
         .on(AccessServiceGrpc.getCreateAccountMethod(), access::create)
         .on(AccessServiceGrpc.getListAccountsMethod(), access::list)
         .on(AccessServiceGrpc.getAlterAccountMethod(), access::alter)

@@ -1,5 +1,8 @@
 package io.tideline.server.service;
 
+import static io.tideline.server.service.rpc.Binding.forUsers;
+import static io.tideline.server.service.rpc.Binding.networkThreadFirst;
+
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.CursorPageServiceGrpc;
 import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
@@ -119,11 +122,12 @@ final class TimelineServices {
             TimelineServiceGrpc.getAppendMethod(),
             SingleAppend.reader(shared.messages.bytesMax()),
             writes::planAppend,
-            (append, context) ->
-                userWrites.append(
-                    ((SingleAppend.Parsed) append).request(),
-                    (own, call) -> writes.planAppend(new SingleAppend.Parsed(own), call).run(),
-                    context))
+            forUsers(
+                (append, context) ->
+                    userWrites.append(
+                        ((SingleAppend.Parsed) append).request(),
+                        (own, call) -> writes.planAppend(new SingleAppend.Parsed(own), call).run(),
+                        context)))
         .onWrite(
             TimelineServiceGrpc.getBatchAppendMethod(),
             BatchWrites.reader(shared.messages.bytesMax()),
@@ -135,17 +139,42 @@ final class TimelineServices {
         .onWrite(TimelineServiceGrpc.getRecallMethod(), shared.edits::planRecall)
         .onWrite(TimelineServiceGrpc.getDeleteMethod(), shared.edits::planDelete)
         .on(TimelineServiceGrpc.getDeleteTimelineMethod(), shared.edits::deleteTimeline)
-        .onRead(TimelineServiceGrpc.getGetMethod(), shared.reads::get, users::get)
-        .onRead(TimelineServiceGrpc.getScanMethod(), shared.reads::scan, users::scan)
-        .onRead(TimelineServiceGrpc.getLatestMethod(), many::latest, users::latest)
-        .onRead(TimelineServiceGrpc.getHeadsMethod(), many::heads, users::heads)
-        .onRead(TimelineServiceGrpc.getListTimelinesMethod(), shared.listing::list, users::list)
-        .onRead(
+        .on(
+            TimelineServiceGrpc.getGetMethod(),
+            shared.reads::get,
+            forUsers(users::get),
+            networkThreadFirst())
+        .on(
+            TimelineServiceGrpc.getScanMethod(),
+            shared.reads::scan,
+            forUsers(users::scan),
+            networkThreadFirst())
+        .on(
+            TimelineServiceGrpc.getLatestMethod(),
+            many::latest,
+            forUsers(users::latest),
+            networkThreadFirst())
+        .on(
+            TimelineServiceGrpc.getHeadsMethod(),
+            many::heads,
+            forUsers(users::heads),
+            networkThreadFirst())
+        .on(
+            TimelineServiceGrpc.getListTimelinesMethod(),
+            shared.listing::list,
+            forUsers(users::list),
+            networkThreadFirst())
+        .on(
             TimelineServiceGrpc.getListConversationsMethod(),
             shared.conversations::list,
-            new UserConversations(shared.gate, shared.conversations)::list)
+            forUsers(new UserConversations(shared.gate, shared.conversations)::list),
+            networkThreadFirst())
         .on(TimelineServiceGrpc.getCheckDeliveryMethod(), delivery::check)
-        .onRead(TimelineServiceGrpc.getSyncMethod(), shared.sync::sync, userSyncs::sync)
+        .on(
+            TimelineServiceGrpc.getSyncMethod(),
+            shared.sync::sync,
+            forUsers(userSyncs::sync),
+            networkThreadFirst())
         .onStream(TimelineServiceGrpc.getTailMethod(), tails::open, userTails::open)
         .on(TimelineServiceGrpc.getBatchReadMethod(), batchReads::read)
         .onDuplex(TimelineServiceGrpc.getMultiplexMethod(), multiplexer::open)
@@ -158,11 +187,23 @@ final class TimelineServices {
     return new ServiceTable(MetaServiceGrpc.getServiceDescriptor(), node.runner(), true)
         .onWrite(MetaServiceGrpc.getPutMetaMethod(), metaCalls::planPut)
         .onWrite(MetaServiceGrpc.getUpdateMetaMethod(), metaCalls::planUpdate)
-        .onRead(MetaServiceGrpc.getGetMetaMethod(), metaCalls::get, users::get)
+        .on(
+            MetaServiceGrpc.getGetMetaMethod(),
+            metaCalls::get,
+            forUsers(users::get),
+            networkThreadFirst())
         .onWrite(MetaServiceGrpc.getBatchPutMetaMethod(), batches::planPut)
-        .onRead(MetaServiceGrpc.getBatchGetMetaMethod(), batches::get, users::getAll)
+        .on(
+            MetaServiceGrpc.getBatchGetMetaMethod(),
+            batches::get,
+            forUsers(users::getAll),
+            networkThreadFirst())
         .onWrite(MetaServiceGrpc.getDeleteMetaMethod(), metaCalls::planDelete)
-        .onRead(MetaServiceGrpc.getListMetaMethod(), shared.metas::list, users::list)
+        .on(
+            MetaServiceGrpc.getListMetaMethod(),
+            shared.metas::list,
+            forUsers(users::list),
+            networkThreadFirst())
         .build();
   }
 
@@ -174,15 +215,28 @@ final class TimelineServices {
     UserCursors users = new UserCursors(shared.gate, cursors, writes, shared.reads);
     UserCursorTails userTails = new UserCursorTails(shared.gate, pages, cursorTails);
     return new ServiceTable(CursorServiceGrpc.getServiceDescriptor(), node.runner(), true)
-        .onWrite(CursorServiceGrpc.getCommitCursorsMethod(), writes::planCommit, users::commit)
-        .onWrite(CursorServiceGrpc.getSetCursorsMethod(), writes::planSet, users::set)
+        .onWrite(
+            CursorServiceGrpc.getCommitCursorsMethod(), writes::planCommit, forUsers(users::commit))
+        .onWrite(CursorServiceGrpc.getSetCursorsMethod(), writes::planSet, forUsers(users::set))
         .on(
             CursorServiceGrpc.getRemoveCursorsMethod(),
             new CursorRemovals(shared.stores, shared.forwarding, shared.versions)::remove)
         .onStream(CursorServiceGrpc.getTailCursorsMethod(), cursorTails::open, userTails::open)
-        .onRead(CursorServiceGrpc.getGetCursorsMethod(), cursors::get, users::get)
-        .onRead(CursorServiceGrpc.getListCursorsMethod(), cursors::list, users::list)
-        .onRead(CursorServiceGrpc.getCountUnreadMethod(), cursors::countUnread, users::countUnread)
+        .on(
+            CursorServiceGrpc.getGetCursorsMethod(),
+            cursors::get,
+            forUsers(users::get),
+            networkThreadFirst())
+        .on(
+            CursorServiceGrpc.getListCursorsMethod(),
+            cursors::list,
+            forUsers(users::list),
+            networkThreadFirst())
+        .on(
+            CursorServiceGrpc.getCountUnreadMethod(),
+            cursors::countUnread,
+            forUsers(users::countUnread),
+            networkThreadFirst())
         .build();
   }
 }

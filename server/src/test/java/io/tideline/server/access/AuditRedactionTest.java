@@ -63,7 +63,8 @@ class AuditRedactionTest {
   }
 
   private static AuditLine line(String method, Message request) {
-    return new AuditLine("ops", "127.0.0.1", method).withRequest(AuditRules.of(method), request);
+    return new AuditLine("ops", "127.0.0.1", method)
+        .withRequest(PublicMethods.ruleOf(method).audit(), request);
   }
 
   private static AuditLine split(TimelineId point) {

@@ -60,6 +60,6 @@ final class ContentUseTest {
   }
 
   private static ContentUse use(String method, Message request) {
-    return ((AuditRule.OfContent) AuditRules.of(method)).use().apply(request);
+    return ((AuditRule.OfContent) PublicMethods.ruleOf(method).audit()).use().apply(request);
   }
 }

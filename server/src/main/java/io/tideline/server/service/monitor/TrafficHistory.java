@@ -1,12 +1,17 @@
 package io.tideline.server.service.monitor;
 
+import static java.util.stream.Collectors.toUnmodifiableMap;
+
+import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.NodeResources;
 import io.tideline.proto.v1.TrafficStep;
+import io.tideline.server.access.MethodRule;
 import io.tideline.server.metrics.CallTotals;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -29,6 +34,7 @@ public final class TrafficHistory {
 
   private final InstantSource clock;
   private final Supplier<List<CallTotals>> calls;
+  private final Map<String, Need> counted;
   private final LongSupplier entriesWritten;
   private final Supplier<NodeResources> resources;
   private final Deque<TrafficStep> steps = new ArrayDeque<>();
@@ -39,13 +45,21 @@ public final class TrafficHistory {
   private TrafficStep totalsAtStart = TrafficStep.getDefaultInstance();
   private long cpuMillisAtStart;
 
+  /**
+   * @param methods that the node serves
+   */
   public TrafficHistory(
       InstantSource clock,
+      List<MethodRule> methods,
       Supplier<List<CallTotals>> calls,
       LongSupplier entriesWritten,
       Supplier<NodeResources> resources) {
     this.clock = clock;
     this.calls = calls;
+    this.counted =
+        methods.stream()
+            .filter(MethodRule::countsAsTraffic)
+            .collect(toUnmodifiableMap(MethodRule::name, MethodRule::need));
     this.entriesWritten = entriesWritten;
     this.resources = resources;
     this.cpuMillisAtStart = resources.get().getCpuMs();
@@ -66,7 +80,9 @@ public final class TrafficHistory {
     // A total that is read while calls end can be a few too high, and then seems to fall.
     TrafficStep totals =
         TrafficTotals.combine(
-            TrafficTotals.of(calls.get(), entriesWritten.getAsLong()), totalsAtStart, Math::max);
+            TrafficTotals.of(calls.get(), counted, entriesWritten.getAsLong()),
+            totalsAtStart,
+            Math::max);
     NodeResources used = resources.get();
     // After a pause or a jump of the clock, it is unknown when these calls ended.
     if (now == startMillis + STEP_MILLIS) {

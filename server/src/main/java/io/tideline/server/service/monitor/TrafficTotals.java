@@ -3,32 +3,17 @@ package io.tideline.server.service.monitor;
 import static java.util.stream.Collectors.toUnmodifiableMap;
 
 import com.google.common.collect.Sets;
-import com.google.protobuf.Descriptors.MethodDescriptor;
-import io.grpc.ServiceDescriptor;
-import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
 import io.tideline.proto.v1.CallCounts;
-import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErrorCount;
-import io.tideline.proto.v1.HistoryServiceGrpc;
-import io.tideline.proto.v1.InboxServiceGrpc;
-import io.tideline.proto.v1.MemberServiceGrpc;
-import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.Need;
-import io.tideline.proto.v1.NeedsOption;
-import io.tideline.proto.v1.SearchServiceGrpc;
-import io.tideline.proto.v1.SignalServiceGrpc;
-import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TrafficStep;
-import io.tideline.proto.v1.UserServiceGrpc;
 import io.tideline.server.metrics.CallTotals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.LongBinaryOperator;
-import java.util.stream.Stream;
 
 /** Sorts calls into the counts of a {@link TrafficStep}, and calculates with those. */
 final class TrafficTotals {
@@ -42,40 +27,15 @@ final class TrafficTotals {
           "INTERNAL",
           "UNKNOWN");
 
-  /** Of the methods that count. A stream lasts as long as its caller likes. */
-  private static final Map<String, Need> NEEDS =
-      Stream.of(
-              TimelineServiceGrpc.getServiceDescriptor(),
-              MetaServiceGrpc.getServiceDescriptor(),
-              CursorServiceGrpc.getServiceDescriptor(),
-              SearchServiceGrpc.getServiceDescriptor(),
-              MemberServiceGrpc.getServiceDescriptor(),
-              InboxServiceGrpc.getServiceDescriptor(),
-              UserServiceGrpc.getServiceDescriptor(),
-              SignalServiceGrpc.getServiceDescriptor(),
-              HistoryServiceGrpc.getServiceDescriptor())
-          .flatMap(TrafficTotals::methods)
-          .filter(method -> !method.isServerStreaming() && need(method) != Need.NEED_ANY_RIGHT)
-          .collect(
-              toUnmodifiableMap(
-                  method -> method.getService().getName() + "/" + method.getName(),
-                  TrafficTotals::need));
-
   private TrafficTotals() {}
 
-  private static Stream<MethodDescriptor> methods(ServiceDescriptor service) {
-    var schema = (ProtoServiceDescriptorSupplier) service.getSchemaDescriptor();
-    return Objects.requireNonNull(schema).getServiceDescriptor().getMethods().stream();
-  }
-
-  private static Need need(MethodDescriptor method) {
-    return method.getOptions().getExtension(NeedsOption.needs);
-  }
-
-  static TrafficStep of(List<CallTotals> calls, long entriesWritten) {
+  /**
+   * @param counted what the methods that count need, by their names
+   */
+  static TrafficStep of(List<CallTotals> calls, Map<String, Need> counted, long entriesWritten) {
     TrafficStep total = TrafficStep.newBuilder().setEntriesWritten(entriesWritten).build();
     for (CallTotals some : calls) {
-      Need need = NEEDS.get(some.method());
+      Need need = counted.get(some.method());
       if (need != null) {
         total = combine(total, of(some, need), Long::sum);
       }

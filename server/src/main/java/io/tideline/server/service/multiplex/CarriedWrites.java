@@ -31,8 +31,7 @@ record CarriedWrites(ReplicaWrites writes, Catalog catalog) implements WriteHand
         MethodRule.of(method),
         ServedMethod.of(
             method, RequestReader.of(WriteRequest.getDefaultInstance()), this, false, null),
-        null,
-        /* mayReadAhead= */ false);
+        null);
   }
 
   @Override

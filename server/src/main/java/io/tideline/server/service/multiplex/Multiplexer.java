@@ -8,6 +8,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.access.MethodRule;
 import io.tideline.server.access.Permit;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.clock.MonotonicClock;
@@ -75,7 +76,7 @@ public final class Multiplexer {
 
   /** Takes its methods from the node's services, of which it is a part itself. */
   public void carry(List<ServerServiceDefinition> services) {
-    methods = Map.copyOf(CarriedMethod.allOf(services, CarriedMethod::isForClients));
+    methods = Map.copyOf(CarriedMethod.allOf(services, MethodRule::isMultiplexed));
   }
 
   /** The same for other nodes, which may pass on any call, and their writes. */

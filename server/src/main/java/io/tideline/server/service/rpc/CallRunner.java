@@ -9,11 +9,6 @@ import io.grpc.Deadline;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.ServerCallHandler;
-import io.tideline.lsm.MemoryOnly;
-import io.tideline.proto.v1.InboxServiceGrpc;
-import io.tideline.proto.v1.SearchServiceGrpc;
-import io.tideline.proto.v1.UserServiceGrpc;
-import io.tideline.server.access.MethodRule;
 import io.tideline.server.access.Permit;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.PeerCalls;
@@ -33,12 +28,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,17 +43,6 @@ import org.jspecify.annotations.Nullable;
  * back is told by the thread that ends the delay.
  */
 public final class CallRunner {
-
-  /** What is special about the calls of a method. */
-  enum Manner {
-    ORDINARY,
-
-    /**
-     * A read that is tried on the network's thread first. Its handler does nothing that must not be
-     * done twice, and calls {@link MemoryOnly#beforeWaiting} wherever it would wait.
-     */
-    AT_ONCE
-  }
 
   /**
    * Retry hint of a node that is starting. Short, because the next call most likely goes to another
@@ -77,7 +58,7 @@ public final class CallRunner {
   private final UntakenBytes untakenBytes;
   private final LongAdder answeredAtOnce = new LongAdder();
   private final RightOfWay rightOfWay;
-  private volatile Set<String> leased = Set.of();
+  private volatile boolean allowsLeases;
 
   /** Set once, when the node begins to stop: later calls are refused, running ones end. */
   private volatile boolean stopping;
@@ -140,24 +121,13 @@ public final class CallRunner {
         this::untakenBytes);
   }
 
-  /** Lets sync, list, history and search use leases. Before the port opens. */
+  /** Lets the methods with the option {@code reads_by_lease} use leases. Before the port opens. */
   public void allowLeases() {
-    leased =
-        Stream.of(
-                InboxServiceGrpc.getSyncInboxMethod(),
-                UserServiceGrpc.getListUserConversationsMethod(),
-                UserServiceGrpc.getTotalUnreadMethod(),
-                UserServiceGrpc.getReadHistoryMethod(),
-                UserServiceGrpc.getReadFeedMethod(),
-                SearchServiceGrpc.getSearchMessagesMethod(),
-                SearchServiceGrpc.getSearchMetaMethod(),
-                SearchServiceGrpc.getAggregateMethod())
-            .map(method -> MethodRule.of(method).name())
-            .collect(Collectors.toUnmodifiableSet());
+    allowsLeases = true;
   }
 
-  boolean isLeased(String method) {
-    return leased.contains(method);
+  boolean allowsLeases() {
+    return allowsLeases;
   }
 
   /** Refuses calls until {@link #started}; before the port opens. */

@@ -79,7 +79,7 @@ public final class ServedCall<Q> {
     this.measured = runner.measure(method.name(), context.isForwarded());
     context.timeBy(runner.slowLog().watch(method.kind()));
     context.cameFrom(caller);
-    if (runner.isLeased(method.name())) {
+    if (method.readsByLease() && runner.allowsLeases()) {
       context.allowLeases();
     }
   }

@@ -22,21 +22,28 @@ import org.jspecify.annotations.Nullable;
 public record ServedMethod<Q>(
     String name,
     CallKind kind,
+    boolean readsByLease,
     RequestReader<Q> reader,
     Handler<Q> handler,
     boolean isRepeatable,
     @Nullable RefusalDelay refusalDelay) {
 
-  /** Takes name and kind from the contract. */
+  /** Takes from the contract what it says of the method. */
   public static <Q> ServedMethod<Q> of(
       MethodDescriptor<?, ?> method,
       RequestReader<Q> reader,
       Handler<Q> handler,
       boolean isRepeatable,
       @Nullable RefusalDelay refusalDelay) {
-    String name = MethodRule.of(method).name();
+    MethodRule rule = MethodRule.of(method);
     return new ServedMethod<>(
-        name, CallKind.of(method), reader, handler, isRepeatable, refusalDelay);
+        rule.name(),
+        CallKind.of(method),
+        rule.readsByLease(),
+        reader,
+        handler,
+        isRepeatable,
+        refusalDelay);
   }
 
   /** The RPC metrics leave out forwarded writes, whether or not they come on a stream. */

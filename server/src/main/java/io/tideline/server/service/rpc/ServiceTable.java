@@ -16,11 +16,9 @@ import io.tideline.server.service.call.RequestReader;
 import io.tideline.server.service.call.StreamHandler;
 import io.tideline.server.service.call.Write;
 import io.tideline.server.service.call.WriteHandler;
-import io.tideline.server.service.rpc.CallRunner.Manner;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Binds the methods of one service of the contract to handlers. Each method must have one, so that
@@ -45,88 +43,55 @@ public final class ServiceTable {
     this.runner = runner;
   }
 
-  public <Q extends Message> ServiceTable on(MethodDescriptor<Q, ?> method, Handler<Q> handler) {
-    return on(method, handler, ServiceTable::refuseUser, Manner.ORDINARY);
+  /** Binds a method with one request and one reply. */
+  @SafeVarargs
+  public final <Q extends Message> ServiceTable on(
+      MethodDescriptor<Q, ?> method, Handler<Q> handler, Binding<Q>... options) {
+    return bind(method, reader(method), handler, options);
   }
 
-  /** The same for a method that end users may call, too. */
-  public <Q extends Message> ServiceTable on(
-      MethodDescriptor<Q, ?> method, Handler<Q> handler, Handler<Q> forUsers) {
-    return on(method, handler, forUsers, Manner.ORDINARY);
+  /** Binds a write that needs no thread on a stream. The handler for end users gets one. */
+  @SafeVarargs
+  public final <Q extends Message> ServiceTable onWrite(
+      MethodDescriptor<Q, ?> method, WriteHandler<Q> handler, Binding<Q>... options) {
+    return bind(method, reader(method), handler, options);
   }
 
-  /** The same for a read whose handlers keep to {@link Manner#AT_ONCE}. */
-  public <Q extends Message> ServiceTable onRead(
-      MethodDescriptor<Q, ?> method, Handler<Q> handler, Handler<Q> forUsers) {
-    return on(method, handler, forUsers, Manner.AT_ONCE);
-  }
-
-  /** The same for a read that is for accounts only. */
-  public <Q extends Message> ServiceTable onRead(
-      MethodDescriptor<Q, ?> method, Handler<Q> handler) {
-    return onRead(method, handler, ServiceTable::refuseUser);
-  }
-
-  /** The same for a write that needs no thread on a stream. */
-  public <Q extends Message> ServiceTable onWrite(
-      MethodDescriptor<Q, ?> method, WriteHandler<Q> handler) {
-    return on(method, handler);
-  }
-
-  /** The same for a write that end users may make, too. Their handler gets a thread. */
-  public <Q extends Message> ServiceTable onWrite(
-      MethodDescriptor<Q, ?> method, WriteHandler<Q> handler, Handler<Q> forUsers) {
-    return on(method, handler, forUsers);
-  }
-
-  /** The same for a write whose handler takes something else than its message. */
-  public <Q> ServiceTable onWrite(
-      MethodDescriptor<?, ?> method, RequestReader<Q> reader, WriteHandler<Q> handler) {
-    return on(method, reader, handler, ServiceTable::refuseUser, Manner.ORDINARY, null);
-  }
-
-  /** As above, if end users may make the write too. */
-  public <Q> ServiceTable onWrite(
+  /** The same for a write whose handlers take something else than its message. */
+  @SafeVarargs
+  public final <Q> ServiceTable onWrite(
       MethodDescriptor<?, ?> method,
       RequestReader<Q> reader,
       WriteHandler<Q> handler,
-      Handler<Q> forUsers) {
-    return on(method, reader, handler, forUsers, Manner.ORDINARY, null);
+      Binding<Q>... options) {
+    return bind(method, reader, handler, options);
   }
 
-  /** The same for a method whose refusals may be held back. */
-  public <Q extends Message> ServiceTable onDelayingRefusals(
-      MethodDescriptor<Q, ?> method, Handler<Q> handler, RefusalDelay delay) {
-    return onDelayingRefusals(method, handler, ServiceTable::refuseUser, delay);
-  }
-
-  /** As above, if end users may call it too. */
-  public <Q extends Message> ServiceTable onDelayingRefusals(
-      MethodDescriptor<Q, ?> method, Handler<Q> handler, Handler<Q> forUsers, RefusalDelay delay) {
-    return on(method, reader(method), handler, forUsers, Manner.ORDINARY, delay);
+  @SafeVarargs
+  private <Q> ServiceTable bind(
+      MethodDescriptor<?, ?> method,
+      RequestReader<Q> reader,
+      Handler<Q> handler,
+      Binding<Q>... options) {
+    requireInContract(method);
+    Handler<Q> forUsers = ServiceTable::refuseUser;
+    boolean triesNetworkThread = false;
+    RefusalDelay refusalDelay = null;
+    for (Binding<Q> option : options) {
+      switch (option) {
+        case Binding.ForUsers<Q> users -> forUsers = users.handler();
+        case Binding.NetworkThreadFirst<Q> _ -> triesNetworkThread = true;
+        case Binding.DelayingRefusals<Q> refusals -> refusalDelay = refusals.delay();
+      }
+    }
+    ServedMethod<Q> served =
+        ServedMethod.of(method, reader, either(handler, forUsers), isRepeatable, refusalDelay);
+    handlers.put(method.getFullMethodName(), new UnaryMethod(runner, served, triesNetworkThread));
+    return this;
   }
 
   private static Reply refuseUser(Object request, CallContext context) {
     throw context.userPermit().notForUsers();
-  }
-
-  private <Q extends Message> ServiceTable on(
-      MethodDescriptor<Q, ?> method, Handler<Q> handler, Handler<Q> forUsers, Manner manner) {
-    return on(method, reader(method), handler, forUsers, manner, null);
-  }
-
-  private <Q> ServiceTable on(
-      MethodDescriptor<?, ?> method,
-      RequestReader<Q> reader,
-      Handler<Q> handler,
-      Handler<Q> forUsers,
-      Manner manner,
-      @Nullable RefusalDelay refusalDelay) {
-    requireInContract(method);
-    ServedMethod<Q> served =
-        ServedMethod.of(method, reader, either(handler, forUsers), isRepeatable, refusalDelay);
-    handlers.put(method.getFullMethodName(), new UnaryMethod(runner, served, manner));
-    return this;
   }
 
   private static <Q> Handler<Q> either(Handler<Q> handler, Handler<Q> forUsers) {

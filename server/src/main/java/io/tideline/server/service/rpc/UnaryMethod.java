@@ -15,13 +15,13 @@ import java.io.InputStream;
 public final class UnaryMethod implements ServerCallHandler<InputStream, InputStream> {
   private final CallRunner runner;
   private final ServedMethod<?> served;
-  private final CallRunner.Manner manner;
+  private final boolean triesNetworkThread;
   private final AtOnceOdds odds = new AtOnceOdds();
 
-  UnaryMethod(CallRunner runner, ServedMethod<?> served, CallRunner.Manner manner) {
+  UnaryMethod(CallRunner runner, ServedMethod<?> served, boolean triesNetworkThread) {
     this.runner = runner;
     this.served = served;
-    this.manner = manner;
+    this.triesNetworkThread = triesNetworkThread;
   }
 
   /** For other transports. */
@@ -30,8 +30,8 @@ public final class UnaryMethod implements ServerCallHandler<InputStream, InputSt
   }
 
   /** Whether its calls can be {@linkplain ServedCall#attempt attempted}. */
-  public boolean isRead() {
-    return manner == CallRunner.Manner.AT_ONCE;
+  public boolean triesNetworkThread() {
+    return triesNetworkThread;
   }
 
   @Override
@@ -54,7 +54,7 @@ public final class UnaryMethod implements ServerCallHandler<InputStream, InputSt
     }
     if (arriving != null) {
       arriving.onRefused(() -> listener.refuse(arriving.failure()));
-      if (manner == CallRunner.Manner.AT_ONCE && odds.isWorthTrying()) {
+      if (triesNetworkThread && odds.isWorthTrying()) {
         arriving.threads().stayOnLoop(headers);
       }
     }

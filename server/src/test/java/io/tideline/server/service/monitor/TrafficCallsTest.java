@@ -43,7 +43,7 @@ final class TrafficCallsTest {
               members,
               peers.admin(),
               new TrafficHistory(
-                  InstantSource.system(), List::of, () -> 0, ProcessResources::read));
+                  InstantSource.system(), List.of(), List::of, () -> 0, ProcessResources::read));
 
       // Until it is connected, the old node is only silent.
       GetTrafficResponse reply =

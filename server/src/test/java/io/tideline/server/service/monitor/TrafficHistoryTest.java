@@ -9,6 +9,8 @@ import io.tideline.proto.v1.ErrorCount;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.NodeResources;
 import io.tideline.proto.v1.TrafficStep;
+import io.tideline.server.access.MethodRule;
+import io.tideline.server.access.PublicMethods;
 import io.tideline.server.metrics.RpcMetrics;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,6 +30,7 @@ class TrafficHistoryTest {
   private final TrafficHistory history =
       new TrafficHistory(
           () -> Instant.ofEpochMilli(nowMillis),
+          PublicMethods.all().stream().map(MethodRule::of).toList(),
           metrics::totals,
           () -> entries,
           () -> NodeResources.newBuilder().setCpuMs(nowMillis / 2).build());

@@ -15,6 +15,7 @@ import io.tideline.server.service.delivery.DeliveryCalls;
 import io.tideline.server.service.messenger.member.ConversationRestores;
 import io.tideline.server.service.messenger.member.MemberExtrasReads;
 import io.tideline.server.service.messenger.member.Rosters;
+import io.tideline.server.service.messenger.member.Sends;
 import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.read.BatchReads;
 import io.tideline.server.service.read.ManyTimelineReads;
@@ -114,20 +115,22 @@ final class TimelineServices {
             new CursorCalls(shared.stores, shared.forwarding),
             shared.inspections,
             node.clock());
-    UserWrites userWrites = new UserWrites(shared.gate);
+    Sends sends =
+        new Sends(
+            shared.stores,
+            shared.versions,
+            shared.validator,
+            writes,
+            new UserWrites(shared.gate),
+            node.clock());
     UserSyncs userSyncs = new UserSyncs(shared.gate, shared.validator, shared.sync, shared.reads);
     UserTails userTails = new UserTails(shared.validator, userSyncs, tails);
     return new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), node.runner(), true)
         .onWrite(
             TimelineServiceGrpc.getAppendMethod(),
             SingleAppend.reader(shared.messages.bytesMax()),
-            writes::planAppend,
-            forUsers(
-                (append, context) ->
-                    userWrites.append(
-                        ((SingleAppend.Parsed) append).request(),
-                        (own, call) -> writes.planAppend(new SingleAppend.Parsed(own), call).run(),
-                        context)))
+            sends::plan,
+            forUsers(sends::sendAsUser))
         .onWrite(
             TimelineServiceGrpc.getBatchAppendMethod(),
             BatchWrites.reader(shared.messages.bytesMax()),

@@ -197,7 +197,10 @@ public final class CallContext {
     watch = ofTheCall;
   }
 
-  /** Has {@link #waitsOut} follow another time than the machine's. Before {@link #accepted}. */
+  /**
+   * Has {@link #retriesAfterPause} follow another time than the machine's. Before {@link
+   * #accepted}.
+   */
   void pauseBy(Scheduler other) {
     scheduler = other;
   }
@@ -487,7 +490,9 @@ public final class CallContext {
             TimeUnit.MILLISECONDS);
   }
 
-  /** Of a call that may work for seconds: {@link #waitsOut} counts from its first refusal. */
+  /**
+   * Of a call that may work for seconds: {@link #retriesAfterPause} counts from its first refusal.
+   */
   public void mayTakeLong() {
     isLong = true;
   }
@@ -514,7 +519,7 @@ public final class CallContext {
    * @return whether the request is to be handled again; false if the caller is to hear of the
    *     refusal, at once
    */
-  public boolean waitsOut(Failure refusal) throws InterruptedException {
+  public boolean retriesAfterPause(Failure refusal) throws InterruptedException {
     long hint = refusal.retryAfterMillis();
     if (isLong && pauses == 0) {
       beginMoments();

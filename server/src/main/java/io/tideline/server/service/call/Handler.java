@@ -13,13 +13,13 @@ public interface Handler<Q> {
     return Status.Code.OK;
   }
 
-  /** Has a handler answer, and again as long as the call {@link CallContext#waitsOut} refusals. */
+  /** Has a handler answer, and again as long as the call {@link CallContext#retriesAfterPause}. */
   static <Q> Reply repeat(Handler<Q> handler, Q request, CallContext context) throws Exception {
     while (true) {
       try {
         return handler.handle(request, context);
       } catch (FailureException refused) {
-        if (!context.waitsOut(refused.failure())) {
+        if (!context.retriesAfterPause(refused.failure())) {
           throw refused;
         }
       }

@@ -176,7 +176,7 @@ public final class ConversationCalls {
       attempt.select(selected);
       attempt.complete();
       Optional<Failure> momentary = attempt.page.momentaryFailure();
-      if (momentary.isEmpty() || !context.waitsOut(momentary.get())) {
+      if (momentary.isEmpty() || !context.retriesAfterPause(momentary.get())) {
         return attempt.page.toReply(
             ListConversationsResponse.newBuilder()
                 .setSessionToken(attempt.read.getSessionToken())

@@ -85,7 +85,7 @@ public final class CompleteWrite<T, R> {
           });
       return true;
     } catch (FailureException e) {
-      if (context.waitsOut(e.failure())) {
+      if (context.retriesAfterPause(e.failure())) {
         return false;
       }
       throw e;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name for example "TimelineService/Append"
  * @param isRepeatable whether a request that was refused for want of a leader has done nothing, and
- *     may be handled again; see {@link CallContext#waitsOut}
+ *     may be handled again; see {@link CallContext#retriesAfterPause}
  * @param refusalDelay null if every refusal is told at once
  */
 public record ServedMethod<Q>(

@@ -261,7 +261,7 @@ public final class SearchCalls {
         continue;
       }
       // A partition that is being split or handed over is no reason for a partial answer.
-      if (!waitsOut(failures, context)) {
+      if (!retriesAfterPause(failures, context)) {
         return reply;
       }
     }
@@ -307,10 +307,10 @@ public final class SearchCalls {
         || reason == ERROR_REASON_INVALID_TOKEN;
   }
 
-  private static boolean waitsOut(List<Failure> failures, CallContext context)
+  private static boolean retriesAfterPause(List<Failure> failures, CallContext context)
       throws InterruptedException {
     for (Failure failure : failures) {
-      if (context.waitsOut(failure)) {
+      if (context.retriesAfterPause(failure)) {
         return true;
       }
     }

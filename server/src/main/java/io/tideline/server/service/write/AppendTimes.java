@@ -32,10 +32,6 @@ public final class AppendTimes {
     this.clock = clock;
   }
 
-  void requireTtls() {
-    versions.require(ClusterVersion.V0_6, "a message with its own TTL");
-  }
-
   /**
    * Refuses a call that may not give times to entries of a store, or whose time is in the future.
    *

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface SingleAppend permits SingleAppend.Parsed, PlainAppend {
 
   FieldPath TIMELINE = FieldPath.of("timeline");
+  FieldPath SENDER = FieldPath.of("member_message").field("sender");
 
   /**
    * Reads it in wire form where it can. An end user's is always {@link Parsed}.

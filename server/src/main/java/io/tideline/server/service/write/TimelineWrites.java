@@ -17,10 +17,10 @@ import io.tideline.lsm.ReadView;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StepOutcome.Fault;
 import io.tideline.proto.v1.AppendResponse;
-import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.PutResponse;
+import io.tideline.proto.v1.RouteHint;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TrimRequest;
@@ -28,7 +28,6 @@ import io.tideline.proto.v1.TrimResponse;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.delivery.Bans;
-import io.tideline.server.command.delivery.InboxRows;
 import io.tideline.server.command.result.AppendResult;
 import io.tideline.server.command.result.PutResult;
 import io.tideline.server.command.result.Restoring;
@@ -40,16 +39,13 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.call.Write;
-import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Outcomes;
 import io.tideline.server.service.error.RestoreRefusal;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.validate.Feeds;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.io.IOException;
@@ -62,7 +58,6 @@ import java.util.OptionalLong;
 public final class TimelineWrites {
 
   private static final FieldPath TIMELINE = FieldPath.of("timeline");
-  private static final FieldPath SENDER = FieldPath.of("member_message").field("sender");
 
   /** Delivery settles a long backlog as it goes, so there is room again soon. */
   private static final long BACKLOG_RETRY_AFTER_MILLIS = 100;
@@ -83,20 +78,28 @@ public final class TimelineWrites {
     this.clock = clock;
   }
 
+  /** Plans an append without a sender. The messenger's {@code Sends} plans the others. */
   public Write<Reply> planAppend(SingleAppend request, CallContext context) {
+    assert request.sender() == null : "a send must name its sender in its command";
+    StoreDescriptor store = requireAppendable(request, context);
+    return planAppend(store, request.command(store.schema(), clock), request.route(), context);
+  }
+
+  /** Validates a request, and returns its store if the caller may append to it. */
+  public StoreDescriptor requireAppendable(SingleAppend request, CallContext context) {
     request.validate(validator);
     StoreDescriptor store = stores.requireWritable(request.store(), context);
     requireAppends(store);
     if (request.appendMillis() != Command.Append.PRESENT) {
       times.require(store, FieldPath.ROOT, request.appendMillis(), context);
     }
-    IdentifierValue sender = request.sender();
-    Command.Append command =
-        sender == null
-            ? request.command(store.schema(), clock)
-            : ofMember(request, sender, context);
-    Partition partition =
-        context.writesTo(stores.route(store, command.timeline(), request.route()));
+    return store;
+  }
+
+  /** Routes the command of a request that has passed {@link #requireAppendable}. */
+  public Write<Reply> planAppend(
+      StoreDescriptor store, Command.Append command, RouteHint route, CallContext context) {
+    Partition partition = context.writesTo(stores.route(store, command.timeline(), route));
     // A request that was held up may have been repeated elsewhere, and its key forgotten since.
     context.refuseIfOver();
     return Write.of(context, () -> partition.write(command))
@@ -114,25 +117,6 @@ public final class TimelineWrites {
     throw toFailure(result, FieldPath.ROOT, store, Identifiers.decode(command.timeline()))
         .withSessionToken(token)
         .toException();
-  }
-
-  private Command.Append ofMember(
-      SingleAppend append, IdentifierValue member, CallContext context) {
-    StoreDescriptor store = stores.requireConversations(append.store(), context);
-    byte[] sender = Identifiers.encodeField(SENDER, member, stores.userField(store));
-    String field = store.options().getDelivery().getSenderField();
-    Command.Append command =
-        append.signed(field, InboxRows.valueOf(member), validator).command(store.schema(), clock);
-    Check.bytes(
-        SENDER,
-        sender.length,
-        (long) Limits.IDENTIFIER_BYTES_MAX - command.timeline().length,
-        "user and conversation together must fit one identifier");
-    Feeds.requireMayPost(store, command.timeline(), sender);
-    if (append.ttlMillis() != 0) {
-      times.requireTtls();
-    }
-    return command.withTtl(append.ttlMillis()).withSender(sender);
   }
 
   static boolean namesBannedUser(ReadView view, byte[] conversation, Value sender)
@@ -259,7 +243,7 @@ public final class TimelineWrites {
               Failure.of(
                       ERROR_REASON_NOT_A_MEMBER,
                       "the sender is not a member of the conversation, or it is being erased; nothing was written. Join the sender first")
-                  .withField(SENDER.toString());
+                  .withField(SingleAppend.SENDER.toString());
           case AppendResult.Ended _ -> closed();
           case AppendResult.AgainstRules broken ->
               RuleRefusals.of(broken.isOfMeta() ? Fault.META_RULE : Fault.MEMBER_RULE, "");

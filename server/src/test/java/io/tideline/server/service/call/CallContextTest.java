@@ -68,31 +68,35 @@ final class CallContextTest {
     // The moment is a quarter of the call's time.
     while (time.millis() < 250) {
       long before = time.millis();
-      assertThat(context.waitsOut(unavailable(CallContext.MOMENT_MILLIS))).isTrue();
+      assertThat(context.retriesAfterPause(unavailable(CallContext.MOMENT_MILLIS))).isTrue();
       long longest = before == 0 ? 20 : 40;
       assertThat(time.millis() - before).isBetween(longest / 2, longest);
       assertThat(memory.usedBytes()).isEqualTo(1_000);
       context.reserve(5_000);
     }
 
-    assertThat(context.waitsOut(unavailable(CallContext.MOMENT_MILLIS))).isFalse();
+    assertThat(context.retriesAfterPause(unavailable(CallContext.MOMENT_MILLIS))).isFalse();
     context.releaseAll();
     assertThat(memory.usedBytes()).isZero();
   }
 
   @Test
   void callerHearsAtOnceOfWhatTakesLonger() throws Exception {
-    assertThat(accepted(context()).waitsOut(unavailable(CallContext.MOMENT_MILLIS))).isTrue();
-    assertThat(accepted(context()).waitsOut(unavailable(CallContext.MOMENT_MILLIS + 1))).isFalse();
-    assertThat(accepted(context()).waitsOut(unavailable(0))).isFalse();
+    assertThat(accepted(context()).retriesAfterPause(unavailable(CallContext.MOMENT_MILLIS)))
+        .isTrue();
+    assertThat(accepted(context()).retriesAfterPause(unavailable(CallContext.MOMENT_MILLIS + 1)))
+        .isFalse();
+    assertThat(accepted(context()).retriesAfterPause(unavailable(0))).isFalse();
     assertThat(
             accepted(context())
-                .waitsOut(
+                .retriesAfterPause(
                     Failure.of(ErrorReason.ERROR_REASON_SHUTTING_DOWN, "").withRetryAfterMillis(1)))
         .isFalse();
-    assertThat(accepted(new CallContext(PAST, 1_000, memory)).waitsOut(unavailable(1))).isFalse();
+    assertThat(accepted(new CallContext(PAST, 1_000, memory)).retriesAfterPause(unavailable(1)))
+        .isFalse();
     // The node that has passed it on knows better where to ask next.
-    assertThat(accepted(new CallContext(null, 1_000, memory, true)).waitsOut(unavailable(1)))
+    assertThat(
+            accepted(new CallContext(null, 1_000, memory, true)).retriesAfterPause(unavailable(1)))
         .isFalse();
   }
 

@@ -37,13 +37,13 @@ final class LeaderWaitTest {
         });
     context.accepted();
     now += 3_000;
-    assertThat(context.waitsOut(ELECTING)).as("another call").isFalse();
+    assertThat(context.retriesAfterPause(ELECTING)).as("another call").isFalse();
 
     context.failsByRow();
-    assertThat(context.waitsOut(ELECTING)).isTrue();
+    assertThat(context.retriesAfterPause(ELECTING)).isTrue();
     now += 1_500;
-    assertThat(context.waitsOut(ELECTING)).isTrue();
+    assertThat(context.retriesAfterPause(ELECTING)).isTrue();
     now += 600;
-    assertThat(context.waitsOut(ELECTING)).isFalse();
+    assertThat(context.retriesAfterPause(ELECTING)).isFalse();
   }
 }

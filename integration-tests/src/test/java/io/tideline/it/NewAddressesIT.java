@@ -149,21 +149,8 @@ class NewAddressesIT {
         .untilAsserted(() -> new Socket(InetAddress.ofLiteral(address), raftPort).close());
     dns.put(name, address);
     Path next = nodes.directory().resolve("hosts.next");
-    Files.write(
-        next, dns.keySet().stream().map(each -> dns.get(each) + " " + spellings(each)).toList());
+    Files.write(next, dns.keySet().stream().map(each -> dns.get(each) + " " + each).toList());
     Files.move(next, hosts(), StandardCopyOption.ATOMIC_MOVE);
-  }
-
-  /** Unlike DNS, the JVM's hosts file minds the case, which the client varies. */
-  private static String spellings(String name) {
-    List<String> all = new ArrayList<>(List.of(name));
-    for (int i = 0; i < name.length(); i++) {
-      for (String known : List.copyOf(all)) {
-        all.add(
-            known.substring(0, i) + Character.toUpperCase(name.charAt(i)) + name.substring(i + 1));
-      }
-    }
-    return String.join(" ", all);
   }
 
   private void startWriter() {

@@ -54,7 +54,7 @@ public final class NodeResolver extends NameResolver {
 
   static {
     NameResolverRegistry.getDefaultRegistry()
-        .register(new Provider(SCHEME, HostNames.SYSTEM::addressesOf));
+        .register(new Provider(SCHEME, HostNames::addressesOf));
   }
 
   /** Runs a task in the synchronization context, later. */

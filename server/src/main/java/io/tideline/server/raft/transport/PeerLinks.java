@@ -266,7 +266,7 @@ public final class PeerLinks implements AutoCloseable {
       HostAndPort address =
           address(member).orElseThrow(() -> new RemotingException("its address is unknown"));
       InetAddress host =
-          HostNames.SYSTEM.addressesOf(address.getHost()).stream()
+          HostNames.addressesOf(address.getHost()).stream()
               .findFirst()
               .orElseThrow(() -> new RemotingException("unknown host " + address.getHost()));
       Url url = new Url(address.toString(), host.getHostAddress(), address.getPort());

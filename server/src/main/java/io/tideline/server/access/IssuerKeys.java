@@ -1,18 +1,17 @@
 package io.tideline.server.access;
 
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.ECDSAVerifier;
+import com.nimbusds.jose.crypto.utils.ECChecks;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.util.Base64URL;
 import io.tideline.proto.pem.PemReader;
-import java.math.BigInteger;
-import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PublicKey;
-import java.security.Signature;
-import java.security.SignatureException;
 import java.security.interfaces.ECPublicKey;
-import java.security.spec.ECFieldFp;
-import java.security.spec.ECGenParameterSpec;
-import java.security.spec.ECParameterSpec;
-import java.security.spec.EllipticCurve;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
 import java.util.List;
@@ -26,22 +25,11 @@ public final class IssuerKeys {
   private static final String BEGIN = "-----BEGIN PUBLIC KEY-----";
   private static final String END = "-----END PUBLIC KEY-----";
   private static final int LINE_CHARS = 64;
-  private static final ECParameterSpec P256 = p256();
 
   private IssuerKeys() {}
 
-  private static ECParameterSpec p256() {
-    try {
-      AlgorithmParameters parameters = AlgorithmParameters.getInstance("EC");
-      parameters.init(new ECGenParameterSpec("secp256r1"));
-      return parameters.getParameterSpec(ECParameterSpec.class);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JVM lacks the curve P-256", e);
-    }
-  }
-
   /** Empty unless the text has one public key of P-256 as PEM, and no other block. */
-  public static Optional<PublicKey> parse(String pem) {
+  public static Optional<ECPublicKey> parse(String pem) {
     try {
       List<PemReader.Block> blocks = PemReader.blocks(pem);
       if (blocks.size() != 1 || !blocks.getFirst().label().equals("PUBLIC KEY")) {
@@ -49,7 +37,8 @@ public final class IssuerKeys {
       }
       X509EncodedKeySpec encoded = new X509EncodedKeySpec(blocks.getFirst().bytes());
       return Optional.of(KeyFactory.getInstance("EC").generatePublic(encoded))
-          .filter(key -> key instanceof ECPublicKey ec && isOnTheCurve(ec));
+          .map(ECPublicKey.class::cast)
+          .filter(IssuerKeys::isOnTheCurve);
     } catch (IllegalArgumentException | GeneralSecurityException notAKey) {
       return Optional.empty();
     }
@@ -57,12 +46,8 @@ public final class IssuerKeys {
 
   /** The JDK takes any two numbers for a key. */
   private static boolean isOnTheCurve(ECPublicKey key) {
-    EllipticCurve curve = P256.getCurve();
-    BigInteger x = key.getW().getAffineX();
-    BigInteger right = x.pow(3).add(curve.getA().multiply(x)).add(curve.getB());
-    BigInteger prime = ((ECFieldFp) curve.getField()).getP();
-    return key.getParams().getCurve().equals(curve)
-        && key.getW().getAffineY().pow(2).subtract(right).mod(prime).signum() == 0;
+    return Curve.P_256.equals(Curve.forECParameterSpec(key.getParams()))
+        && ECChecks.isPointOnCurve(key, key.getParams());
   }
 
   /** Equal for equal keys. */
@@ -79,13 +64,10 @@ public final class IssuerKeys {
    */
   static boolean hasSigned(String pem, byte[] content, byte[] signature) {
     try {
-      Signature es256 = Signature.getInstance("SHA256withECDSAinP1363Format");
-      es256.initVerify(parse(pem).orElseThrow());
-      es256.update(content);
-      return es256.verify(signature);
-    } catch (SignatureException notASignature) {
-      return false;
-    } catch (GeneralSecurityException e) {
+      // The token's own header has no say in the algorithm or the key.
+      return new ECDSAVerifier(parse(pem).orElseThrow())
+          .verify(new JWSHeader(JWSAlgorithm.ES256), content, Base64URL.encode(signature));
+    } catch (JOSEException e) {
       throw new IllegalStateException("this JVM cannot check ES256", e);
     }
   }

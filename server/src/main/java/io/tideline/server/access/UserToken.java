@@ -7,11 +7,11 @@ import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.util.JsonRecyclerPools;
 import com.google.common.base.Utf8;
 import com.google.protobuf.ByteString;
+import com.nimbusds.jose.util.JSONObjectUtils;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.text.ParseException;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the token of an end user says; {@code issuer.proto} has its form. Reading one checks that
  * form alone: not its signature, its times or its audience.
+ *
+ * <p>It does not use Nimbus's {@code SignedJWT}. That takes a number as {@code sub} and several
+ * spellings of one signature, and it parses the keys in a stranger's header.
  *
  * @param user its {@code sub}
  * @param issueTimeMillis its {@code iat}
@@ -67,9 +70,6 @@ public record UserToken(
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .recyclerPool(JsonRecyclerPools.nonRecyclingPool())
           .build();
-
-  /** Stands for every value that is no string, number or list of strings. */
-  private static final Object OTHER = new Object();
 
   /** A text that is no token. The message repeats nothing of it. */
   static final class MalformedException extends Exception {
@@ -162,16 +162,19 @@ public record UserToken(
   }
 
   private static long millis(Map<String, Object> claims, String name) throws MalformedException {
-    if (claims.get(name) instanceof Double seconds && seconds >= 1 && seconds < SECONDS_MAX) {
-      return Math.round(seconds * MILLIS_PER_SECOND);
+    if (claims.get(name) instanceof Number seconds
+        && seconds.doubleValue() >= 1
+        && seconds.doubleValue() < SECONDS_MAX) {
+      return Math.round(seconds.doubleValue() * MILLIS_PER_SECOND);
     }
     throw new MalformedException("its " + name + " is not a number of seconds since 1970");
   }
 
   private static List<String> strings(Map<String, Object> claims, String name)
       throws MalformedException {
-    if (claims.get(name) instanceof String[] strings) {
-      return List.of(strings);
+    if (claims.get(name) instanceof List<?> all
+        && all.stream().allMatch(String.class::isInstance)) {
+      return all.stream().map(String.class::cast).toList();
     }
     throw new MalformedException("its " + name + " is missing, or not a list of strings");
   }
@@ -181,51 +184,21 @@ public record UserToken(
     if (!bytes.isValidUtf8()) {
       throw notJson(what);
     }
-    try (JsonParser json = JSON.createParser(bytes.toStringUtf8())) {
+    String text = bytes.toStringUtf8();
+    try (JsonParser json = JSON.createParser(text)) {
+      // Nimbus alone would take a list of pairs, and a name twice in an inner object.
       if (json.nextToken() != JsonToken.START_OBJECT) {
         throw notJson(what);
       }
-      Map<String, Object> fields = new HashMap<>();
-      while (json.nextToken() == JsonToken.FIELD_NAME) {
-        fields.put(json.currentName(), value(json));
-      }
-      if (json.nextToken() != null) {
-        throw notJson(what);
-      }
-      return fields;
-    } catch (IOException quotesTheToken) {
+      json.skipChildren();
+      return JSONObjectUtils.parse(text);
+    } catch (IOException | ParseException quotesTheToken) {
       throw notJson(what);
     }
   }
 
   private static MalformedException notJson(String what) {
     return new MalformedException("its " + what + " must be one JSON object, each name once");
-  }
-
-  private static Object value(JsonParser json) throws IOException {
-    return switch (json.nextToken()) {
-      case VALUE_STRING -> json.getText();
-      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> json.getDoubleValue();
-      case START_ARRAY -> list(json);
-      default -> {
-        json.skipChildren();
-        yield OTHER;
-      }
-    };
-  }
-
-  private static Object list(JsonParser json) throws IOException {
-    List<String> strings = new ArrayList<>();
-    boolean hasOthers = false;
-    while (json.nextToken() != JsonToken.END_ARRAY) {
-      if (json.currentToken() == JsonToken.VALUE_STRING) {
-        strings.add(json.getText());
-      } else {
-        hasOthers = true;
-        json.skipChildren();
-      }
-    }
-    return hasOthers ? OTHER : strings.toArray(String[]::new);
   }
 
   /** Takes one spelling of the bytes only. */

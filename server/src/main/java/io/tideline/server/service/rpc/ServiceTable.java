@@ -27,6 +27,7 @@ import java.util.Map;
  * <p>An end user is served only by a handler that is bound for users, which keeps him to his
  * policy.
  */
+@SuppressWarnings("varargs") // The arrays of options are only read.
 public final class ServiceTable {
 
   private final ServiceDescriptor contract;

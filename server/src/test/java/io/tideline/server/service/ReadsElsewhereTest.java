@@ -21,9 +21,11 @@ import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeleteTimelineRequest;
+import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.EstimateRemovalRequest;
 import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.GetCursorsResponse;
 import io.tideline.proto.v1.GetMetaRequest;
@@ -46,6 +48,7 @@ import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SessionToken;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.SyncResponse;
@@ -117,6 +120,24 @@ class ReadsElsewhereTest {
   void thePartitionsAreOnThreeNodes() {
     assertThat(cluster.nodes().stream().map(node -> node.partitions("spread").size()))
         .containsExactlyInAnyOrder(1, 1, 1, 0, 0);
+  }
+
+  @Test
+  void everyNodeEstimatesARemovalFromOnePartition() {
+    DescribeStoreRequest describe = DescribeStoreRequest.newBuilder().setName("spread").build();
+    EstimateRemovalRequest request =
+        EstimateRemovalRequest.newBuilder()
+            .setName("spread")
+            .setPartitionId(
+                cluster.node(0).stores().describeStore(describe).getPartitions(0).getPartitionId())
+            .setOptions(StoreOptions.newBuilder().setRetentionMaxEntries(1))
+            .build();
+
+    assertThat(cluster.nodes())
+        .allSatisfy(
+            node ->
+                assertThat(node.stores().estimateRemoval(request).getRemovedEntries())
+                    .isPositive());
   }
 
   @Test

@@ -26,7 +26,8 @@ final class AskedSettings {
     if (asked.isWithoutIndex && options.hasMessageIndex()) {
       throw refusal(store, "message_index", "none", "an index");
     }
-    asked.index.ifPresent(schema -> requireFields(WireIndexes.toWire(schema), store));
+    asked.index.ifPresent(schema -> requireFields(store, "message_index", WireIndexes.toWire(schema), options.getMessageIndex()));
+    asked.metaIndex.ifPresent(schema -> requireFields(store, "meta_index", WireIndexes.toWire(schema), options.getMetaIndex()));
     if (options.hasDelivery()) {
       DeliveryOptions delivery = options.getDelivery();
       requireLimit(
@@ -49,13 +50,13 @@ final class AskedSettings {
     }
   }
 
-  private static void requireFields(IndexSchema asked, Store store) {
+  private static void requireFields(Store store, String option, IndexSchema asked, IndexSchema index) {
     for (IndexField field : asked.getFieldsList()) {
-      if (store.getOptions().getMessageIndex().getFieldsList().stream()
+      if (index.getFieldsList().stream()
           .noneMatch(present -> isAsAsked(present, field))) {
         throw refusal(
             store,
-            "message_index",
+            option,
             "the field " + field.getName(),
             "no such field, or one with other options");
       }

@@ -20,6 +20,7 @@ public final class MessengerSettings {
   final int fanOutMembersMax;
   final int backlogEntriesMax;
   final Optional<Duration> changeRetention;
+  final Optional<IndexSchema> metaIndex;
 
   private MessengerSettings(
       Optional<Duration> inboxTtl,
@@ -27,18 +28,20 @@ public final class MessengerSettings {
       boolean isWithoutIndex,
       int fanOutMembersMax,
       int backlogEntriesMax,
-      Optional<Duration> changeRetention) {
+      Optional<Duration> changeRetention,
+      Optional<IndexSchema> metaIndex) {
     this.inboxTtl = inboxTtl;
     this.index = index;
     this.isWithoutIndex = isWithoutIndex;
     this.fanOutMembersMax = fanOutMembersMax;
     this.backlogEntriesMax = backlogEntriesMax;
     this.changeRetention = changeRetention;
+    this.metaIndex = metaIndex;
   }
 
   /** Inboxes of 14 days, an index on "sender" and "text", and the server's limits. */
   public static MessengerSettings defaults() {
-    return new MessengerSettings(Optional.empty(), Optional.empty(), false, 0, 0, Optional.empty());
+    return new MessengerSettings(Optional.empty(), Optional.empty(), false, 0, 0, Optional.empty(), Optional.empty());
   }
 
   /** A device that stays away for longer is served from the conversations, which costs more. */
@@ -49,31 +52,37 @@ public final class MessengerSettings {
         isWithoutIndex,
         fanOutMembersMax,
         backlogEntriesMax,
-        changeRetention);
+        changeRetention, metaIndex);
   }
 
   /** What of the messages can be searched. An existing index may have further fields. */
   public MessengerSettings withIndex(IndexSchema schema) {
     return new MessengerSettings(
-        inboxTtl, Optional.of(schema), false, fanOutMembersMax, backlogEntriesMax, changeRetention);
+        inboxTtl, Optional.of(schema), false, fanOutMembersMax, backlogEntriesMax, changeRetention, metaIndex);
   }
 
   /** For a messenger without search. */
   public MessengerSettings withoutIndex() {
     return new MessengerSettings(
-        inboxTtl, Optional.empty(), true, fanOutMembersMax, backlogEntriesMax, changeRetention);
+        inboxTtl, Optional.empty(), true, fanOutMembersMax, backlogEntriesMax, changeRetention, metaIndex);
+  }
+
+  /** What of a conversation's meta can be searched. An existing index may have further fields. */
+  public MessengerSettings withMetaIndex(IndexSchema schema) {
+    return new MessengerSettings(
+        inboxTtl, index, isWithoutIndex, fanOutMembersMax, backlogEntriesMax, changeRetention, Optional.of(schema));
   }
 
   /** See {@link DeliverySettings#withFanOutMembersMax}. */
   public MessengerSettings withFanOutMembersMax(int members) {
     return new MessengerSettings(
-        inboxTtl, index, isWithoutIndex, members, backlogEntriesMax, changeRetention);
+        inboxTtl, index, isWithoutIndex, members, backlogEntriesMax, changeRetention, metaIndex);
   }
 
   /** See {@link DeliverySettings#withBacklogEntriesMax}. */
   public MessengerSettings withBacklogEntriesMax(int entries) {
     return new MessengerSettings(
-        inboxTtl, index, isWithoutIndex, fanOutMembersMax, entries, changeRetention);
+        inboxTtl, index, isWithoutIndex, fanOutMembersMax, entries, changeRetention, metaIndex);
   }
 
   /**
@@ -89,7 +98,7 @@ public final class MessengerSettings {
         isWithoutIndex,
         fanOutMembersMax,
         backlogEntriesMax,
-        Optional.of(Limits.positive("change retention", retention)));
+        Optional.of(Limits.positive("change retention", retention)), metaIndex);
   }
 
   Duration newInboxTtl() {

@@ -55,6 +55,7 @@ final class MessengerSetup {
         createIfAbsent(spec(names.getMembershipStore(), "user", "conversation").build());
     StoreSpec.Builder spec = spec(calls.store(), "conversation").delivery(delivery);
     settings.newIndex().ifPresent(spec::messageIndex);
+    settings.metaIndex.ifPresent(spec::metaIndex);
     Store store = createIfAbsent(spec.build());
     while (!store.getOptions().hasDelivery()) {
       requireNotSwitchedOff(store);

@@ -121,6 +121,7 @@ class MessengerClientTest {
     MessengerSettings asked =
         any.withInboxTtl(Duration.ofDays(3))
             .withFanOutMembersMax(5)
+            .withMetaIndex(IndexSchema.builder().text("topic").build())
             .withChangeRetention(Duration.ofHours(1));
     Messenger chat = client.messenger("asked").createStores(asked);
 
@@ -130,6 +131,7 @@ class MessengerClientTest {
             "backlog_entries_max", any.withBacklogEntriesMax(7),
             "retention_ms", any.withChangeRetention(Duration.ofHours(2)),
             "an index", any.withoutIndex(),
+            "meta_index", any.withMetaIndex(text),
             "the field title", any.withIndex(IndexSchema.builder().text("title").build()))
         .forEach(
             (named, other) ->

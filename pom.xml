@@ -101,6 +101,7 @@
     <mongodb-driver.version>5.17.0</mongodb-driver.version>
     <!-- Shared by gRPC and Bolt, JRaft's transport. -->
     <netty.version>4.2.22.Final</netty.version>
+    <nimbus.version>10.11.2</nimbus.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
     <postgresql.version>42.7.15</postgresql.version>
@@ -132,7 +133,6 @@
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
     <junit.version>6.1.3</junit.version>
-    <nimbus.version>10.11.2</nimbus.version>
     <s3proxy.version>4.1.1</s3proxy.version>
     <tablestore.version>5.17.14</tablestore.version>
     <!-- What that SDK is built with. -->
@@ -384,6 +384,11 @@
         <version>${caffeine.version}</version>
       </dependency>
       <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd.version}</version>
@@ -615,11 +620,6 @@
         <scope>test</scope>
       </dependency>
       <dependency>
-        <groupId>com.nimbusds</groupId>
-        <artifactId>nimbus-jose-jwt</artifactId>
-        <version>${nimbus.version}</version>
-      </dependency>
-      <dependency>
         <groupId>org.awaitility</groupId>
         <artifactId>awaitility</artifactId>
         <version>${awaitility.version}</version>
@@ -669,7 +669,78 @@
               <onlyModified>true</onlyModified>
               <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
               <excludes>
+                <exclude>io.tideline.client.BatchingOptions#BatchingOptions(java.time.Duration,int,int,int,long,java.time.Duration,java.time.Duration)</exclude>
+                <exclude>io.tideline.client.Conversation</exclude>
+                <exclude>io.tideline.client.ConversationChange$Builder#close()</exclude>
+                <exclude>io.tideline.client.ConversationChange$Builder#dissolve()</exclude>
+                <exclude>io.tideline.client.ConversationChange$Builder#requestId(java.lang.String)</exclude>
+                <exclude>io.tideline.client.ConversationListSpec#withMembershipFilter(io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.ConversationListSpec#withMessageFilter(io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.ConversationListSpec#withUnreadFilter(io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.ConversationRange#after(long)</exclude>
+                <exclude>io.tideline.client.ConversationRange#all()</exclude>
+                <exclude>io.tideline.client.ConversationRow</exclude>
+                <exclude>io.tideline.client.ConversationView#lastMessageTtl()</exclude>
+                <exclude>io.tideline.client.Coverage#Coverage(io.tideline.client.CoverageStatus,long,long,long,boolean,boolean)</exclude>
+                <exclude>io.tideline.client.CursorClient#unread(java.lang.String,java.lang.String,java.util.Collection,io.tideline.client.UnreadFilter)</exclude>
+                <exclude>io.tideline.client.CursorClient#unreadAsync(java.lang.String,java.lang.String,java.util.Collection,io.tideline.client.UnreadFilter)</exclude>
+                <exclude>io.tideline.client.DeviceEvent#fullEntry()</exclude>
+                <exclude>io.tideline.client.DeviceEvent#isWithheld()</exclude>
+                <exclude>io.tideline.client.DeviceEvent#ttl()</exclude>
+                <exclude>io.tideline.client.DeviceEvent#type()</exclude>
+                <exclude>io.tideline.client.DeviceEvent$Type</exclude>
+                <exclude>io.tideline.client.DeviceOptions#withMessages(io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.DeviceState#fullMessages(java.lang.String)</exclude>
+                <exclude>io.tideline.client.Entry</exclude>
+                <exclude>io.tideline.client.EntryClient</exclude>
+                <exclude>io.tideline.client.FeedItem#fullEntry()</exclude>
+                <exclude>io.tideline.client.FeedSpec#withFilter(io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.FeedSpec#withMembershipFilter(io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.FieldChange$Builder#requestId(java.lang.String)</exclude>
+                <exclude>io.tideline.client.Filter#prefix(java.lang.String,java.lang.String)</exclude>
+                <exclude>io.tideline.client.FullEntry</exclude>
+                <exclude>io.tideline.client.FullPage</exclude>
+                <exclude>io.tideline.client.HistoryPage#fullEntries()</exclude>
+                <exclude>io.tideline.client.HistoryPage#isWithheld(io.tideline.client.Entry)</exclude>
+                <exclude>io.tideline.client.HistoryPage#ttl(io.tideline.client.Entry)</exclude>
+                <exclude>io.tideline.client.HistorySpec#withFilter(io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.InboxBatch</exclude>
+                <exclude>io.tideline.client.InboxEvent</exclude>
+                <exclude>io.tideline.client.InboxReference#copyOf(io.tideline.client.Identifier,long)</exclude>
+                <exclude>io.tideline.client.InboxReference#noticeOf(io.tideline.client.Identifier,long)</exclude>
+                <exclude>io.tideline.client.InboxState</exclude>
+                <exclude>io.tideline.client.InboxSync</exclude>
+                <exclude>io.tideline.client.InboxSyncSpec</exclude>
+                <exclude>io.tideline.client.ListOptions#asDelivered()</exclude>
+                <exclude>io.tideline.client.ListOptions#withFilter(io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.ListOptions#withMessages(io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.MemberChange$Builder#requestId(java.lang.String)</exclude>
+                <exclude>io.tideline.client.Membership</exclude>
+                <exclude>io.tideline.client.Messenger#conversations(java.lang.String,io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.Messenger#react(java.lang.String,long,java.lang.String,java.lang.String)</exclude>
+                <exclude>io.tideline.client.Messenger#rows(java.lang.String,io.tideline.client.ListOptions)</exclude>
+                <exclude>io.tideline.client.Messenger#unreact(java.lang.String,long,java.lang.String,java.lang.String)</exclude>
+                <exclude>io.tideline.client.Messenger#unread(java.lang.String,io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.MetaBatch#requestId()</exclude>
+                <exclude>io.tideline.client.MetaBatch$Builder#requestId(java.lang.String)</exclude>
+                <exclude>io.tideline.client.NodeInfo#NodeInfo(java.lang.String,java.lang.String,java.lang.String,java.lang.String,boolean)</exclude>
+                <exclude>io.tideline.client.NodeStatus#NodeStatus(java.lang.String,java.lang.String,java.lang.String,java.time.Instant,java.time.Duration,long,long,long,long,int,long,long,long,int,int)</exclude>
+                <exclude>io.tideline.client.Page</exclude>
+                <exclude>io.tideline.client.PartitionInfo#PartitionInfo(long,java.lang.String,java.lang.String,java.lang.String,long,long,java.util.List,java.lang.String)</exclude>
+                <exclude>io.tideline.client.PartitionStatus#PartitionStatus(java.lang.String,io.tideline.client.PartitionInfo,java.lang.String,long,long,long,long,long,int,java.lang.String,java.util.List,int)</exclude>
+                <exclude>io.tideline.client.RosterSpec#withFilter(io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.ScanSpec$Builder#filter(io.tideline.client.Filter)</exclude>
+                <exclude>io.tideline.client.StoreClient#annotations(java.lang.String)</exclude>
+                <exclude>io.tideline.client.StoreClient#changeRetention(java.lang.String)</exclude>
+                <exclude>io.tideline.client.StoreClient#coldAfter(java.lang.String)</exclude>
+                <exclude>io.tideline.client.StoreClient#delivery(java.lang.String)</exclude>
+                <exclude>io.tideline.client.StoreClient#hasTimeIds(java.lang.String)</exclude>
+                <exclude>io.tideline.client.StoreOptions#StoreOptions(io.tideline.client.SequenceMode,java.util.Optional,java.util.OptionalLong,java.util.OptionalLong,io.tideline.client.StorageType,int,java.time.Duration)</exclude>
                 <exclude>io.tideline.client.StoreSettings#noDelivery()</exclude>
+                <exclude>io.tideline.client.TidelineClient#entries()</exclude>
+                <exclude>io.tideline.client.TidelineClient#inboxSync(io.tideline.client.InboxSyncSpec,io.tideline.client.InboxState)</exclude>
+                <exclude>io.tideline.client.Unread#Unread(long,long,long)</exclude>
+                <exclude>io.tideline.client.UnreadFilter</exclude>
               </excludes>
               <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
               <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>

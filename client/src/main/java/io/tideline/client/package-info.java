@@ -30,10 +30,9 @@
  * data, by preference its leader. To find it, the client describes the stores. An end user, or an
  * account without that permission, reads through any node.
  *
- * <p><b>Names</b> are looked up again after a connection breaks. The client avoids the JVM's
- * 30-second cache by varying their case. That needs three letters in the name, a resolver that
- * ignores case, and {@code networkaddress.cache.ttl} at most 30. Otherwise, set that security
- * property to 1.
+ * <p><b>Names</b> are looked up again after a connection breaks. The JVM keeps an address for 30
+ * seconds. To follow a moved node sooner, set the security properties {@code
+ * networkaddress.cache.ttl} and {@code networkaddress.cache.negative.ttl} to 1.
  *
  * <p><b>Restarts.</b> A call waits for a connection until its deadline, so even writes without a
  * key survive a restart while unsent. The client reconnects about once a second, and detects a

@@ -8,7 +8,6 @@ import io.tideline.client.DevicePage;
 import io.tideline.client.DevicePosition;
 import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
-import io.tideline.client.FullEntry;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.MetaUpdate;
@@ -707,17 +706,11 @@ class ImportArrivalTest {
 
     run(ExitCode.OK, log, "--messenger", name);
 
-    List<FullEntry> newestFirst = target.history("ana", name).fullEntries();
-    assertThat(newestFirst.getFirst().entry().message().getLong("thread")).hasValue(1);
+    List<Entry> newestFirst = target.history("ana", name).entries();
+    assertThat(newestFirst.getFirst().message().getLong("thread")).hasValue(1);
     assertThat(newestFirst.getLast().reactions().get("like").count()).isEqualTo(2);
     assertThat(reacting(target, name, 1)).containsExactlyInAnyOrder("ana", "Bo Lind");
-    assertThat(
-            newestFirst
-                .getLast()
-                .entry()
-                .message()
-                .getStringList("reaction:like")
-                .orElse(List.of()))
+    assertThat(newestFirst.getLast().message().getStringList("reaction:like").orElse(List.of()))
         .isEmpty();
     assertThat(newestFirst.getLast().editSequenceId()).isZero();
   }

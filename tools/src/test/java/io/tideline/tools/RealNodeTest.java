@@ -258,13 +258,14 @@ class RealNodeTest {
   }
 
   @Test
-  void scriptsFor01KeepTheirFlagAndTheirField() {
-    assertThat(run(ExitCode.OK, "store", "create", "old", "--id=user", "--storage=ssd", "-o=json"))
+  void theStorageTypeHasOneFlagAndADropOneTime() {
+    assertThat(typed(ExitCode.OK, "store create old --id=user --storage-type=ssd -o=json"))
         .contains("\"storage_type\":\"ssd\"");
-    assertThat(run(ExitCode.OK, "store", "alter", "old", "--storage=any", "-o=json"))
+    typed(ExitCode.USAGE, "store alter old --storage=any");
+    assertThat(typed(ExitCode.OK, "store alter old --storage-type=any -o=json"))
         .contains("\"storage_type\":\"any\"");
-    assertThat(run(ExitCode.OK, "store", "drop", "old", "--yes", "-o=json"))
-        .containsPattern("\"data_kept_until_ms\":(\\d+),\"recoverable_until_ms\":\\1}");
+    assertThat(typed(ExitCode.OK, "store drop old --yes -o=json"))
+        .containsPattern("\"old\",\"data_kept_until_ms\":\\d+}");
   }
 
   @Test

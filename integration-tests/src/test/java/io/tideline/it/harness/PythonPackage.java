@@ -101,7 +101,7 @@ public final class PythonPackage {
       Files.deleteIfExists(DIRECTORY.resolve("program-2.out"));
       Programs programs = new Programs(DIRECTORY);
       programs.require(
-          NEEDED, "'" + PYTHON + "' -c 'import grpc_tools, hatchling, hpack, pip, pytest'");
+          NEEDED, "'" + PYTHON + "' -c 'import grpc_tools, h2, hatchling, pip, pytest'");
       Programs.Ran build =
           programs.run(
               BUILD, Map.of("PYTHON", PYTHON, "CHECKOUT", Path.of("..").toRealPath().toString()));

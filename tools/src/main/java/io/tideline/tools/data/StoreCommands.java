@@ -533,7 +533,7 @@ public final class StoreCommands {
 
     private Optional<DeliverySettings> presentDelivery() {
       try (TidelineClient client = target.connect()) {
-        return client.stores().delivery(target.store());
+        return client.stores().definition(target.store()).delivery();
       }
     }
 

@@ -38,7 +38,7 @@ record DeliveryStores(String conversations, String memberships, String inboxes) 
             .collect(Collectors.toMap(StoreInfo::name, StoreInfo::identifierSchema));
     String chosen = store == null ? choose(client, schemas, conversation) : store;
     List<DeliveryStores> known = List.of(IM, IMPORTED);
-    DeliverySettings delivery = client.stores().delivery(chosen).orElse(null);
+    DeliverySettings delivery = client.stores().definition(chosen).delivery().orElse(null);
     if (delivery != null) {
       known =
           List.of(new DeliveryStores(chosen, delivery.membershipStore(), delivery.inboxStore()));

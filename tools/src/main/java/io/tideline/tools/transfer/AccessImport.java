@@ -262,7 +262,7 @@ final class AccessImport {
       withoutTtl.incrementAndGet();
     }
     if (head.isClosed()) {
-      var _ = tryChange(head.name(), step().close());
+      var _ = tryChange(head.name(), step().end(ConversationChange.Ending.CLOSE));
     }
   }
 

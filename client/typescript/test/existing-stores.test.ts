@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
+import { Code } from "@connectrpc/connect";
 import type { MessengerOptions, StoreOptions } from "@tideline/client";
 import { TidelineStreams } from "@tideline/client/resumable-stream";
+import { ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
+import { IdentifierType, StoreService } from "../dist/gen/tideline/v1/store_pb.js";
+import { connect, fakeServices, refusal } from "./fake-node.js";
 import { newStore, tideline } from "./real-node.js";
 
 const HOUR_MS = 3_600_000;
@@ -18,7 +22,6 @@ test("ifAbsent accepts a store only if it is as asked, and not dropped", async (
     mode: { mode: "manual" },
     ttlMs: { ttlMs: 0 },
     entriesMax: { entriesMax: 5 },
-    replicas: { replicas: 3 },
     bytesMax: { bytesMax: 1 << 20 },
     changeRetentionMs: { changeRetentionMs: 2 * HOUR_MS },
     "index.n": { index: { n: "double" } },
@@ -39,6 +42,21 @@ test("ifAbsent accepts a store only if it is as asked, and not dropped", async (
 
   await tideline.dropStore(name);
   await assert.rejects(create({}), { reason: "STORE_ALREADY_EXISTS", message: /dropped/ });
+});
+
+// The real node is alone, so it refuses any number of replicas but one.
+test("ifAbsent compares the replicas", async (t) => {
+  const store = { identifierSchema: [{ name: "name", type: IdentifierType.STRING }], options: { replicas: 3 } };
+  const node = await fakeServices(t, (router) =>
+    router.service(StoreService, {
+      createStore: () => Promise.reject(refusal(Code.AlreadyExists, ErrorReason.STORE_ALREADY_EXISTS)),
+      describeStore: () => ({ store }),
+    }),
+  );
+  const client = connect(t, node);
+
+  await client.createStore("rooms", { id, replicas: 3, ifAbsent: true });
+  await assert.rejects(client.createStore("rooms", { id, replicas: 1, ifAbsent: true }), other("replicas"));
 });
 
 test("createStores accepts stores only if they have the settings that are given", async () => {

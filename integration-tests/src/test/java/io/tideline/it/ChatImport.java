@@ -17,15 +17,13 @@ final class ChatImport {
   private final Nodes nodes;
   private final ServerProcess node;
   private final ChatLog log;
-  private final int inboxCap;
   private ChildProcess process;
   private int runs;
 
-  ChatImport(Nodes nodes, ServerProcess node, ChatLog log, int inboxCap) {
+  ChatImport(Nodes nodes, ServerProcess node, ChatLog log) {
     this.nodes = nodes;
     this.node = node;
     this.log = log;
-    this.inboxCap = inboxCap;
     this.process = start();
   }
 
@@ -38,8 +36,6 @@ final class ChatImport {
             log.file().toString(),
             "--endpoint",
             node.endpoint(),
-            "--inbox-cap",
-            Integer.toString(inboxCap),
             "--checkpoint",
             nodes.directory().resolve("checkpoint.json").toString());
   }

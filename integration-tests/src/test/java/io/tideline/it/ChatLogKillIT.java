@@ -19,8 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Real chat logs through a real node that is killed again and again while the real importer, itself
- * killed once, writes: at the end every conversation and every inbox holds exactly what the log
- * says.
+ * killed once, writes: at the end every conversation holds exactly what the log says.
  */
 @Tag("long")
 class ChatLogKillIT {
@@ -29,11 +28,8 @@ class ChatLogKillIT {
 
   private static final int NODE_KILLS = FULL ? 5 : 2;
 
-  /** Inboxes per message; a channel of 18,000 people would otherwise make billions of writes. */
-  private static final int INBOX_CAP = 10;
-
   /** Unless {@code -Dtideline.scale=full} asks for all. */
-  private static final int SMALL_LINES = 3_500;
+  private static final int SMALL_LINES = 30_000;
 
   @RegisterExtension final Nodes nodes = new Nodes();
 
@@ -61,10 +57,10 @@ class ChatLogKillIT {
 
   private void survivesKills(ChatLog log) {
     SplittableRandom random = Seed.random("ChatLogKillIT");
-    ChatModel model = ChatModel.of(log, INBOX_CAP);
+    ChatModel model = ChatModel.of(log);
     ServerProcess node = nodes.start(NodeConfig.sized());
     try (TidelineClient client = TidelineClient.connect(node.endpoint())) {
-      ChatImport chatImport = new ChatImport(nodes, node, log, INBOX_CAP);
+      ChatImport chatImport = new ChatImport(nodes, node, log);
       long start = System.nanoTime();
 
       int kills = new KillingSpree(random, NODE_KILLS).run(node, chatImport, client, model);
@@ -77,16 +73,13 @@ class ChatLogKillIT {
       print("restarted after the last kill in", node.startup());
       long checkStart = System.nanoTime();
 
-      assertThat(new ChatCheck(client, log).compare("conversations", model.conversations(), false))
+      assertThat(new ChatCheck(client, log).compare("conversations", model.conversations()))
           .as("differences from %s", log.file())
-          .isEmpty();
-      assertThat(new ChatCheck(client, log).compare("inbox", model.inboxes(), true))
-          .as("differences from the model of inboxes")
           .isEmpty();
       print("checked in", Duration.ofNanos(System.nanoTime() - checkStart));
       System.out.printf(
-          "%,d messages and %,d inbox writes with %d kills in %.1f s%n",
-          log.messages().size(), model.inboxWrites(), kills, imported.toMillis() / 1e3);
+          "%,d messages with %d kills in %.1f s%n",
+          log.messages().size(), kills, imported.toMillis() / 1e3);
     }
     node.stop();
     Cli.Result inspected =

@@ -38,7 +38,6 @@ class FiguresIT {
 
   private static final Path FIGURES = Path.of("target", "figures.txt");
 
-  private static final int INBOX_CAP = 10;
   private static final int CALLS = 5_000;
   private static final int WARM_UP_CALLS = 2_000;
   private static final int PULL_ENTRIES = 20;
@@ -48,15 +47,15 @@ class FiguresIT {
   @Test
   void importAppendPullAndRestart() throws IOException {
     ChatLog log = ChatLog.whole(ChatLog.Source.UBUNTU_IRC, nodes.directory());
-    ChatModel model = ChatModel.of(log, INBOX_CAP);
+    ChatModel model = ChatModel.of(log);
     ServerProcess node = nodes.start(NodeConfig.sized());
     try (TidelineClient client = TidelineClient.connect(node.endpoint())) {
       long start = System.nanoTime();
-      new ChatImport(nodes, node, log, INBOX_CAP).finish();
+      new ChatImport(nodes, node, log).finish();
       double seconds = (System.nanoTime() - start) / 1e9;
       note(
-          "import: %.1f s, %,.0f messages/s, %,.0f inbox writes/s%n",
-          seconds, log.messages().size() / seconds, model.inboxWrites() / seconds);
+          "import: %.1f s, %,.0f messages/s%n",
+          seconds, log.messages().size() / seconds);
 
       measureAppends(client);
       measurePulls(client, model);
@@ -66,7 +65,7 @@ class FiguresIT {
           "restart after kill -9: %.2f s, %,d log entries replayed%n",
           node.startup().toMillis() / 1e3, client.admin().nodeStatus().replayedEntries());
 
-      assertThat(new ChatCheck(client, log).compare("conversations", model.conversations(), false))
+      assertThat(new ChatCheck(client, log).compare("conversations", model.conversations()))
           .isEmpty();
     }
   }

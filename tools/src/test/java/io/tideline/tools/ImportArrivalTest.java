@@ -119,18 +119,18 @@ class ImportArrivalTest {
         """
             .formatted(parts, parts.replace("Knot?", "Bowline"));
     for (String file : List.of("parts-1.jsonl", "parts-2.jsonl")) {
-      assertThat(run(ExitCode.OK, Files.writeString(directory.resolve(file), export), "--no-inbox"))
+      assertThat(run(ExitCode.OK, Files.writeString(directory.resolve(file), export)))
           .contains("Fields not stored: note (1).");
       assertThat(texts("conversations", "parts")).containsExactly("", "Bowline");
     }
   }
 
   @Test
-  void inboxesFollowTheIdsAndAChangedTextIsAppendedOnRequest() throws Exception {
+  void aChangedTextIsAppendedOnRequest() throws Exception {
     run(ExitCode.OK, log("copies", "1 eve ok 1"));
     run(ExitCode.OK, log("copies", "1 eve ok 2"));
     run(ExitCode.OK, log("copies", "1 eve ok;1 eve fine 2"));
-    assertThat(texts("inbox", "eve")).containsExactly("ok", "ok");
+    assertThat(texts("conversations", "copies")).containsExactly("ok", "ok");
 
     run(ExitCode.OK, log("copies", "1 eve fine 2"), "--restore");
     assertThat(texts("conversations", "copies")).containsExactly("ok", "ok", "fine");
@@ -170,7 +170,7 @@ class ImportArrivalTest {
   void laterImportsRespectWhatUsersHaveDone() throws Exception {
     Messenger chat = client.messenger("im").createStores();
     chat.join("deck", "early");
-    String[] stores = {"--conversations", "im_conversations", "--inbox", "im_inboxes"};
+    String[] stores = {"--conversations", "im_conversations"};
     String first = "1 ana a;2 bo b;3 cy c";
     run(ExitCode.OK, log("deck", first), stores);
     assertThat(unread(chat, "early")).containsExactly(0L);
@@ -199,7 +199,7 @@ class ImportArrivalTest {
     Path log = log("deck", "1 ana a;2 bo b");
     assertThat(run(ExitCode.OK, log, "--conversations", "old_conversations"))
         .contains("members and read marks are left out");
-    run(ExitCode.OK, log, "--messenger", "old", "--no-inbox");
+    run(ExitCode.OK, log, "--messenger", "old");
     Messenger chat = client.messenger("old");
     assertThat(unread(chat, "ana")).containsExactly(0L);
     assertThat(chat.members("deck")).containsExactly("ana", "bo");
@@ -368,7 +368,7 @@ class ImportArrivalTest {
     Files.writeString(day, records);
     Messenger chat = client.messenger(prefix);
     if (wasPlain) {
-      run(ExitCode.OK, day, "--conversation", "c", "--conversations", chat.store(), "--no-inbox");
+      run(ExitCode.OK, day, "--conversation", "c", "--conversations", chat.store());
       assertThat(entries(chat).get(1).message().getString("thread")).contains("1710928801.1");
     }
     String[] options = {"--conversation", "c", "--messenger", prefix};
@@ -440,7 +440,7 @@ class ImportArrivalTest {
     }
     Messenger chat = client.messenger("order");
     for (Path day : days.subList(0, 2)) {
-      run(ExitCode.OK, day, "--conversation", "c", "--conversations", chat.store(), "--no-inbox");
+      run(ExitCode.OK, day, "--conversation", "c", "--conversations", chat.store());
     }
     for (Path day : days.subList(0, 2).reversed()) {
       run(
@@ -702,7 +702,7 @@ class ImportArrivalTest {
     Path log = export(source, name);
     Messenger target = client.messenger(name);
     if (wasPlain) {
-      run(ExitCode.OK, log, "--conversations", target.store(), "--no-inbox");
+      run(ExitCode.OK, log, "--conversations", target.store());
     }
 
     run(ExitCode.OK, log, "--messenger", name);

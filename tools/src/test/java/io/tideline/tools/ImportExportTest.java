@@ -7,6 +7,7 @@ import io.tideline.client.GeoPoint;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
 import io.tideline.client.ScanSpec;
+import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.server.config.NodeConfig;
@@ -89,9 +90,19 @@ class ImportExportTest {
 
     assertThat(texts("conversations", "a")).containsExactly("one", "ok", "ok", "ok", "end");
     assertThat(texts("conversations", "b")).containsExactly("x", "y", "z");
-    assertThat(texts("inbox", "ana"))
-        .containsExactly("one", "x", "ok", "y", "ok", "ok", "z", "end");
     assertThat(summary).contains("\"messages\":6", "\"new_messages\":3");
+  }
+
+  @Test
+  void onlyAMessengerGetsInboxes() throws Exception {
+    String file = log("a 1 one");
+    for (String option : List.of("--inbox=inbox", "--inbox-cap=5", "--inbox-ttl=7d")) {
+      assertThat(run(ExitCode.USAGE, "import", file, option)).contains("Unknown option", option);
+    }
+
+    assertThat(run(ExitCode.OK, "import", file)).contains("inboxes", "--messenger PREFIX");
+    assertThat(run(ExitCode.OK, "import", file, "--no-inbox")).contains("Nothing to do");
+    assertThat(client.stores().list()).map(StoreInfo::name).containsExactly("conversations");
   }
 
   @Test
@@ -104,7 +115,6 @@ class ImportExportTest {
     run(ExitCode.OK, "import", file.toString());
 
     assertThat(texts("conversations", "a")).containsExactly("one", "two");
-    assertThat(texts("inbox", "ana")).containsExactly("one", "x", "two");
   }
 
   @Test
@@ -124,18 +134,6 @@ class ImportExportTest {
     assertThat(imported).content().contains("one").doesNotContain("lunch?");
     assertThat(run(ExitCode.OK, "delivery", "bob", "team")).contains("chat_conversations");
     assertThat(run(ExitCode.OK, "delivery", "ana", "a")).doesNotContain("chat_conversations");
-  }
-
-  @Test
-  void expiredCopiesStayOutOfTheInboxes() throws Exception {
-    String first = "a " + daysAgo(1) + " one";
-    run(ExitCode.OK, "import", log(first), "--inbox-ttl", "2d");
-    assertThat(texts("inbox", "ana")).containsExactly("one");
-    passTheDedupWindow();
-
-    run(ExitCode.OK, "import", log(first, "a " + daysAgo(1) + " two"));
-
-    assertThat(texts("inbox", "ana")).containsExactly("two");
   }
 
   @Test
@@ -162,7 +160,6 @@ class ImportExportTest {
 
     assertThat(texts("conversations", "a"))
         .containsExactly("kept", "edited", "last", "new", "trimmed", "deleted", "typo", "recalled");
-    assertThat(texts("inbox", "ana")).hasSize(lines.length);
   }
 
   @Test
@@ -227,26 +224,12 @@ class ImportExportTest {
   }
 
   @Test
-  void aCopyThatWasDroppedStaysOutAlthoughItsFurtherFieldsHaveChanged() throws Exception {
-    run(ExitCode.OK, "import", log("a 1 one"));
-    client.trim(TimelineKey.of("inbox", "ana"), 1);
-    Path later = Path.of(log("a 1 one", "a 2 two"));
-    Files.writeString(later, Files.readString(later).replace("}", ",\"likes\":3}"));
-
-    run(ExitCode.OK, "import", later.toString());
-
-    assertThat(texts("conversations", "a")).containsExactly("one", "two");
-    assertThat(texts("inbox", "ana")).containsExactly("two");
-  }
-
-  @Test
   void anOlderExportAddsOnlyWhatTheNewerOneLacked() throws Exception {
     run(ExitCode.OK, "import", log("a 2 two", "a 3 three"));
 
     String told = run(ExitCode.OK, "import", log("a 1 one", "a 2 two"));
 
     assertThat(texts("conversations", "a")).containsExactly("two", "three", "one");
-    assertThat(texts("inbox", "ana")).containsExactly("two", "three", "one");
     assertThat(told).contains("times fall");
   }
 
@@ -258,7 +241,6 @@ class ImportExportTest {
     run(ExitCode.OK, "import", log("a 1 one", "a 2 two"));
 
     assertThat(texts("conversations", "a")).containsExactly("one", "two");
-    assertThat(texts("inbox", "ana")).containsExactly("one", "two");
   }
 
   @Test
@@ -282,7 +264,6 @@ class ImportExportTest {
   @Test
   void whatAnApplicationWroteIsExportedWithoutMetaAndNotImportedAgain() throws Exception {
     run(ExitCode.OK, "store", "create", "conversations", "--id", "name");
-    run(ExitCode.OK, "store", "create", "inbox", "--id", "user");
     TimelineKey timeline = TimelineKey.of("conversations", "a");
     client.append(timeline, Message.builder().put("sender", "ana").put("text", "no time").build());
     client.append(timeline, Message.of("event", "joined"));
@@ -294,7 +275,6 @@ class ImportExportTest {
             .put("image", new byte[] {1, 2, 3})
             .put("place", new GeoPoint(52.5, 13.25))
             .build());
-    client.append(TimelineKey.of("inbox", "ana"), Message.of("text", "see entry 3 of a"));
     client.append(TimelineKey.of("conversations", "gone"), Message.of("sender", "ana"));
     client.deleteTimeline(TimelineKey.of("conversations", "gone"));
     Path file = directory.resolve("out.jsonl");
@@ -308,7 +288,6 @@ class ImportExportTest {
     assertThat(Files.readAllLines(file).getLast())
         .endsWith("\"text\":\"\",\"image\":\"AQID\",\"place\":\"52.5,13.25\"}");
     assertThat(client.head(timeline).lastSequenceId()).isEqualTo(3);
-    assertThat(texts("inbox", "ana")).containsExactly("see entry 3 of a");
   }
 
   @Test
@@ -342,7 +321,6 @@ class ImportExportTest {
 
     assertThat(texts("conversations", "a")).containsExactly("one", "three", "again");
     assertThat(minutes("conversations", "a")).containsExactly(1L, 3L, 3L);
-    assertThat(minutes("inbox", "ana")).containsExactly(1L, 2L, 3L, 3L);
     assertThat(run(ExitCode.OK, "search", "conversations", "time:2024-02")).contains("two");
     assertThat(run(ExitCode.OK, "import", file)).contains("all 4 messages had been imported");
     assertThat(client.head(TimelineKey.of("conversations", "import")).exists()).isFalse();
@@ -378,19 +356,17 @@ class ImportExportTest {
       "a " + daysAgo(9) + " kept",
       "a " + daysAgo(1) + " new"
     };
-    String[] warnings = {"store conversations drops 2 of 4", "store inbox drops 1 of 4"};
+    String warning = "store conversations drops 2 of 4";
 
-    assertThat(run(ExitCode.OK, "import", log(lines), "--inbox-ttl", "7d", "--dry-run"))
-        .contains(warnings);
-    assertThat(run(ExitCode.OK, "import", log(lines), "--inbox-ttl", "7d", "-o", "json"))
-        .containsSubsequence(warnings[0], warnings[1], "\"expired_messages\":2,")
-        .contains("\"expired_in_inboxes\":1,");
+    assertThat(run(ExitCode.OK, "import", log(lines), "--dry-run"))
+        .contains(warning);
+    assertThat(run(ExitCode.OK, "import", log(lines), "-o", "json"))
+        .containsSubsequence(warning, "\"expired_messages\":2,");
     passTheDedupWindow();
     run(ExitCode.OK, "import", log(lines));
 
     assertThat(texts("conversations", "a")).containsExactly("kept", "new");
     assertThat(client.head(TimelineKey.of("conversations", "a")).lastSequenceId()).isEqualTo(2);
-    assertThat(client.head(TimelineKey.of("inbox", "ana")).lastSequenceId()).isEqualTo(1);
     assertThat(run(ExitCode.OK, "meta", "list", "conversations")).doesNotContain("gone");
   }
 
@@ -399,7 +375,7 @@ class ImportExportTest {
     run(ExitCode.OK, "store", "create", "conversations", "--id", "name", "--ttl", "30d");
     String[] lines = {"a 1 one", "a 2 ok", "a 2 ok"};
     String log = log(lines);
-    assertThat(run(ExitCode.OK, "import", log, "--inbox-ttl", "7d"))
+    assertThat(run(ExitCode.OK, "import", log))
         .containsSubsequence("add --import-time", "older than the TTL (3). With --import-time");
 
     assertThat(run(ExitCode.OK, "import", log, "--import-time", "--dry-run")).doesNotContain("TTL");
@@ -411,24 +387,6 @@ class ImportExportTest {
     assertThat(run(ExitCode.OK, "import", log(lines))).contains("Nothing new");
 
     assertThat(texts("conversations", "a")).containsExactly("one", "ok", "ok");
-    assertThat(texts("inbox", "ana")).containsExactly("one", "ok", "ok");
-  }
-
-  @Test
-  void removedCopiesOfOldMessagesStayOutAfterTheKeysAreForgotten() throws Exception {
-    String[] lines = {"a 1 trimmed", "a 2 kept", "a 3 recalled", "a 4 deleted"};
-    run(ExitCode.OK, "import", log(lines));
-    TimelineKey inbox = TimelineKey.of("inbox", "ana");
-    client.trim(inbox, 1);
-    client.recall(inbox, 3, false);
-    client.delete(inbox, 4, false);
-    passTheDedupWindow();
-
-    run(ExitCode.OK, "import", log(lines));
-    input = Files.newInputStream(Path.of(log(lines)));
-    run(ExitCode.OK, "import", "-");
-
-    assertThat(texts("inbox", "ana")).containsExactly("kept");
   }
 
   @Test
@@ -440,7 +398,6 @@ class ImportExportTest {
     run(ExitCode.OK, "import", log(line));
 
     assertThat(minutes("conversations", "a")).singleElement().matches(at -> at <= daysAgo(0));
-    assertThat(texts("inbox", "ana")).containsExactly("early");
   }
 
   @Test
@@ -470,7 +427,7 @@ class ImportExportTest {
   void aTableWithTwoReadingsWaitsForItsDialect() throws Exception {
     Path table =
         Files.writeString(directory.resolve("rows"), "a\tana\t2024-04-03 10:00Z\t\"up\\nwind\"\n");
-    String command = "import " + table + " --no-inbox --header room,sender,time,text";
+    String command = "import " + table + " --header room,sender,time,text";
 
     assertThat(run(ExitCode.USAGE, command.split(" "))).contains("line 1", "--dialect mysql-batch");
     run(ExitCode.OK, (command + " --dialect mysql-batch").split(" "));
@@ -519,7 +476,6 @@ class ImportExportTest {
 
     assertThat(texts("conversations", "stdin:1:1283a39a"))
         .containsExactly("go on", "go on", "stop");
-    assertThat(texts("inbox", "user")).containsExactly("go on", "go on", "stop");
     assertThat(
             client
                 .get(TimelineKey.of("conversations", "stdin:1:1283a39a"), 1)

@@ -44,14 +44,14 @@ public final class ChatCheck {
   }
 
   /** Checks every timeline of a store; returns the differences, none if all is well. */
-  public List<String> compare(String store, Map<String, int[]> expected, boolean inboxes) {
+  public List<String> compare(String store, Map<String, int[]> expected) {
     try (ExecutorService readers = Executors.newFixedThreadPool(READERS)) {
       List<Future<?>> reads = new ArrayList<>();
       expected.forEach(
           (name, lines) ->
               reads.add(
                   readers.submit(
-                      () -> compareTimeline(TimelineKey.of(store, name), lines, inboxes))));
+                      () -> compareTimeline(TimelineKey.of(store, name), lines))));
       for (Future<?> read : reads) {
         read.get();
       }
@@ -62,7 +62,7 @@ public final class ChatCheck {
     return differences.stream().limit(DIFFERENCES_MAX).toList();
   }
 
-  private void compareTimeline(TimelineKey timeline, int[] lines, boolean inbox) {
+  private void compareTimeline(TimelineKey timeline, int[] lines) {
     int index = 0;
     for (Entry entry : client.scan(ScanSpec.builder(timeline).pageSize(1_000).build())) {
       if (index == lines.length) {
@@ -70,7 +70,7 @@ public final class ChatCheck {
         return;
       }
       ChatLog.Message message = log.messages().get(lines[index]);
-      if (entry.sequenceId() != index + 1 || !holds(entry, message, inbox)) {
+      if (entry.sequenceId() != index + 1 || !holds(entry, message)) {
         differ(timeline, "at id " + (index + 1) + ": expected " + message + ", found " + entry);
         return;
       }
@@ -81,13 +81,12 @@ public final class ChatCheck {
     }
   }
 
-  private static boolean holds(Entry entry, ChatLog.Message message, boolean inbox) {
+  private static boolean holds(Entry entry, ChatLog.Message message) {
     Message fields = entry.message();
     return entry.kind() == EntryKind.MESSAGE
         && fields.getString("sender").equals(Optional.of(message.sender()))
         && fields.getString("text").equals(Optional.of(message.text()))
-        && fields.getLong("ts_ms").equals(OptionalLong.of(message.timeMillis()))
-        && (!inbox || fields.getString("conversation").equals(Optional.of(message.conversation())));
+        && fields.getLong("ts_ms").equals(OptionalLong.of(message.timeMillis()));
   }
 
   /** The heads must agree with the entries: last id and number of appends. */

@@ -34,7 +34,7 @@ import org.HdrHistogram.Histogram;
  */
 final class DemoScript {
   private static final ChatTarget TARGET =
-      new ChatTarget(DemoStores.CONVERSATIONS, Optional.empty());
+      new ChatTarget(DemoStores.CONVERSATIONS);
 
   /** How long writers wait for the killed node: longer than the node may take to come back. */
   private static final Duration PATIENCE = Duration.ofSeconds(180);
@@ -192,8 +192,6 @@ final class DemoScript {
               new ChatWriter.Position(i + 1L, "line " + (i + 1), ""),
               message,
               Optional.of("demo-" + i),
-              "demo-" + i,
-              List.of(),
               first));
       report(writer, from, progress);
     }

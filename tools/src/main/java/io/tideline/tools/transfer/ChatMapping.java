@@ -19,9 +19,6 @@ import java.util.TreeMap;
 
 /**
  * Chat messages as messages of a store and back.
- *
- * <p>In a conversation's timeline the identifier says which conversation it is; in an inbox a field
- * does.
  */
 public final class ChatMapping {
   private ChatMapping() {}
@@ -35,26 +32,13 @@ public final class ChatMapping {
    * @param isDated false if the message's time is unknown, and so is not stored
    */
   static Message forConversation(ChatMessage chat, boolean isDated) {
-    return fields(chat, isDated).build();
-  }
-
-  /** The message for an inbox. */
-  public static Message forInbox(ChatMessage chat) {
-    return forInbox(chat, true);
-  }
-
-  static Message forInbox(ChatMessage chat, boolean isDated) {
-    return fields(chat, isDated).put(ChatFormat.CONVERSATION, chat.conversation()).build();
-  }
-
-  private static Message.Builder fields(ChatMessage chat, boolean isDated) {
     Message.Builder fields = Message.builder().put(ChatFormat.SENDER, chat.sender());
     if (isDated) {
       fields.put(ChatFormat.TIME_MILLIS, chat.timeMillis());
     }
     fields.put(ChatFormat.TEXT, chat.text());
     chat.extra().properties().forEach(extra -> fields.put(extra.getKey(), value(extra.getValue())));
-    return fields;
+    return fields.build();
   }
 
   private static Value value(JsonNode node) {

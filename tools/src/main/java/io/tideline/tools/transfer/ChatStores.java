@@ -18,22 +18,18 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.StoreLookup;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.formats.Fields;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The two kinds of store chat lives in: made if absent, checked if present. */
-public final class ChatStores {
+/** The stores that chat lives in: made if absent, checked if present. */
+final class ChatStores {
   private ChatStores() {}
 
   /** DENSE, one timeline per conversation, kept for ever. */
-  public static StoreInfo conversations(TidelineClient client, String name) {
-    return ensure(client, name, "conversation", Optional.empty());
-  }
-
-  /** DENSE, one timeline per user; {@code ttl} counts only if the store has to be made. */
-  public static StoreInfo inboxes(TidelineClient client, String name, Optional<Duration> ttl) {
-    return ensure(client, name, "user", ttl);
+  static StoreInfo conversations(TidelineClient client, String name) {
+    StoreInfo store = StoreLookup.find(client, name).orElseGet(() -> create(client, name));
+    requireFit(store);
+    return store;
   }
 
   /** Makes sender, texts and time of a store's chat searchable, unless it has an index already. */
@@ -57,8 +53,7 @@ public final class ChatStores {
    *
    * @return a warning if the cluster is too old for that, or the account may not
    */
-  static Optional<String> messenger(
-      TidelineClient client, String prefix, Optional<Duration> inboxTtl) {
+  static Optional<String> messenger(TidelineClient client, String prefix) {
     Messenger chat = client.messenger(prefix);
     // The index is no request of the user, so an existing store may have another.
     MessengerSettings settings =
@@ -67,7 +62,7 @@ public final class ChatStores {
             : MessengerSettings.defaults().withIndex(schema());
     boolean isNew = delivery(client, chat.store()).isEmpty();
     try {
-      chat.createStores(inboxTtl.map(settings::withInboxTtl).orElse(settings));
+      chat.createStores(settings);
       if (isNew) {
         index(client, chat.store());
       }
@@ -96,21 +91,11 @@ public final class ChatStores {
     }
   }
 
-  private static StoreInfo ensure(
-      TidelineClient client, String name, String field, Optional<Duration> ttl) {
-    StoreInfo store =
-        StoreLookup.find(client, name).orElseGet(() -> create(client, name, field, ttl));
-    requireFit(store);
-    return store;
-  }
-
-  private static StoreInfo create(
-      TidelineClient client, String name, String field, Optional<Duration> ttl) {
+  private static StoreInfo create(TidelineClient client, String name) {
     StoreSpec.Builder spec =
         StoreSpec.builder(name)
-            .identifierField(field, IdentifierType.STRING)
+            .identifierField("conversation", IdentifierType.STRING)
             .sequenceMode(SequenceMode.DENSE);
-    ttl.ifPresent(spec::ttl);
     try {
       return client.stores().create(spec.build()).store();
     } catch (TidelineException raced) {

@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,8 +26,8 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes chat messages to their conversation and to inboxes, many at once, and knows through which
- * line everything is acknowledged.
+ * Writes chat messages to their conversations, many at once, and knows through which line
+ * everything is acknowledged.
  *
  * <p>Threading: one thread submits; acknowledgements come on the sink's threads. The lock of {@code
  * lines} guards that queue and {@code lastIds}.
@@ -39,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * the first failure nothing more is submitted.
  */
 public final class ChatWriter {
-  /** Fills several batches of 1,000 on both stores, and is a few megabytes of messages. */
+  /** Fills several batches of 1,000, and is a few megabytes of messages. */
   public static final int IN_FLIGHT_MAX = 16_000;
 
   /** An hour, in microseconds: longer waits are shown as this. */
@@ -61,8 +60,6 @@ public final class ChatWriter {
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private final Histogram latencyMicros = new ConcurrentHistogram(LATENCY_MICROS_MAX, 3);
   private final AtomicLong messages = new AtomicLong();
-  private final AtomicLong newMessages = new AtomicLong();
-  private final AtomicLong inboxWrites = new AtomicLong();
   private final AtomicLong duplicates = new AtomicLong();
   private volatile Position acknowledged;
 
@@ -82,27 +79,22 @@ public final class ChatWriter {
    * What has been done so far.
    *
    * @param messages messages acknowledged in their conversations
-   * @param inboxWrites entries acknowledged in inboxes
-   * @param duplicates acknowledged writes, of both kinds, that had been there already
+   * @param duplicates those of them that had been there already
    */
-  public record Counts(long messages, long inboxWrites, long duplicates) {}
+  public record Counts(long messages, long duplicates) {}
 
   /**
    * One message to write.
    *
    * @param position where it stands
    * @param message the message
-   * @param conversationKey message key in its conversation; empty if it is not to be written there
-   * @param inboxKey message key in the inboxes
-   * @param recipients whose inboxes it goes to
+   * @param conversationKey message key in its conversation; empty if it is not to be written
    * @param describe whether it is the first of its conversation, whose meta is then put
    */
   public record Submission(
       Position position,
       ChatMessage message,
       Optional<String> conversationKey,
-      String inboxKey,
-      List<String> recipients,
       boolean describe) {}
 
   private static final class PendingLine {
@@ -195,9 +187,6 @@ public final class ChatWriter {
     submission
         .conversationKey()
         .ifPresentOrElse(key -> appendToConversation(line, key), () -> acknowledge(line));
-    if (!submission.recipients().isEmpty()) {
-      appendToInboxes(line);
-    }
   }
 
   private void appendToConversation(PendingLine line, String key) {
@@ -212,28 +201,13 @@ public final class ChatWriter {
         append(item.withMessageKey(key), chat),
         result -> {
           latencyMicros.recordValue(micros(sentNanos));
-          if (!result.duplicate()) {
+          if (result.duplicate()) {
+            duplicates.incrementAndGet();
+          } else {
             line.sequenceId = result.sequenceId();
-            newMessages.incrementAndGet();
           }
           messages.incrementAndGet();
-          count(result);
         });
-  }
-
-  private void appendToInboxes(PendingLine line) {
-    Submission submission = line.submission;
-    Message forInbox = ChatMapping.forInbox(submission.message(), times.isDated());
-    for (String recipient : submission.recipients()) {
-      AppendItem copy = AppendItem.of(target.inbox(recipient), forInbox);
-      watch(
-          line,
-          append(copy.withMessageKey(submission.inboxKey()), submission.message()),
-          result -> {
-            inboxWrites.incrementAndGet();
-            count(result);
-          });
-    }
   }
 
   private CompletableFuture<AppendResult> append(AppendItem item, ChatMessage chat) {
@@ -243,12 +217,6 @@ public final class ChatWriter {
   private long micros(long sentNanos) {
     long micros = (nanoClock.getAsLong() - sentNanos) / 1_000;
     return Math.clamp(micros, 0, LATENCY_MICROS_MAX);
-  }
-
-  private void count(AppendResult result) {
-    if (result.duplicate()) {
-      duplicates.incrementAndGet();
-    }
   }
 
   private <T> void watch(PendingLine line, CompletableFuture<T> write, Consumer<T> whenDone) {
@@ -302,7 +270,7 @@ public final class ChatWriter {
   }
 
   private static int writes(Submission submission) {
-    return 1 + submission.recipients().size() + (submission.describe() ? 1 : 0);
+    return submission.describe() ? 2 : 1;
   }
 
   private void checkOrder(PendingLine done) {
@@ -376,12 +344,7 @@ public final class ChatWriter {
   }
 
   public Counts counts() {
-    return new Counts(messages.get(), inboxWrites.get(), duplicates.get());
-  }
-
-  /** Those of the acknowledged messages that had not been there. */
-  long newMessages() {
-    return newMessages.get();
+    return new Counts(messages.get(), duplicates.get());
   }
 
   /** Times from submission to acknowledgement of messages in their conversations, microseconds. */

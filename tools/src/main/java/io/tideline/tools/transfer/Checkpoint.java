@@ -48,39 +48,18 @@ record Checkpoint(
    *
    * @param clusterId the cluster
    * @param conversationsStoreId id of the conversations store
-   * @param inboxStoreId id of the inbox store, 0 without inboxes
-   * @param inboxCap inboxes per message at most, 0 without inboxes
    * @param createdMillis when the conversations store was created, 0 if the checkpoint does not say
    */
   record Target(
       String clusterId,
       long conversationsStoreId,
-      long inboxStoreId,
-      int inboxCap,
       long createdMillis) {
     boolean isSameAs(Target other) {
-      return mayShareAClusterWith(other)
-          && conversationsStoreId == other.conversationsStoreId
-          && inboxStoreId == other.inboxStoreId
-          && inboxCap == other.inboxCap;
-    }
-
-    boolean sharesAStoreWith(Target other) {
-      return mayShareAClusterWith(other)
-          && (writesTo(other.conversationsStoreId) || writesTo(other.inboxStoreId));
-    }
-
-    private boolean mayShareAClusterWith(Target other) {
       boolean wasWiped =
-          conversationsStoreId == other.conversationsStoreId
-              && createdMillis != 0
-              && other.createdMillis != 0
-              && createdMillis != other.createdMillis;
-      return clusterId.equals(other.clusterId) && !wasWiped;
-    }
-
-    private boolean writesTo(long storeId) {
-      return storeId != 0 && (storeId == conversationsStoreId || storeId == inboxStoreId);
+          createdMillis != 0 && other.createdMillis != 0 && createdMillis != other.createdMillis;
+      return clusterId.equals(other.clusterId)
+          && conversationsStoreId == other.conversationsStoreId
+          && !wasWiped;
     }
   }
 
@@ -98,7 +77,7 @@ record Checkpoint(
     return line > 0 || isUnfinished();
   }
 
-  /** Whether lines after {@link #line} may have reached some of their timelines. */
+  /** Whether lines after {@link #line} may have reached their timelines. */
   boolean isUnfinished() {
     return attemptedSinceMillis != 0;
   }
@@ -131,8 +110,6 @@ record Checkpoint(
         new Target(
             json.path("cluster_id").asText(),
             json.path("conversations_store_id").asLong(),
-            json.path("inbox_store_id").asLong(),
-            json.path("inbox_cap").asInt(),
             json.path("conversations_created_ms").asLong());
     long line = json.path("line").asLong();
     String chain = json.path("chain").asText();
@@ -189,8 +166,6 @@ record Checkpoint(
     json.put("format", FORMAT).put("version", VERSION);
     json.put("cluster_id", target.clusterId());
     json.put("conversations_store_id", target.conversationsStoreId());
-    json.put("inbox_store_id", target.inboxStoreId());
-    json.put("inbox_cap", target.inboxCap());
     if (target.createdMillis() != 0) {
       json.put("conversations_created_ms", target.createdMillis());
     }

@@ -1,7 +1,5 @@
 package io.tideline.tools.transfer;
 
-import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -28,9 +26,6 @@ final class CheckpointFiles {
   /**
    * The file with the checkpoint of {@code target}. If it has none, one at the start is made, so
    * that an import that begins at the same time takes another name.
-   *
-   * @throws ToolException if it has sent nothing, and another import has sent lines to one of its
-   *     stores
    */
   static Path of(Checkpoint.Target target, Path first) throws IOException {
     while (true) {
@@ -57,29 +52,14 @@ final class CheckpointFiles {
 
   private static Optional<Path> find(Checkpoint.Target target, Path first) throws IOException {
     Path unused = null;
-    Path overlapping = null;
     for (Path file : existing(first)) {
       Optional<Checkpoint> found = Checkpoint.read(file);
-      if (found.isEmpty()) {
-        continue;
-      }
-      if (found.get().target().isSameAs(target)) {
+      if (found.isPresent() && found.get().target().isSameAs(target)) {
         if (found.get().isBegun()) {
           return Optional.of(file);
         }
-        unused = file; // It knows of no line, so it guards against nothing.
-      } else if (found.get().isBegun() && found.get().target().sharesAStoreWith(target)) {
-        overlapping = file;
+        unused = file;
       }
-    }
-    if (overlapping != null) {
-      throw new ToolException(
-          ExitCode.DATA,
-          overlapping
-              + " is of an import into one of the same stores, but not into the other or with"
-              + " another --inbox-cap: conversations and inboxes would no longer match",
-          "Name other stores with both --conversations and --inbox (or --no-inbox). Or remove the"
-              + " checkpoint: the import then writes what the conversations lack, with its copies.");
     }
     return Optional.ofNullable(unused);
   }

@@ -17,11 +17,9 @@ import io.tideline.tools.cli.StoreLookup;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** {@code import --dry-run}: reads all input, and shows its first rows and its counts. */
 final class DryRun {
@@ -46,13 +44,13 @@ final class DryRun {
     this.file = file;
   }
 
-  /** Asks the cluster only about its size limit and the stores, and does without an answer. */
+  /** Asks the cluster only about its size limit and the store, and does without an answer. */
   void run(TidelineClient client, boolean importTime) throws IOException {
     boolean isDated = file.format().hasTimes();
     boolean wantsOwnTimes = isDated && !importTime;
     int bytesMax = 0;
     EntryTimes times =
-        wantsOwnTimes ? own(Optional.empty(), Optional.empty()) : EntryTimes.ofTheImport(isDated);
+        wantsOwnTimes ? own(Optional.empty()) : EntryTimes.ofTheImport(isDated);
     try {
       bytesMax = client.access().caller().messageBytesMax();
       if (wantsOwnTimes) {
@@ -60,12 +58,12 @@ final class DryRun {
       }
     } catch (TidelineException unanswered) {
       output.warn(
-          "warning: the size limit and the stores' TTLs were not checked: "
+          "warning: the size limit and the store's TTL were not checked: "
               + unanswered.getMessage());
     }
     try (ImportInput input = file.openChecked(options.times(), times)) {
       Survey survey = input.survey();
-      SizeLimit limit = new SizeLimit(bytesMax, options.target(), isDated);
+      SizeLimit limit = new SizeLimit(bytesMax, isDated);
       output.list(COLUMNS, firstRows(input, limit).stream(), "");
       output.gap();
       survey.bad().shown().forEach(bad -> context.err().println("skipped " + bad));
@@ -77,36 +75,21 @@ final class DryRun {
               survey.unread(),
               survey.bad().count(),
               survey.expired(),
-              survey.withoutCopies(),
               0);
       output.done(sentence(survey) + leftOut.sentences(), json(survey, leftOut));
     }
   }
 
   private EntryTimes times(TidelineClient client) {
-    Optional<StoreInfo> conversations = find(client, options.target().conversations());
-    Optional<StoreInfo> inboxes = options.target().inboxes().flatMap(name -> find(client, name));
-    Optional<String> refusal =
-        StoreTimes.refusal(
-            client,
-            Stream.concat(conversations.stream(), inboxes.stream()).map(StoreInfo::name).toList());
-    refusal.ifPresent(output::warn);
-    return refusal.isPresent() ? EntryTimes.ofTheImport(true) : own(conversations, inboxes);
-  }
-
-  private EntryTimes own(Optional<StoreInfo> conversations, Optional<StoreInfo> inboxes) {
-    Optional<Duration> inboxTtl =
-        inboxes.isPresent()
-            ? inboxes.get().options().ttl()
-            : options.target().inboxes().flatMap(toBeMade -> options.inboxTtl());
-    return EntryTimes.own(
-        conversations.flatMap(store -> store.options().ttl()), inboxTtl, context.wallClock());
-  }
-
-  private static Optional<StoreInfo> find(TidelineClient client, String name) {
-    Optional<StoreInfo> store = StoreLookup.find(client, name);
+    Optional<StoreInfo> store = StoreLookup.find(client, options.target().conversations());
     store.ifPresent(ChatStores::requireFit);
-    return store;
+    Optional<String> refusal = store.flatMap(found -> StoreTimes.refusal(client, found.name()));
+    refusal.ifPresent(output::warn);
+    return refusal.isPresent() ? EntryTimes.ofTheImport(true) : own(store);
+  }
+
+  private EntryTimes own(Optional<StoreInfo> store) {
+    return EntryTimes.own(store.flatMap(found -> found.options().ttl()), context.wallClock());
   }
 
   /** Goes on to the end, to meet every message that is too large. */

@@ -14,30 +14,27 @@ import java.util.Optional;
  * @param isDated whether the messages have times
  * @param areOwn whether entries bear the times of their messages, and not that of the import
  * @param conversationsFromMillis older messages have expired in the conversations
- * @param inboxesFromMillis older messages have expired in the inboxes
  * @param clock tells which messages lie in the future
  */
 record EntryTimes(
     boolean isDated,
     boolean areOwn,
     long conversationsFromMillis,
-    long inboxesFromMillis,
     InstantSource clock) {
 
   /** Entries bear the time at which they are written. */
   static EntryTimes ofTheImport(boolean isDated) {
-    return new EntryTimes(isDated, false, 0, 0, InstantSource.fixed(Instant.EPOCH));
+    return new EntryTimes(isDated, false, 0, InstantSource.fixed(Instant.EPOCH));
   }
 
   /** Entries bear the times of their messages. */
   static EntryTimes own(
-      Optional<Duration> conversationTtl, Optional<Duration> inboxTtl, InstantSource clock) {
+      Optional<Duration> conversationTtl,  InstantSource clock) {
     long now = clock.millis();
     return new EntryTimes(
         true,
         true,
         conversationTtl.map(ttl -> now - ttl.toMillis()).orElse(0L),
-        inboxTtl.map(ttl -> now - ttl.toMillis()).orElse(0L),
         clock);
   }
 
@@ -54,10 +51,6 @@ record EntryTimes(
 
   boolean hasExpired(long timeMillis) {
     return timeMillis < conversationsFromMillis;
-  }
-
-  boolean copyHasExpired(long timeMillis) {
-    return timeMillis < inboxesFromMillis;
   }
 
   /** The time by which an entry without the field {@code ts_ms} is compared with the messages. */

@@ -49,8 +49,7 @@ final class GuardedSink implements AppendSink {
   @Override
   public CompletableFuture<AppendResult> append(AppendItem item) {
     TimelineKey timeline = item.timeline();
-    if (timeline.store().equals(chat.store())
-        && areGuarded.computeIfAbsent(timeline, this::isGuarded)) {
+    if (areGuarded.computeIfAbsent(timeline, this::isGuarded)) {
       CompletableFuture<AppendResult> result =
           lastSent
               .getOrDefault(timeline, CompletableFuture.completedFuture(NOT_ADDED))

@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -42,7 +41,7 @@ import picocli.CommandLine.TypeConversionException;
 /** {@code tideline import}. */
 @Command(
     name = "import",
-    description = "Write a chat log or a chat export into conversations and inboxes; resumable.",
+    description = "Write a chat log or a chat export into a messenger or a store; resumable.",
     footer = {
       "",
       "The content of FILE tells its format. --dry-run shows how it is read.",
@@ -52,12 +51,10 @@ import picocli.CommandLine.TypeConversionException;
       "ts_ms may also be a time such as 2026-01-05T09:00:00Z. Further fields are kept unless they are",
       "null; objects and lists of anything but strings are kept as JSON text.",
       "",
-      "Each message is appended to its conversation's timeline, and to the inbox of everybody who"
-          + " has",
-      "spoken in that conversation so far, up to the --inbox-cap most recent speakers. The stores"
-          + " are",
-      "created if they do not exist. A file is sorted by time, in TMPDIR if it is large. A log from a",
-      "pipe, a WhatsApp chat and messages without times keep their order.",
+      "Each message is appended to its conversation's timeline. With --messenger, members join too,",
+      "and their devices get what is sent afterwards. The stores are created if they do not exist.",
+      "A file is sorted by time, in TMPDIR if it is large. A log from a pipe, a WhatsApp chat and",
+      "messages without times keep their order.",
       "",
       "Entries bear the times of their messages if the account may manage the stores. Messages that a",
       "store's TTL would drop are announced first, and left out; --import-time keeps them.",
@@ -68,21 +65,20 @@ import picocli.CommandLine.TypeConversionException;
       "",
       "Last line with --output json:"
           + " {\"lines\",\"resumed_from_line\",\"conversations\",\"messages\",",
-      "\"inbox_writes\",\"duplicates\",\"bad_lines\",\"elapsed_ms\",\"messages_per_second\",",
-      "\"inbox_writes_per_second\",\"p50_ms\",\"p99_ms\",\"new_messages\",\"removed_messages\",\"out_of_order\",",
-      "\"format\",\"own_times\",\"expired_messages\",\"expired_in_inboxes\",\"left_out\",\"left_out_fields\",\"left_out_files\"}",
-      "\"messages\" and \"inbox_writes\" include the \"duplicates\", which were there already.",
+      "\"duplicates\",\"bad_lines\",\"elapsed_ms\",\"messages_per_second\",",
+      "\"p50_ms\",\"p99_ms\",\"new_messages\",\"removed_messages\",\"out_of_order\",",
+      "\"format\",\"own_times\",\"expired_messages\",\"left_out\",\"left_out_fields\",\"left_out_files\"}",
+      "\"messages\" includes the \"duplicates\", which were there already.",
       "",
       "Examples:",
       "  tideline import chat.jsonl.gz",
       "  tideline import chat.jsonl.gz --index && tideline search conversations lunch",
-      "  tideline import chat.jsonl --inbox-ttl 14d --inbox-cap 50",
       "  tideline import slack-export.zip --messenger im",
       "  tideline import chat.zip --time-unit s",
       "  tideline import slack-export.zip --dry-run",
       "  tideline import _chat.txt --conversation Choir --date-order dmy --time-zone Europe/Berlin",
       "  tideline import messages.csv --column sender=author --column time=created",
-      "  zcat logs/*.gz | tideline import - --no-inbox --output json",
+      "  zcat logs/*.gz | tideline import - --output json",
     })
 public final class ImportCommand implements Callable<Integer> {
   private static final String CHECKPOINT_SUFFIX = ".tideline-checkpoint";
@@ -90,7 +86,7 @@ public final class ImportCommand implements Callable<Integer> {
   /** The other checkpoint has passed over the messages that a TTL dropped. */
   private static final String IMPORT_TIME_CHECKPOINT_SUFFIX = ".import-time" + CHECKPOINT_SUFFIX;
 
-  /** Before its take-over, a store's imports had other inboxes, and so another checkpoint. */
+  /** The import into a messenger has its own checkpoint, also after a store's take-over. */
   private static final String MESSENGER_CHECKPOINT_INFIX = ".messenger";
 
   private static final String MESSENGER_STORE_SUFFIX = "_conversations";
@@ -158,13 +154,6 @@ public final class ImportCommand implements Callable<Integer> {
   private String conversations;
 
   @Option(
-      names = "--inbox",
-      paramLabel = "STORE",
-      defaultValue = "inbox",
-      description = "Store of the inboxes (default: ${DEFAULT-VALUE}).")
-  private String inbox;
-
-  @Option(
       names = "--messenger",
       paramLabel = "PREFIX",
       description =
@@ -178,7 +167,7 @@ public final class ImportCommand implements Callable<Integer> {
           "Only records: a messenger gets reactions as addReaction writes them, also without this option.")
   private @Nullable String reactions;
 
-  @Option(names = "--no-inbox", description = "Write conversations only.")
+  @Option(names = "--no-inbox", description = "Changes nothing: only a messenger has inboxes.")
   private boolean noInbox;
 
   @Option(
@@ -186,23 +175,6 @@ public final class ImportCommand implements Callable<Integer> {
       description =
           "Give the store of the conversations an index of sender, text, card_text and ts_ms for 'tideline search', unless it has one.")
   private boolean index;
-
-  @Option(
-      names = "--inbox-cap",
-      paramLabel = "N",
-      defaultValue = "20",
-      description =
-          "Inboxes per message at most: those of the most recent speakers. In larger rooms reading"
-              + " the conversation is cheaper than writing to everybody (default:"
-              + " ${DEFAULT-VALUE}).")
-  private int inboxCap;
-
-  @Option(
-      names = "--inbox-ttl",
-      paramLabel = "DURATION",
-      converter = ConnectionOptions.DurationConverter.class,
-      description = "Expiry of inbox entries, if the store has to be created; for example 14d.")
-  private @Nullable Duration inboxTtl;
 
   @Option(
       names = "--checkpoint",
@@ -286,9 +258,9 @@ public final class ImportCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (messenger != null) {
-      if (isGiven("--conversations") || isGiven("--inbox")) {
+      if (spec.commandLine().getParseResult().hasMatchedOption("--conversations")) {
         throw new ParameterException(
-            spec.commandLine(), "--messenger names the stores; omit --conversations and --inbox");
+            spec.commandLine(), "--messenger names the stores; omit --conversations");
       }
       conversations = messenger + MESSENGER_STORE_SUFFIX;
     }
@@ -326,29 +298,21 @@ public final class ImportCommand implements Callable<Integer> {
               + conversations
               + " has no delivery; add --messenger PREFIX");
     }
-    ImportOptions asked =
-        options(
-            messenger != null
-                || (delivery.isPresent()
-                    && (!isGiven("--inbox") || inbox.equals(delivery.get().inboxStore()))));
+    ImportOptions asked = options(messenger != null || delivery.isPresent());
     StoreInfo conversationStore = ChatStores.conversations(patient, conversations);
-    Optional<StoreInfo> inboxStore =
-        asked.target().inboxes().map(name -> ChatStores.inboxes(patient, name, asked.inboxTtl()));
     Checkpoint.Target target =
         new Checkpoint.Target(
             caller.clusterId(),
             conversationStore.storeId(),
-            inboxStore.map(StoreInfo::storeId).orElse(0L),
-            asked.inboxCap(),
             conversationStore.createTime().toEpochMilli());
     ImportOptions options = withCheckpointOf(target, asked, output);
     if (index) {
       ChatStores.index(patient, conversations);
     }
-    Duration dedupWindow = inboxStore.orElse(conversationStore).options().dedupWindow();
+    Duration dedupWindow = conversationStore.options().dedupWindow();
     EntryTimes times =
         input.format().hasTimes() && !importTime
-            ? times(patient, conversationStore, inboxStore, output)
+            ? times(patient, conversationStore, output)
             : EntryTimes.ofTheImport(input.format().hasTimes());
     Optional<MemberRemoval> removal =
         delivery.map(_ -> new MemberRemoval(patient, conversations, output::warn));
@@ -389,7 +353,7 @@ public final class ImportCommand implements Callable<Integer> {
   private Optional<DeliverySettings> delivery(TidelineClient client, Output output) {
     Optional<String> refusal =
         Optional.ofNullable(messenger)
-            .flatMap(prefix -> ChatStores.messenger(client, prefix, Optional.ofNullable(inboxTtl)));
+            .flatMap(prefix -> ChatStores.messenger(client, prefix));
     Optional<DeliverySettings> found = ChatStores.delivery(client, conversations);
     if (found.isEmpty() && refusal.isPresent()) {
       output.warn(refusal.get());
@@ -397,31 +361,18 @@ public final class ImportCommand implements Callable<Integer> {
       output.note(
           "Store "
               + conversations
-              + " has no delivery, so members and read marks are left out."
+              + " has no delivery, so inboxes, members and read marks are left out."
               + " --messenger PREFIX imports with them into PREFIX_conversations, also later.");
     }
     return found;
   }
 
-  private boolean isGiven(String option) {
-    return spec.commandLine().getParseResult().hasMatchedOption(option);
-  }
-
-  private EntryTimes times(
-      TidelineClient client, StoreInfo conversations, Optional<StoreInfo> inboxes, Output output) {
-    Optional<String> refusal =
-        StoreTimes.refusal(
-            client,
-            Stream.concat(Stream.of(conversations), inboxes.stream())
-                .map(StoreInfo::name)
-                .toList());
+  private EntryTimes times(TidelineClient client, StoreInfo store, Output output) {
+    Optional<String> refusal = StoreTimes.refusal(client, store.name());
     refusal.ifPresent(output::warn);
     return refusal.isPresent()
         ? EntryTimes.ofTheImport(true)
-        : EntryTimes.own(
-            conversations.options().ttl(),
-            inboxes.flatMap(store -> store.options().ttl()),
-            context.wallClock());
+        : EntryTimes.own(store.options().ttl(), context.wallClock());
   }
 
   /** The content does not tell a table without a header. Both formats read any separator. */
@@ -458,14 +409,9 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   /**
-   * @param isDelivered whether the inboxes are the cluster's to write
+   * @param isDelivered whether the conversations are a messenger's
    */
   private ImportOptions options(boolean isDelivered) {
-    if (inboxCap < 1 || inboxCap > 10_000) {
-      throw new ParameterException(
-          spec.commandLine(),
-          "--inbox-cap must be 1 to 10000, got " + inboxCap + "; --no-inbox writes none");
-    }
     if (reactions != null && !reactions.equalsIgnoreCase("records")) {
       throw new ParameterException(
           spec.commandLine(),
@@ -485,10 +431,7 @@ public final class ImportCommand implements Callable<Integer> {
     Optional<Path> source = file.equals("-") ? Optional.empty() : Optional.of(Path.of(file));
     return new ImportOptions(
         source,
-        new ChatTarget(
-            conversations, noInbox || isDelivered ? Optional.empty() : Optional.of(inbox)),
-        noInbox || isDelivered ? 0 : inboxCap,
-        Optional.ofNullable(inboxTtl),
+        new ChatTarget(conversations),
         checkpoint != null
             ? Optional.of(checkpoint)
             : source.filter(any -> !dryRun).map(path -> checkpointBeside(path, isDelivered)),

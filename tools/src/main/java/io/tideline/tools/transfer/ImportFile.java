@@ -176,13 +176,9 @@ final class ImportFile implements Closeable {
     return spool(times, entryTimes, isLog() ? !isPipe : !format.keepsFileOrder());
   }
 
-  /**
-   * Returns false as soon as the log needs sorting. An inbox mixes conversations, so with inboxes
-   * the order between them counts too.
-   */
+  /** Returns false as soon as the log needs sorting. */
   private boolean surveyWhileInOrder(Path path, TimeFormat times, Survey survey, boolean keepsOrder)
       throws IOException {
-    boolean hasInboxes = options.target().inboxes().isPresent();
     double size = (double) Math.max(1, Files.size(path));
     try (LogReader reader = new LogReader(bytes(), survey.unread()::add);
         Progress progress = new Progress(context, "read", "messages")) {
@@ -195,7 +191,7 @@ final class ImportFile implements Closeable {
         } catch (MalformedLineException toldWhenItIsReached) {
           continue;
         }
-        if (!keepsOrder && (hasInboxes ? survey.timesFall() : survey.timesFallInAConversation())) {
+        if (!keepsOrder && survey.timesFallInAConversation()) {
           return false;
         }
         progress.update(survey.messages(), reader.sourceBytes() / size);
@@ -223,7 +219,7 @@ final class ImportFile implements Closeable {
       survey.bad().shown().forEach(bad -> context.err().println("skipped " + bad));
       throw failed;
     }
-    return new ImportInput.Spooled(sorter, isLog() ? times : TimeFormat.MILLIS, survey, byTime);
+    return new ImportInput.Spooled(sorter, isLog() ? times : TimeFormat.MILLIS, survey);
   }
 
   private void readLog(TimeFormat times, Spool spool) throws IOException {

@@ -32,9 +32,6 @@ sealed interface ImportInput extends Closeable {
   /** What is known of all records beforehand. */
   Survey survey();
 
-  /** Whether it is known that times never fall from one record to the next. */
-  boolean isSorted();
-
   /** What {@link #count} counts, for people. */
   String unit();
 
@@ -75,11 +72,6 @@ sealed interface ImportInput extends Closeable {
     }
 
     @Override
-    public boolean isSorted() {
-      return survey.messages() > 0 && !survey.timesFall();
-    }
-
-    @Override
     public String unit() {
       return "line";
     }
@@ -90,12 +82,8 @@ sealed interface ImportInput extends Closeable {
     }
   }
 
-  /**
-   * Messages that went through a sorter. Malformed records are not among them.
-   *
-   * @param byTime whether the keys are the times; else the order is that of the file
-   */
-  record Spooled(RecordSorter sorter, TimeFormat times, Survey survey, boolean byTime)
+  /** Messages that went through a sorter. Malformed records are not among them. */
+  record Spooled(RecordSorter sorter, TimeFormat times, Survey survey)
       implements ImportInput {
 
     @Override
@@ -121,11 +109,6 @@ sealed interface ImportInput extends Closeable {
     @Override
     public double fraction() {
       return (double) count() / Math.max(1, survey.messages());
-    }
-
-    @Override
-    public boolean isSorted() {
-      return byTime || !survey.timesFall();
     }
 
     @Override

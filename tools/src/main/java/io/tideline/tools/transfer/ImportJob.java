@@ -11,7 +11,6 @@ import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * One import, from the first line to the last.
  *
  * <p>The log is always read from its beginning. Lines before the checkpoint are only looked at,
- * which rebuilds who takes part in which conversation, and shows that it is the same log. The
- * others go through the {@link ImportPlan} to the {@link ChatWriter}, as many at once as the reader
- * has buffered. Before the first write, the checkpoint says on disk that writes are unfinished.
+ * which shows that it is the same log. The others go through the {@link ImportPlan} to the {@link
+ * ChatWriter}, as many at once as the reader has buffered. Before the first write, the checkpoint
+ * says on disk that writes are unfinished.
  *
  * <p>Not thread-safe: one thread runs it once.
  */
@@ -36,9 +35,6 @@ final class ImportJob {
 
   static final String NAME_THE_FORMAT = "If it is another program's export, name its --format.";
 
-  /** Between this machine, which knows when it began to send, and the node that stamped entries. */
-  private static final Duration CLOCKS_DIFFER_MAX = Duration.ofDays(1);
-
   private final ToolContext context;
   private final ImportOptions options;
   private final Destination destination;
@@ -47,7 +43,6 @@ final class ImportJob {
   private final Progress progress;
   private final TimeFormat times;
   private final LineKeys keys = new LineKeys();
-  private final Participants participants;
   private final SizeLimit sizeLimit;
   private final ImportPlan plan;
   private final ChatWriter writer;
@@ -70,7 +65,6 @@ final class ImportJob {
    * @param source reads them
    * @param sink writes to them
    * @param messageBytesMax what the node allows a message, 0 if that is not known
-   * @param dedupWindow how long they remember message keys
    * @param times which time their entries get
    * @param observer told of every message, also of those before the checkpoint
    */
@@ -78,7 +72,6 @@ final class ImportJob {
       TimelineSource source,
       AppendSink sink,
       int messageBytesMax,
-      Duration dedupWindow,
       EntryTimes times,
       Consumer<ChatMessage> observer) {}
 
@@ -106,19 +99,15 @@ final class ImportJob {
     this.progress = progress;
     this.bad = reader.survey().bad();
     this.times = options.times().or(resumed.times());
-    this.participants = new Participants(options.inboxCap());
     this.sizeLimit =
         new SizeLimit(
-            destination.messageBytesMax(), options.target(), destination.times().isDated());
+            destination.messageBytesMax(), destination.times().isDated());
     this.plan =
         new ImportPlan(
             destination.source(),
             options.target(),
             options.restore(),
-            resumed.isUnfinished(),
-            horizon(),
-            destination.times(),
-            reader.isSorted());
+            destination.times());
     this.end = new ChatWriter.Position(resumed.line(), "", resumed.chain());
     this.writer =
         new ChatWriter(
@@ -130,15 +119,6 @@ final class ImportJob {
             ChatWriter.IN_FLIGHT_MAX,
             options.retryFor(),
             this::report);
-  }
-
-  /** Within the dedup window a copy that was removed from its inbox is kept out by its key. */
-  private Instant horizon() {
-    long millis = context.nowMillis() - destination.dedupWindow().toMillis();
-    if (resumed.isUnfinished()) {
-      millis = Math.min(millis, resumed.attemptedSinceMillis() - CLOCKS_DIFFER_MAX.toMillis());
-    }
-    return Instant.ofEpochMilli(millis);
   }
 
   /**
@@ -170,14 +150,12 @@ final class ImportJob {
         resumed.line(),
         findings,
         writer.counts(),
-        writer.newMessages(),
         new LeftOut(
             leftOut,
             reader.survey().unstored(),
             reader.survey().unread(),
             bad.count(),
             findings.expired(),
-            findings.withoutCopies(),
             findings.removed().count()),
         destination.times().areOwn(),
         Duration.ofNanos(context.nanoClock().getAsLong() - startNanos),
@@ -214,10 +192,10 @@ final class ImportJob {
   private void passOver(LogRecord record) {
     try {
       ChatMessage message = reader.parse(record);
-      List<String> recipients = speak(message);
+      observe(message);
       sizeLimit.check(record, message);
       plan.passOver(
-          new ImportPlan.Line(end, message, recipients, Optional.empty()),
+          new ImportPlan.Line(end, message, Optional.empty()),
           record.number() <= resumed.endLine());
     } catch (MalformedLineException skippedBefore) {
       noteBad(record, skippedBefore);
@@ -225,16 +203,14 @@ final class ImportJob {
     forgetEnded();
   }
 
-  private List<String> speak(ChatMessage message) {
+  private void observe(ChatMessage message) {
     destination.observer().accept(message);
     if (reader.survey().countDown(message.conversation())) {
       ending.add(message.conversation());
     }
-    return participants.speak(message.conversation(), message.sender());
   }
 
   private void forgetEnded() {
-    ending.forEach(participants::forget);
     ending.forEach(plan::forget);
     ending.clear();
   }
@@ -282,12 +258,11 @@ final class ImportJob {
   private void add(LogRecord record, ChatWriter.Position position, String lineKey)
       throws MalformedLineException {
     ChatMessage message = reader.parse(record);
-    // First: a resumed import knows who takes part, but not what the limit was at that time.
-    List<String> recipients = speak(message);
+    observe(message);
     sizeLimit.check(record, message);
     Optional<String> sentKey =
         record.number() <= resumed.lineKeysThrough() ? Optional.of(lineKey) : Optional.empty();
-    batch.add(new ImportPlan.Line(position, message, recipients, sentKey));
+    batch.add(new ImportPlan.Line(position, message, sentKey));
     batchBytes += record.bytes().length;
   }
 

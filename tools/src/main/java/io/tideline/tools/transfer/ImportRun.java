@@ -160,7 +160,7 @@ final class ImportRun {
               : sink;
       ImportJob.Destination destination =
           new ImportJob.Destination(
-              source, fitted, messageBytesMax, dedupWindow, times, file::note);
+              source, fitted, messageBytesMax, times, file::note);
       ImportJob job = new ImportJob(context, options, destination, reader, start, progress);
       boolean isOtherLog = false;
       try {

@@ -15,7 +15,6 @@ import org.HdrHistogram.Histogram;
  * @param resumedFromLine line after which it began, because an earlier run had done those
  * @param findings what was not sent
  * @param counts what was sent
- * @param newMessages messages that were added to their conversations
  * @param leftOut what was not written
  * @param hasOwnTimes whether entries bear the times of their messages
  * @param elapsed time it took
@@ -27,7 +26,6 @@ record ImportSummary(
     long resumedFromLine,
     ImportPlan.Findings findings,
     ChatWriter.Counts counts,
-    long newMessages,
     LeftOut leftOut,
     boolean hasOwnTimes,
     Duration elapsed,
@@ -38,26 +36,18 @@ record ImportSummary(
     return counts.messages() + findings.presentMessages();
   }
 
-  /** Copies that are known to be in their inboxes, new or not. */
-  long inboxWrites() {
-    return counts.inboxWrites() + findings.presentCopies();
+  /** Messages that were added to their conversations. */
+  long newMessages() {
+    return counts.messages() - counts.duplicates();
   }
 
-  /** Those of both kinds that had been there already. */
+  /** Messages that had been there already. */
   long duplicates() {
-    return counts.duplicates() + findings.presentMessages() + findings.presentCopies();
+    return counts.duplicates() + findings.presentMessages();
   }
 
   double messagesPerSecond() {
-    return perSecond(messages());
-  }
-
-  double inboxWritesPerSecond() {
-    return perSecond(inboxWrites());
-  }
-
-  private double perSecond(long count) {
-    return count * 1e9 / Math.max(1, elapsed.toNanos());
+    return messages() * 1e9 / Math.max(1, elapsed.toNanos());
   }
 
   double latencyMillis(double percentile) {
@@ -71,15 +61,13 @@ record ImportSummary(
             .put("resumed_from_line", resumedFromLine)
             .put("conversations", findings.conversations())
             .put("messages", messages())
-            .put("inbox_writes", inboxWrites())
             .put("duplicates", duplicates())
             .put("bad_lines", leftOut.malformed())
             .put("elapsed_ms", elapsed.toMillis())
             .put("messages_per_second", Math.round(messagesPerSecond() * 10) / 10.0)
-            .put("inbox_writes_per_second", Math.round(inboxWritesPerSecond() * 10) / 10.0)
             .put("p50_ms", latencyMillis(50))
             .put("p99_ms", latencyMillis(99))
-            .put("new_messages", newMessages)
+            .put("new_messages", newMessages())
             .put("removed_messages", findings.removed().count())
             .put("out_of_order", findings.outOfOrder().count())
             .put("format", format.toString())
@@ -107,26 +95,21 @@ record ImportSummary(
     if (resumedFromLine > 0) {
       text.append("Resumed after " + unit + " ").append(Humans.count(resumedFromLine)).append(". ");
     }
-    long oldMessages = messages() - newMessages;
-    long newCopies = inboxWrites() - (duplicates() - oldMessages);
-    if (newMessages == 0 && newCopies == 0) {
+    long oldMessages = duplicates();
+    if (newMessages() == 0) {
       return oldMessages == 0
           ? text + "Nothing was written."
           : text + "Nothing new: " + Humans.count(oldMessages) + " messages were there already.";
     }
     text.append("Wrote ")
-        .append(Humans.count(newMessages, "message"))
+        .append(Humans.count(newMessages(), "message"))
         .append(" of ")
         .append(Humans.count(findings.conversations(), "conversation"))
-        .append(" and ")
-        .append(Humans.count(newCopies))
-        .append(" inbox entries in ")
+        .append(" in ")
         .append(Humans.duration(elapsed))
         .append(": ")
         .append(Humans.rate(messagesPerSecond()))
-        .append(" messages, ")
-        .append(Humans.rate(inboxWritesPerSecond()))
-        .append(" inbox entries; a message was acknowledged after ")
+        .append(" messages; a message was acknowledged after ")
         .append(Humans.latency(latencyMillis(50)))
         .append(" (p50), ")
         .append(Humans.latency(latencyMillis(99)))

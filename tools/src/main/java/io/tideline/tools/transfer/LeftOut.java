@@ -16,7 +16,6 @@ import java.util.stream.Collectors;
  * @param files those of a zip or a directory that were not read
  * @param malformed records that were skipped
  * @param expired messages that the TTL of the conversations drops
- * @param withoutCopies messages that only the TTL of the inboxes drops
  * @param removed messages whose entries were deleted, recalled, edited or trimmed
  */
 record LeftOut(
@@ -25,11 +24,10 @@ record LeftOut(
     UnreadFiles files,
     long malformed,
     long expired,
-    long withoutCopies,
     long removed) {
 
   ObjectNode addTo(ObjectNode json) {
-    json.put("expired_messages", expired).put("expired_in_inboxes", withoutCopies);
+    json.put("expired_messages", expired);
     ObjectNode reasons = json.putObject("left_out");
     byReason.forEach((reason, count) -> reasons.put(reason.replace(' ', '_'), count));
     fields.addTo(json.putObject("left_out_fields"));
@@ -43,7 +41,6 @@ record LeftOut(
     counts.put("malformed records", malformed);
     counts.put("messages older than the TTL", expired);
     counts.put("messages removed from the store", removed);
-    counts.put("messages too old for the inboxes only", withoutCopies);
     String list =
         counts.entrySet().stream()
             .filter(kind -> kind.getValue() > 0)

@@ -43,9 +43,6 @@ final class MessengerSink implements AppendSink {
 
   @Override
   public CompletableFuture<AppendResult> append(AppendItem item) {
-    if (!item.timeline().store().equals(options.target().conversations())) {
-      return sink.append(item);
-    }
     String conversation = ChatMapping.name(item.timeline());
     Message message = item.message();
     Map<String, Value> fields = new LinkedHashMap<>(message.fields());

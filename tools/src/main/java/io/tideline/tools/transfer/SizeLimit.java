@@ -10,7 +10,7 @@ import io.tideline.tools.chat.MalformedLineException;
  *
  * @param bytesMax what the node allows a message, 0 if that is not known
  */
-record SizeLimit(int bytesMax, ChatTarget target, boolean isDated) {
+record SizeLimit(int bytesMax, boolean isDated) {
   /** No message is this many times as long as its line. */
   private static final int GROWTH_MAX = 16;
 
@@ -22,14 +22,11 @@ record SizeLimit(int bytesMax, ChatTarget target, boolean isDated) {
     if (!mayRefuse(record)) {
       return;
     }
-    Message largest =
-        target.inboxes().isPresent()
-            ? ChatMapping.forInbox(chat, isDated)
-            : ChatMapping.forConversation(chat, isDated);
-    if (largest.encodedBytes() > bytesMax) {
+    Message message = ChatMapping.forConversation(chat, isDated);
+    if (message.encodedBytes() > bytesMax) {
       throw new MalformedLineException(
           "its message takes "
-              + largest.encodedBytes()
+              + message.encodedBytes()
               + " bytes, more than the "
               + bytesMax
               + " of the node's limits.message_bytes_max");

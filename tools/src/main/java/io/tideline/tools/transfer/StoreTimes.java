@@ -8,18 +8,15 @@ import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.tools.chat.ChatFormat;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 
-/** Finds out whether stores take entries with their own times from this caller. */
+/** Finds out whether a store takes entries with their own times from this caller. */
 final class StoreTimes {
   private StoreTimes() {}
 
-  /** A warning that names the cause and the way out; empty if all stores take such entries. */
-  static Optional<String> refusal(TidelineClient client, List<String> stores) {
-    return stores.stream()
-        .flatMap(store -> obstacle(client, store).stream())
-        .findFirst()
+  /** A warning that names the cause and the way out; empty if the store takes such entries. */
+  static Optional<String> refusal(TidelineClient client, String store) {
+    return obstacle(client, store)
         .map(
             obstacle ->
                 "warning: entries will bear the time of the import, and TTLs will count from it."

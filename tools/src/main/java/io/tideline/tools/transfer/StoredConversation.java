@@ -3,10 +3,8 @@ package io.tideline.tools.transfer;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
 import io.tideline.client.TimelineHead;
-import io.tideline.tools.chat.ChatFormat;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.MalformedLineException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -48,12 +46,6 @@ final class StoredConversation {
 
   private long loansMillis;
 
-  /** Those of the messages whose entries are dated since the horizon. */
-  private final Fingerprints recent = new Fingerprints();
-
-  /** Those of the messages whose entries may be older than their times say. */
-  private final Fingerprints misdated = new Fingerprints();
-
   /** Those of the messages that were edited, perhaps only in a further field. */
   private final Fingerprints revised = new Fingerprints();
 
@@ -83,13 +75,11 @@ final class StoredConversation {
   /**
    * Reads the whole timeline.
    *
-   * @param horizon see {@link #isRecent}
    * @param restoreEpoch see {@link TimelineSource#restoreEpoch}; asked only if it matters
    */
   StoredConversation(
       TimelineHead head,
       Iterable<Entry> newestFirst,
-      Instant horizon,
       EntryTimes times,
       LongSupplier restoreEpoch) {
     epoch = head.epoch();
@@ -109,14 +99,6 @@ final class StoredConversation {
       long fingerprint = MessageIdentity.of(chat).fingerprint();
       messages.add(fingerprint);
       versions.add(chat, fingerprint);
-      boolean isImportable =
-          !times.isDated() || entry.message().get(ChatFormat.TIME_MILLIS) != null;
-      if (isImportable && !entry.appendTime().isBefore(horizon)) {
-        recent.add(fingerprint);
-      }
-      if (!isImportable || entry.appendTime().toEpochMilli() < chat.timeMillis()) {
-        misdated.add(fingerprint);
-      }
       Gap gap = new Gap(chat.timeMillis(), laterMillis, missing);
       if (newestMillis < 0) {
         newestMillis = chat.timeMillis();
@@ -168,7 +150,7 @@ final class StoredConversation {
       loans.clear();
       loansMillis = timeMillis;
     }
-    boolean found = messages.take(fingerprint, 0);
+    boolean found = messages.take(fingerprint);
     if (found) {
       noteAnswer(fingerprint, timeMillis);
     }
@@ -207,7 +189,7 @@ final class StoredConversation {
   }
 
   private void noteAnswer(long fingerprint, long timeMillis) {
-    if (revised.take(fingerprint, 0)) {
+    if (revised.take(fingerprint)) {
       // The entry has answered for its message, so its gap answers for no other.
       var _ = takeGap(timeMillis);
     }
@@ -233,21 +215,6 @@ final class StoredConversation {
   void forgetGaps() {
     gaps.clear();
     lastGap = null;
-  }
-
-  /** Whether the copies of such a message cannot be older than its time. */
-  boolean isDated(long fingerprint) {
-    return misdated.count(fingerprint) == 0;
-  }
-
-  /** Whether such a message is known to have been written since the horizon. */
-  boolean isRecent(long fingerprint) {
-    return recent.count(fingerprint) > 0;
-  }
-
-  /** How many entries have such a message. */
-  int count(long fingerprint) {
-    return messages.count(fingerprint);
   }
 
   /** The time of the last message; negative if there is none. */

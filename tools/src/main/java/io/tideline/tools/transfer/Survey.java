@@ -26,10 +26,8 @@ final class Survey {
   private long messages;
   private long conversations;
   private long expired;
-  private long withoutCopies;
   private long oldestMillis = Long.MAX_VALUE;
   private long newestMillis;
-  private boolean timesFall;
   private boolean timesFallInAConversation;
 
   private static final class Conversation {
@@ -50,13 +48,10 @@ final class Survey {
     conversation.messagesLeft++;
     timesFallInAConversation |= millis < conversation.lastMillis;
     conversation.lastMillis = millis;
-    timesFall |= millis < newestMillis;
     newestMillis = Math.max(newestMillis, millis);
     oldestMillis = Math.min(oldestMillis, millis);
     if (times.hasExpired(millis)) {
       expired++;
-    } else if (times.copyHasExpired(millis)) {
-      withoutCopies++;
     } else if (times.isInFuture(millis)) {
       future.add(place);
     }
@@ -84,12 +79,6 @@ final class Survey {
           ttlWarning(target.conversations(), expired, times.conversationsFromMillis())
               + ". They are left out. To keep them, add --import-time, or import into a new store"
               + " with a longer TTL or none: --conversations STORE.");
-    }
-    if (withoutCopies > 0
-        || (messages == 0 && times.inboxesFromMillis() > times.conversationsFromMillis())) {
-      warnings.add(
-          ttlWarning(target.inboxes().orElseThrow(), withoutCopies, times.inboxesFromMillis())
-              + ". They go to their conversations only, unless their first import has --import-time.");
     }
     if (future.count() > 0) {
       warnings.add(
@@ -122,22 +111,12 @@ final class Survey {
     return expired;
   }
 
-  /** Further messages that the TTL of the inboxes drops. */
-  long withoutCopies() {
-    return withoutCopies;
-  }
-
   long oldestMillis() {
     return oldestMillis;
   }
 
   long newestMillis() {
     return newestMillis;
-  }
-
-  /** Whether a message of the file is older than one before it. */
-  boolean timesFall() {
-    return timesFall;
   }
 
   boolean timesFallInAConversation() {

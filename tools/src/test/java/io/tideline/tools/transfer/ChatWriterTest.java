@@ -4,13 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.client.Message;
+import io.tideline.client.Value;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -35,17 +37,17 @@ class ChatWriterTest {
 
   @Test
   void givesUpWhenNothingIsAcknowledgedForLongerThanItsPatience() throws Exception {
-    ChatWriter writer = writer(2, Duration.ofSeconds(30));
+    ChatWriter writer = writer(1, Duration.ofSeconds(30));
     node.hold();
     writer.submit(line(1));
 
-    // Two writes are on their way, no third fits; each look at the clock is 10 s later.
+    // One write is on its way, no second fits; each look at the clock is 10 s later.
     assertThatThrownBy(() -> writer.submit(line(2)))
         .isInstanceOfSatisfying(
             ToolException.class,
             gaveUp -> assertThat(gaveUp.exitCode()).isEqualTo(ExitCode.UNAVAILABLE))
         .hasMessageContaining("no write was acknowledged for");
-    assertThat(node.held()).isEqualTo(2);
+    assertThat(node.held()).isEqualTo(1);
   }
 
   @Test
@@ -77,19 +79,17 @@ class ChatWriterTest {
 
   @Test
   void aLineWithMoreWritesThanFitGoesThroughAlone() throws Exception {
-    ChatWriter writer = writer(2, Duration.ofDays(1));
+    ChatWriter writer = writer(1, Duration.ofDays(1));
     writer.submit(
         new ChatWriter.Submission(
             new ChatWriter.Position(1, "line 1", ""),
             new ChatMessage("c", "ana", 1, "x"),
             Optional.of("key"),
-            "key",
-            List.of("ana", "bob", "carl", "dora"),
             true));
     writer.submit(line(2));
     writer.drain();
 
-    assertThat(writer.counts()).isEqualTo(new ChatWriter.Counts(2, 5, 0));
+    assertThat(writer.counts()).isEqualTo(new ChatWriter.Counts(2, 0));
   }
 
   @Test
@@ -107,7 +107,9 @@ class ChatWriterTest {
     Message withoutTime = Message.builder().put("sender", "ana").put("text", "x").build();
     assertThat(ChatMapping.toChat("c", withoutTime, Instant.ofEpochMilli(7)).timeMillis())
         .isEqualTo(7);
-    Message naming = ChatMapping.forInbox(chat);
+    Map<String, Value> fields = new HashMap<>(ChatMapping.forConversation(chat).fields());
+    fields.put("conversation", Value.of("c"));
+    Message naming = Message.of(fields);
     assertThat(ChatMapping.toChat("c", naming, Instant.EPOCH).toJson()).isEqualTo(chat.toJson());
     assertThatThrownBy(() -> ChatMapping.toChat("other", naming, Instant.EPOCH))
         .hasMessageContaining("field 'conversation'");
@@ -118,7 +120,7 @@ class ChatWriterTest {
   private ChatWriter writer(int inFlight, Duration patience) {
     return new ChatWriter(
         node,
-        new ChatTarget("conversations", Optional.of("inbox")),
+        new ChatTarget("conversations"),
         new ChatWriter.Position(0, "", ""),
         nanos::get,
         inFlight,
@@ -131,8 +133,6 @@ class ChatWriterTest {
         new ChatWriter.Position(number, "line " + number, ""),
         new ChatMessage("c", "ana", number, "text " + number),
         Optional.of("key-" + number),
-        "key-" + number,
-        List.of("ana"),
         false);
   }
 }

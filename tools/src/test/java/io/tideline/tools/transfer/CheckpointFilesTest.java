@@ -1,7 +1,6 @@
 package io.tideline.tools.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.tools.chat.TimeFormat;
 import java.nio.file.Files;
@@ -22,27 +21,24 @@ final class CheckpointFilesTest {
   @TempDir Path directory;
 
   @Test
-  void aCheckpointThatWasNeverUsedDoesNotHideAnotherImportIntoItsStores() throws Exception {
+  void anImportIntoAnotherStoreGetsTheNextName() throws Exception {
     Path first = directory.resolve("checkpoint");
-    Checkpoint.Target target = new Checkpoint.Target("cluster", 1, 2, 100, 0);
-    Checkpoint.Target capped = new Checkpoint.Target("cluster", 1, 2, 50, 0);
-    var _ = CheckpointFiles.of(target, first);
-    Path second = CheckpointFiles.of(capped, first);
-    new Checkpoint(capped, 0, "", 1, 0, TimeFormat.UNKNOWN, 0).write(second);
+    Checkpoint.Target other = new Checkpoint.Target("cluster", 2, 0);
+    var _ = CheckpointFiles.of(new Checkpoint.Target("cluster", 1, 0), first);
 
-    assertThatThrownBy(() -> CheckpointFiles.of(target, first))
-        .hasMessageContaining("would no longer match");
-    assertThat(CheckpointFiles.of(capped, first)).isEqualTo(second);
+    Path second = CheckpointFiles.of(other, first);
+
+    assertThat(CheckpointFiles.of(other, first)).isEqualTo(second);
     assertThat(second).as("as later versions must find it").hasFileName("checkpoint.target-2");
   }
 
   @Test
   void aWipedClusterWithTheSameIdsBeginsAnew() throws Exception {
     Path first = directory.resolve("checkpoint");
-    Checkpoint.Target before = new Checkpoint.Target("cluster", 1, 2, 100, 5_000);
+    Checkpoint.Target before = new Checkpoint.Target("cluster", 1, 5_000);
     new Checkpoint(before, 9, "abcd", 0, 0, TimeFormat.UNKNOWN, 9).write(first);
 
-    Path own = CheckpointFiles.of(new Checkpoint.Target("cluster", 1, 2, 100, 6_000), first);
+    Path own = CheckpointFiles.of(new Checkpoint.Target("cluster", 1, 6_000), first);
 
     assertThat(Checkpoint.read(own).orElseThrow().isBegun()).isFalse();
     assertThat(CheckpointFiles.of(before, first)).isEqualTo(first);
@@ -51,13 +47,13 @@ final class CheckpointFilesTest {
   @Test
   void aCheckpointWithoutTheTimeOfItsStoreCountsAndGetsIt() throws Exception {
     Path first = directory.resolve("checkpoint");
-    Checkpoint.Target undated = new Checkpoint.Target("cluster", 1, 2, 100, 0);
+    Checkpoint.Target undated = new Checkpoint.Target("cluster", 1, 0);
     new Checkpoint(undated, 9, "abcd", 0, 0, TimeFormat.UNKNOWN, 9).write(first);
 
-    assertThat(CheckpointFiles.of(new Checkpoint.Target("cluster", 1, 2, 100, 6_000), first))
+    assertThat(CheckpointFiles.of(new Checkpoint.Target("cluster", 1, 6_000), first))
         .isEqualTo(first);
     assertThat(Checkpoint.read(first).orElseThrow().line()).isEqualTo(9);
-    assertThat(CheckpointFiles.of(new Checkpoint.Target("cluster", 1, 2, 100, 7_000), first))
+    assertThat(CheckpointFiles.of(new Checkpoint.Target("cluster", 1, 7_000), first))
         .as("after a wipe")
         .isNotEqualTo(first);
   }
@@ -67,7 +63,7 @@ final class CheckpointFilesTest {
     Path first = directory.resolve("checkpoint");
     List<Callable<Path>> imports = new ArrayList<>();
     for (int i = 0; i < IMPORTS; i++) {
-      Checkpoint.Target target = new Checkpoint.Target("cluster-" + i, 1, 2, 100, 0);
+      Checkpoint.Target target = new Checkpoint.Target("cluster-" + i, 1, 0);
       imports.add(() -> CheckpointFiles.of(target, first));
     }
     List<Path> own = new ArrayList<>();

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CheckpointTest {
   private static final Checkpoint CHECKPOINT =
       new Checkpoint(
-          new Checkpoint.Target("c-1", 7, 8, 20, 0),
+          new Checkpoint.Target("c-1", 7, 0),
           1_000,
           "abcd",
           1_234,
@@ -46,10 +46,24 @@ class CheckpointTest {
     assertThat(file)
         .hasContent(
             "{\"format\":\"tideline-import-checkpoint\",\"version\":2,\"cluster_id\":\"c-1\","
-                + "\"conversations_store_id\":7,\"inbox_store_id\":8,\"inbox_cap\":20,\"line\":1000,"
+                + "\"conversations_store_id\":7,\"line\":1000,"
                 + "\"chain\":\"abcd\",\"end_line\":900,\"attempted_since_ms\":1234,"
                 + "\"line_keys_through\":51000,"
                 + "\"time_unit\":\"s\",\"time_zone\":\"Europe/Berlin\"}\n");
+  }
+
+  @Test
+  void oneOfAnImportThatFilledInboxesIsRead() throws IOException {
+    String ofRelease07 =
+        "{\"format\":\"tideline-import-checkpoint\",\"version\":2,\"cluster_id\":\"c-1\","
+            + "\"conversations_store_id\":7,\"inbox_store_id\":8,\"inbox_cap\":20,\"line\":1000,"
+            + "\"chain\":\"abcd\",\"end_line\":900,\"attempted_since_ms\":1234,"
+            + "\"line_keys_through\":51000,"
+            + "\"time_unit\":\"s\",\"time_zone\":\"Europe/Berlin\"}\n";
+    Path file = Files.writeString(directory.resolve("checkpoint"), ofRelease07);
+
+    assertThat(Checkpoint.read(file)).contains(CHECKPOINT);
+    assertThat(CheckpointFiles.of(CHECKPOINT.target(), file)).isEqualTo(file);
   }
 
   @Test
@@ -153,17 +167,5 @@ class CheckpointTest {
     two.next("a".getBytes(StandardCharsets.UTF_8));
 
     assertThat(two.next("bc".getBytes(StandardCharsets.UTF_8))).isNotEqualTo(split);
-  }
-
-  @Test
-  void participantsKeepTheMostRecentSpeakers() {
-    Participants participants = new Participants(2);
-
-    assertThat(participants.speak("c", "ana")).containsExactly("ana");
-    assertThat(participants.speak("c", "bob")).containsExactly("ana", "bob");
-    assertThat(participants.speak("c", "ana")).containsExactly("bob", "ana");
-    assertThat(participants.speak("c", "carl")).containsExactly("ana", "carl");
-    assertThat(participants.speak("d", "bob")).containsExactly("bob");
-    assertThat(new Participants(0).speak("c", "ana")).isEmpty();
   }
 }

@@ -30,12 +30,10 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class ImportJobTest {
-  private static final ChatTarget TARGET = new ChatTarget("conversations", Optional.of("inbox"));
-  private static final Checkpoint.Target STORES = new Checkpoint.Target("cluster", 1, 2, 20, 0);
+  private static final ChatTarget TARGET = new ChatTarget("conversations");
+  private static final Checkpoint.Target STORES = new Checkpoint.Target("cluster", 1, 0);
 
   @TempDir Path directory;
 
@@ -45,11 +43,10 @@ class ImportJobTest {
   private ImportJob job;
   private boolean isPiped;
   private int messageBytesMax;
-  private int inboxCap = 20;
   private boolean ownTimes = true;
 
   @Test
-  void writesConversationsInOrderAndInboxesOfWhoHasSpoken() throws Exception {
+  void writesConversationsInOrder() throws Exception {
     Path log =
         log(
             message("c1", "ana", "one"),
@@ -59,23 +56,13 @@ class ImportJobTest {
 
     ImportSummary summary = run(log);
 
-    assertThat(texts("conversations", "c1")).containsExactly("one", "two", "four");
-    assertThat(texts("conversations", "c2")).containsExactly("three");
-    assertThat(texts("inbox", "ana")).containsExactly("one", "two", "three", "four");
-    assertThat(texts("inbox", "bob")).containsExactly("two", "four");
-    assertThat(node.metas).containsOnlyKeys(TARGET.conversation("c1"), TARGET.conversation("c2"));
-    assertThat(summary.counts()).isEqualTo(new ChatWriter.Counts(4, 6, 0));
-    assertThat(summary.findings().conversations()).isEqualTo(2);
-  }
-
-  @Test
-  void inboxEntriesNameTheConversation() throws Exception {
-    run(log(message("c1", "ana", "one")));
-
-    Message inbox = node.timelines.get(TARGET.inbox("ana")).getFirst();
-    assertThat(inbox.getString("conversation")).contains("c1");
+    assertThat(texts("c1")).containsExactly("one", "two", "four");
+    assertThat(texts("c2")).containsExactly("three");
     assertThat(node.timelines.get(TARGET.conversation("c1")).getFirst().fields())
         .containsOnlyKeys("sender", "ts_ms", "text");
+    assertThat(node.metas).containsOnlyKeys(TARGET.conversation("c1"), TARGET.conversation("c2"));
+    assertThat(summary.counts()).isEqualTo(new ChatWriter.Counts(4, 0));
+    assertThat(summary.findings().conversations()).isEqualTo(2);
   }
 
   @Test
@@ -88,7 +75,7 @@ class ImportJobTest {
 
     assertThat(second.resumedFromLine()).isZero();
     assertThat(second.duplicates())
-        .isEqualTo(first.counts().messages() + first.counts().inboxWrites());
+        .isEqualTo(first.counts().messages());
     assertThat(node.timelines).isEqualTo(expected(log));
   }
 
@@ -112,7 +99,7 @@ class ImportJobTest {
     boolean done = false;
     int crashes = 0;
     while (!done) {
-      node.dieAfter(crashes < 8 ? random.nextInt(4_000) : Long.MAX_VALUE);
+      node.dieAfter(crashes < 8 ? random.nextInt(400) : Long.MAX_VALUE);
       try {
         run(log);
         done = true;
@@ -131,21 +118,19 @@ class ImportJobTest {
   @Test
   void checkpointNeverPassesAnUnacknowledgedLine() throws Exception {
     Path log = generated(300);
-    node.dieAfter(400);
+    node.dieAfter(100);
 
     assertThatThrownBy(() -> run(log)).isInstanceOf(ImportFailure.class);
 
     Checkpoint saved = Checkpoint.read(checkpoint()).orElseThrow();
     long written = node.timelines.values().stream().mapToLong(List::size).sum();
-    assertThat(written).isEqualTo(400);
-    assertThat(saved.line()).isLessThan(300);
+    assertThat(written).isEqualTo(100);
+    assertThat(saved.line()).isEqualTo(100);
     assertThat(saved.isUnfinished()).isTrue();
-    assertThat(writesUpTo(log, saved.line())).isLessThanOrEqualTo(400);
-    assertThat(writesUpTo(log, saved.line() + 1)).isGreaterThan(400);
   }
 
   /**
-   * Few senders, texts and times make many equal messages, between which recipients come and go.
+   * Few senders, texts and times make many equal messages.
    * Any timelines may be behind when a run ends, and either the checkpoint or the keys may be gone
    * before the next.
    */
@@ -158,7 +143,6 @@ class ImportJobTest {
       ownTimes = round % 4 != 0;
       isPiped = round % 2 == 0;
       Path log = logOfEqualMessages(random);
-      inboxCap = 2 + random.nextInt(2);
       FakeNode crashing = new FakeNode();
       surroundings = new TestSurroundings();
       Files.deleteIfExists(checkpoint());
@@ -166,7 +150,7 @@ class ImportJobTest {
       for (int crash = 0; crash < 3; crash++) {
         int behind = random.nextInt(6);
         crashing.lose(timeline -> Math.floorMod(timeline.toString().hashCode(), 6) == behind);
-        crashing.dieAfter(random.nextInt(35));
+        crashing.dieAfter(random.nextInt(20));
         assertThatThrownBy(() -> run(log, crashing, checkpoint()))
             .isInstanceOf(ImportFailure.class);
         if (keysAreLost) {
@@ -183,41 +167,8 @@ class ImportJobTest {
       run(log, crashing, directory.resolve("again-" + round));
 
       assertThat(crashing.timelines).as("-Dseed=%d round %d", seed, round).isEqualTo(expected(log));
-      assertThat(crashing.timelines.entrySet())
-          .filteredOn(timeline -> timeline.getKey().store().equals("conversations"))
-          .flatMap(timeline -> timeline.getValue())
-          .hasSize(60);
+      assertThat(crashing.timelines.values()).flatMap(timeline -> timeline).hasSize(60);
     }
-  }
-
-  /** The first message is before the checkpoint, or came with an earlier import. */
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void whoJoinsBetweenEqualMessagesGetsOneCopyAfterACrash(boolean importedBefore) throws Exception {
-    String ok = message("c1", "ana", "ok");
-    if (importedBefore) {
-      run(log(ok), node, directory.resolve("earlier"));
-      passTheDedupWindow();
-    }
-    Path log = log(ok, message("c1", "bob", "hi"), ok);
-    node.lose(timeline -> timeline.equals(TARGET.inbox("ana")) && copiesOf("ana") == 2);
-    assertThatThrownBy(() -> run(log)).isInstanceOf(ImportFailure.class);
-    node.lose(timeline -> false);
-    passTheDedupWindow();
-
-    run(log);
-
-    assertThat(texts("inbox", "bob")).containsExactly("hi", "ok");
-    assertThat(node.timelines).isEqualTo(expected(log));
-  }
-
-  private int copiesOf(String user) {
-    return node.timelines.getOrDefault(TARGET.inbox(user), List.of()).size();
-  }
-
-  private void passTheDedupWindow() {
-    node.passDedupWindow(Duration.ofDays(3));
-    surroundings.advance(Duration.ofDays(3));
   }
 
   private Path logOfEqualMessages(Random random) throws IOException {
@@ -244,7 +195,7 @@ class ImportJobTest {
     String lineKey = new LineKeys().next(first.getBytes(StandardCharsets.UTF_8));
     assertThat(node.received)
         .map(item -> item.messageKey().orElseThrow().equals(lineKey))
-        .containsExactly(true, true, false, false);
+        .containsExactly(true, false);
   }
 
   @Test
@@ -266,7 +217,7 @@ class ImportJobTest {
 
     run(log(), piped(new LogReader(pipe)), node, checkpoint());
 
-    assertThat(writtenAtEachRead).containsExactly(0, 2, 4);
+    assertThat(writtenAtEachRead).containsExactly(0, 1, 2);
   }
 
   @Test
@@ -279,8 +230,8 @@ class ImportJobTest {
 
     run(log);
 
-    assertThat(node.received).hasSize(2);
-    assertThat(texts("conversations", "late")).containsExactly("more");
+    assertThat(node.received).hasSize(1);
+    assertThat(texts("late")).containsExactly("more");
   }
 
   @Test
@@ -338,7 +289,7 @@ class ImportJobTest {
     assertThatThrownBy(() -> run(log))
         .isInstanceOf(ToolException.class)
         .hasMessageContaining("line 2: not JSON");
-    assertThat(texts("conversations", "c1")).containsExactly("one");
+    assertThat(texts("c1")).containsExactly("one");
   }
 
   @Test
@@ -353,11 +304,11 @@ class ImportJobTest {
         .satisfiesExactly(
             first -> assertThat(first).startsWith("line 1: not JSON"),
             second -> assertThat(second).isEqualTo("line 3: not a JSON object"));
-    assertThat(texts("conversations", "c1")).containsExactly("one", "two");
+    assertThat(texts("c1")).containsExactly("one", "two");
   }
 
   @Test
-  void whoWroteALineThatIsTooLargeTakesPartAlsoWhenTheImportIsResumed() throws Exception {
+  void aLineThatIsTooLargeStaysSkippedWhenTheImportIsResumed() throws Exception {
     skipBad = 1;
     messageBytesMax = 500;
     String large = message("c1", "eve", "x".repeat(messageBytesMax));
@@ -367,7 +318,7 @@ class ImportJobTest {
     run(log(large, one));
     run(log(large, one, message("c1", "ana", "two")));
 
-    assertThat(texts("inbox", "eve")).containsExactly("one", "two");
+    assertThat(texts("c1")).containsExactly("one", "two");
     assertThat(node.metas).containsOnlyKeys(TARGET.conversation("c1"));
   }
 
@@ -375,7 +326,7 @@ class ImportJobTest {
   void equalLinesAreTwoMessages() throws Exception {
     run(log(message("c1", "ana", "again"), message("c1", "ana", "again")));
 
-    assertThat(texts("conversations", "c1")).containsExactly("again", "again");
+    assertThat(texts("c1")).containsExactly("again", "again");
   }
 
   private ImportSummary run(Path log) throws Exception {
@@ -402,7 +353,7 @@ class ImportJobTest {
 
   private EntryTimes times() {
     return ownTimes
-        ? EntryTimes.own(Optional.empty(), Optional.empty(), surroundings.context().wallClock())
+        ? EntryTimes.own(Optional.empty(), surroundings.context().wallClock())
         : EntryTimes.ofTheImport(true);
   }
 
@@ -417,7 +368,7 @@ class ImportJobTest {
               surroundings.context(),
               options,
               new ImportJob.Destination(
-                  node, node, messageBytesMax, Duration.ofDays(1), times(), message -> {}),
+                  node, node, messageBytesMax, times(), message -> {}),
               reader,
               start,
               progress);
@@ -429,8 +380,6 @@ class ImportJobTest {
     return new ImportOptions(
         Optional.of(log),
         TARGET,
-        inboxCap,
-        Optional.empty(),
         Optional.of(checkpoint),
         Duration.ofSeconds(1),
         skipBad,
@@ -468,18 +417,8 @@ class ImportJobTest {
     return calm.timelines;
   }
 
-  /** Appends that lines 1 to {@code line} make. */
-  private static long writesUpTo(Path log, long line) throws Exception {
-    Participants participants = new Participants(20);
-    long writes = 0;
-    for (ChatMessage message : LogReader.messages(log, line)) {
-      writes += 1 + participants.speak(message.conversation(), message.sender()).size();
-    }
-    return writes;
-  }
-
-  private List<String> texts(String store, String timeline) {
-    return node.timelines.get(io.tideline.client.TimelineKey.of(store, timeline)).stream()
+  private List<String> texts(String conversation) {
+    return node.timelines.get(TARGET.conversation(conversation)).stream()
         .map(message -> message.getString("text").orElseThrow())
         .toList();
   }

@@ -38,7 +38,6 @@ class StoredConversationTest {
             new StoredConversation(
                     head,
                     List.of(entry),
-                    now,
                     EntryTimes.ofTheImport(true),
                     () -> 1_800_000_000_000L)
                 .takeGap(1_000))

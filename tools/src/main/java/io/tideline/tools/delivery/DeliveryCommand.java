@@ -95,15 +95,6 @@ public final class DeliveryCommand implements Callable<Integer> {
   private String idField;
 
   @Option(
-      names = "--match-fields",
-      paramLabel = "FIELD",
-      split = ",",
-      defaultValue = "sender,ts_ms,text",
-      description =
-          "Fields by which a copy without that id is recognized (default: ${DEFAULT-VALUE}).")
-  private List<String> matchFields;
-
-  @Option(
       names = {"-r", "--reader"},
       paramLabel = "NAME",
       description =
@@ -137,8 +128,7 @@ public final class DeliveryCommand implements Callable<Integer> {
                 conversationFields == null
                     ? schema.stream().map(IdentifierField::name).toList()
                     : conversationFields,
-                idField)
-            .withMatchFields(matchFields);
+                idField);
     question = id == null ? question : question.withSequenceId(id);
     return reader == null ? question : question.withReader(reader);
   }

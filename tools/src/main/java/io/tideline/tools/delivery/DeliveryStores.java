@@ -1,6 +1,5 @@
 package io.tideline.tools.delivery;
 
-import io.tideline.client.DeliverySettings;
 import io.tideline.client.IdentifierField;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
@@ -25,7 +24,7 @@ record DeliveryStores(String conversations, String memberships, String inboxes) 
   private static final String CHAT = "chat_conversations";
 
   /** Of import. */
-  private static final DeliveryStores IMPORTED = new DeliveryStores("conversations", "", "inbox");
+  private static final String IMPORTED = "conversations";
 
   /**
    * The stores that usually go with a store of conversations, as far as they exist.
@@ -37,28 +36,23 @@ record DeliveryStores(String conversations, String memberships, String inboxes) 
         client.stores().list().stream()
             .collect(Collectors.toMap(StoreInfo::name, StoreInfo::identifierSchema));
     String chosen = store == null ? choose(client, schemas, conversation) : store;
-    List<DeliveryStores> known = List.of(IM, IMPORTED);
-    DeliverySettings delivery = client.stores().delivery(chosen).orElse(null);
-    if (delivery != null) {
-      known =
-          List.of(new DeliveryStores(chosen, delivery.membershipStore(), delivery.inboxStore()));
-    }
-    for (DeliveryStores usual : known) {
-      if (usual.conversations.equals(chosen)) {
-        return new DeliveryStores(
-            chosen,
-            schemas.containsKey(usual.memberships) ? usual.memberships : "",
-            schemas.containsKey(usual.inboxes) ? usual.inboxes : "");
-      }
-    }
-    return new DeliveryStores(chosen, "", "");
+    DeliveryStores usual =
+        client
+            .stores()
+            .delivery(chosen)
+            .map(named -> new DeliveryStores(chosen, named.membershipStore(), named.inboxStore()))
+            .orElse(chosen.equals(IM.conversations) ? IM : new DeliveryStores(chosen, "", ""));
+    return new DeliveryStores(
+        chosen,
+        schemas.containsKey(usual.memberships) ? usual.memberships : "",
+        schemas.containsKey(usual.inboxes) ? usual.inboxes : "");
   }
 
   /** The first usual store that has the conversation, or else one that exists. */
   private static String choose(
       TidelineClient client, Map<String, List<IdentifierField>> schemas, String conversation) {
     List<String> present =
-        Stream.of(IM.conversations, IMPORTED.conversations, CHAT)
+        Stream.of(IM.conversations, IMPORTED, CHAT)
             .filter(schemas::containsKey)
             .toList();
     if (present.isEmpty()) {
@@ -69,7 +63,7 @@ record DeliveryStores(String conversations, String memberships, String inboxes) 
               + ", "
               + IM.conversations
               + " or "
-              + IMPORTED.conversations
+              + IMPORTED
               + " that you may read",
           "Name the store of the conversations with --store; 'tideline store list' shows them.");
     }
@@ -81,7 +75,7 @@ record DeliveryStores(String conversations, String memberships, String inboxes) 
             store -> has(store, conversation, Objects.requireNonNull(schemas.get(store)), client))
         .findFirst()
         .orElse(
-            present.contains(IMPORTED.conversations) ? IMPORTED.conversations : present.getFirst());
+            present.contains(IMPORTED) ? IMPORTED : present.getFirst());
   }
 
   private static boolean has(

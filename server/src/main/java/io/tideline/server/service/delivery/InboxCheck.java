@@ -107,7 +107,7 @@ record InboxCheck(
             == 0) {
       return Steps.of(
           DELIVERY_FINDING_UNRECOGNIZABLE,
-          "The inbox's entries lack the fields that were named, or have no id while the original has changed.");
+          "The inbox's entries lack the fields that were named.");
     }
     return earlier.getHasMore() || later.getHasMore()
         ? Steps.of(

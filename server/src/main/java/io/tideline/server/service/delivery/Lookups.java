@@ -92,16 +92,15 @@ final class Lookups {
     return read(handlers.reads()::scan, request.build(), ScanResponse.getDefaultInstance());
   }
 
-  /** The entry of this id, if there is one; the coverage says TRIMMED if it is gone. */
-  ScanResponse entry(String store, TimelineId timeline, long id, Projection fields)
-      throws Exception {
+  /** The entry of this id without its fields, if there is one; the coverage says TRIMMED if it is gone. */
+  ScanResponse entry(String store, TimelineId timeline, long id) throws Exception {
     return scan(
         ScanRequest.newBuilder()
             .setStore(store)
             .setTimeline(timeline)
             .setFromSequenceId(id)
             .setToSequenceId(id + 1)
-            .setProjection(fields));
+            .setProjection(IDS_ONLY));
   }
 
   InspectResponse inspect(InspectRequest request) throws Exception {

@@ -17,7 +17,6 @@ import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.FilterList;
-import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.ScanDirection;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
@@ -68,11 +67,7 @@ record MessageCheck(CheckDeliveryRequest request, StoreDescriptor store, Lookups
   }
 
   private Original check(long id, TimelineHead head) throws Exception {
-    Projection fields =
-        request.getInboxStore().isEmpty() || request.getMatchFieldsCount() == 0
-            ? Lookups.IDS_ONLY
-            : Projection.newBuilder().addAllFieldNames(request.getMatchFieldsList()).build();
-    ScanResponse found = lookups.entry(store.name(), request.getTimeline(), id, fields);
+    ScanResponse found = lookups.entry(store.name(), request.getTimeline(), id);
     if (found.getEntriesCount() == 0) {
       return new Original(absent(id, head, found.getCoverage()).setSequenceId(id).build(), null);
     }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What is known of the message in its conversation.
  *
- * @param entry with the request's match fields only; null if it cannot be read
+ * @param entry without its fields; null if it cannot be read
  */
 record Original(DeliveryStep step, @Nullable Entry entry) {
 

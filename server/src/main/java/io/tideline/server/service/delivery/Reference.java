@@ -10,9 +10,8 @@ import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.Value;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
-/** How an inbox entry refers to the original, as filters. */
+/** How an inbox entry names its original's conversation and id, as filters. */
 record Reference(CheckDeliveryRequest request, Original original) {
 
   /** Matches the original's copy or notice. */
@@ -21,29 +20,13 @@ record Reference(CheckDeliveryRequest request, Original original) {
     for (int i = 0; i < request.getConversationFieldsCount(); i++) {
       all.add(names(request.getConversationFields(i), request.getTimeline().getFields(i)));
     }
-    List<Filter> ways = new ArrayList<>();
-    if (hasIdField()) {
-      ways.add(isNumber(request.getSequenceIdField(), original.id()));
-    }
-    if (!content().isEmpty()) {
-      ways.add(sameContent());
-    }
-    all.add(or(ways));
+    all.add(isNumber(request.getSequenceIdField(), original.id()));
     return and(all);
   }
 
   /** Matches the entries whose fields would show it if they were the original's. */
   Filter recognizable() {
-    List<Filter> ways = new ArrayList<>();
-    if (hasIdField()) {
-      ways.add(exists(request.getSequenceIdField()));
-    }
-    // A copy keeps the content that the original had before an update.
-    Entry entry = original.entry();
-    if (entry != null && entry.getRevision() == 0) {
-      content().keySet().forEach(field -> ways.add(exists(field)));
-    }
-    List<Filter> all = new ArrayList<>(List.of(or(ways)));
+    List<Filter> all = new ArrayList<>(List.of(exists(request.getSequenceIdField())));
     request.getConversationFieldsList().forEach(field -> all.add(exists(field)));
     return and(all);
   }
@@ -54,28 +37,6 @@ record Reference(CheckDeliveryRequest request, Original original) {
             field ->
                 field.equals(request.getSequenceIdField())
                     || request.getConversationFieldsList().contains(field));
-  }
-
-  private boolean hasIdField() {
-    return !request.getSequenceIdField().isEmpty();
-  }
-
-  /** The match fields that the original has. */
-  private Map<String, Value> content() {
-    Entry entry = original.entry();
-    return entry == null ? Map.of() : entry.getMessage().getFieldsMap();
-  }
-
-  private Filter sameContent() {
-    List<Filter> all = new ArrayList<>();
-    if (hasIdField()) {
-      all.add(lacks(request.getSequenceIdField()));
-    }
-    for (String field : request.getMatchFieldsList()) {
-      Value value = content().get(field);
-      all.add(value == null ? lacks(field) : equal(field, value.toBuilder()));
-    }
-    return and(all);
   }
 
   private static Filter names(String field, IdentifierValue value) {
@@ -107,10 +68,6 @@ record Reference(CheckDeliveryRequest request, Original original) {
 
   private static Filter exists(String field) {
     return Filter.newBuilder().setExists(field).build();
-  }
-
-  private static Filter lacks(String field) {
-    return Filter.newBuilder().setNot(exists(field)).build();
   }
 
   private static Filter and(List<Filter> filters) {

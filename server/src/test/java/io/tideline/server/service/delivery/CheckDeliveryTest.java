@@ -154,16 +154,8 @@ final class CheckDeliveryTest {
             c -> member(c).inbox(SENT - 9 * HOUR, "room", c.name(), "n", 2).crowd(SENT - HOUR, 2),
             "UNREAD: WRITTEN MEMBER NOTICE UNREAD"),
         row(
-            "imported copy",
+            "copy without an id",
             c -> member(c).inbox(SENT, "room", c.name(), "text", "secret 2"),
-            "UNREAD: WRITTEN MEMBER COPY UNREAD"),
-        row(
-            "imported without it",
-            c -> member(c).inbox(SENT, "room", c.name(), "text", "secret 1"),
-            "NOT_IN_INBOX: WRITTEN MEMBER NOT_IN_INBOX UNREAD"),
-        row(
-            "imported and edited",
-            c -> member(c).inbox(SENT, "room", c.name(), "text", "secret 2").edit(2),
             "UNRECOGNIZABLE: WRITTEN MEMBER UNRECOGNIZABLE UNREAD"),
         row(
             "other field names",

@@ -91,8 +91,7 @@ record Messenger(TestNode node, String name) {
         .setMembershipStore(JOINED)
         .setInboxStore(INBOXES)
         .addConversationFields("room")
-        .setSequenceIdField("n")
-        .addMatchFields("text");
+        .setSequenceIdField("n");
   }
 
   long append(String store, long timeMillis, Message message) {

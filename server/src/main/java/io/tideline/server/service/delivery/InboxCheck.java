@@ -106,8 +106,7 @@ record InboxCheck(
                 .getEntriesCount()
             == 0) {
       return Steps.of(
-          DELIVERY_FINDING_UNRECOGNIZABLE,
-          "The inbox's entries lack the fields that were named.");
+          DELIVERY_FINDING_UNRECOGNIZABLE, "The inbox's entries lack the fields that were named.");
     }
     return earlier.getHasMore() || later.getHasMore()
         ? Steps.of(

@@ -92,7 +92,10 @@ final class Lookups {
     return read(handlers.reads()::scan, request.build(), ScanResponse.getDefaultInstance());
   }
 
-  /** The entry of this id without its fields, if there is one; the coverage says TRIMMED if it is gone. */
+  /**
+   * The entry of this id without its fields, if there is one; the coverage says TRIMMED if it is
+   * gone.
+   */
   ScanResponse entry(String store, TimelineId timeline, long id) throws Exception {
     return scan(
         ScanRequest.newBuilder()

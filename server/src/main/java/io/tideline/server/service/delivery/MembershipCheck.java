@@ -117,7 +117,7 @@ record MembershipCheck(
     }
     try {
       lookups
-          .entry(store.name(), request.getTimeline(), step.getSequenceId(), Lookups.IDS_ONLY)
+          .entry(store.name(), request.getTimeline(), step.getSequenceId())
           .getEntriesList()
           .forEach(entry -> step.setAppendTimeMs(entry.getAppendTimeMs()));
       return step;

@@ -1,5 +1,8 @@
 package io.tideline.tools.cli;
 
+import com.ibm.icu.lang.UCharacter;
+import com.ibm.icu.lang.UCharacter.EastAsianWidth;
+import com.ibm.icu.lang.UProperty;
 import io.tideline.server.text.Controls;
 import io.tideline.server.text.Graphemes;
 
@@ -10,6 +13,9 @@ import io.tideline.server.text.Graphemes;
 public final class TextWidth {
   private static final String ELLIPSIS = "…";
   private static final char EMOJI_STYLE = '\uFE0F';
+
+  /** The first Hangul letter. */
+  private static final int WIDE_MIN = 0x1100;
 
   private TextWidth() {}
 
@@ -66,15 +72,12 @@ public final class TextWidth {
             && type != Character.FORMAT);
   }
 
-  /** Blocks of East Asian characters (Unicode Standard Annex 11, wide and fullwidth). */
+  /** Wide and fullwidth in Unicode Standard Annex 11. Latin text does not load ICU's tables. */
   private static boolean isWide(int codePoint) {
-    return (codePoint >= 0x1100 && codePoint <= 0x115F)
-        || (codePoint >= 0x2E80 && codePoint <= 0xA4CF)
-        || (codePoint >= 0xAC00 && codePoint <= 0xD7A3)
-        || (codePoint >= 0xF900 && codePoint <= 0xFAFF)
-        || (codePoint >= 0xFE30 && codePoint <= 0xFE6F)
-        || (codePoint >= 0xFF00 && codePoint <= 0xFF60)
-        || (codePoint >= 0xFFE0 && codePoint <= 0xFFE6)
-        || (codePoint >= 0x20000 && codePoint <= 0x3FFFD);
+    int width =
+        codePoint < WIDE_MIN
+            ? EastAsianWidth.NARROW
+            : UCharacter.getIntPropertyValue(codePoint, UProperty.EAST_ASIAN_WIDTH);
+    return width == EastAsianWidth.WIDE || width == EastAsianWidth.FULLWIDTH;
   }
 }

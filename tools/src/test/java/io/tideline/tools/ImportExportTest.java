@@ -358,8 +358,7 @@ class ImportExportTest {
     };
     String warning = "store conversations drops 2 of 4";
 
-    assertThat(run(ExitCode.OK, "import", log(lines), "--dry-run"))
-        .contains(warning);
+    assertThat(run(ExitCode.OK, "import", log(lines), "--dry-run")).contains(warning);
     assertThat(run(ExitCode.OK, "import", log(lines), "-o", "json"))
         .containsSubsequence(warning, "\"expired_messages\":2,");
     passTheDedupWindow();
@@ -433,6 +432,21 @@ class ImportExportTest {
     run(ExitCode.OK, (command + " --dialect mysql-batch").split(" "));
 
     assertThat(texts("conversations", "a")).containsExactly("\"up\nwind\"");
+  }
+
+  @Test
+  void aTimeFormatIsKeptForTheNextRunAndCannotChange() throws Exception {
+    Path table =
+        Files.writeString(directory.resolve("rows"), "room,from,time,text\na,ana,2024_04_03,hi\n");
+    String command = "import " + table + " --time-zone UTC";
+
+    assertThat(run(ExitCode.DATA, command.split(" "))).contains("line 2", "--time-format");
+    run(ExitCode.OK, (command + " --time-format yyyy_MM_dd").split(" "));
+    assertThat(run(ExitCode.OK, command.split(" "))).contains("Nothing to do");
+    assertThat(run(ExitCode.DATA, (command + " --time-format yyyy_dd_MM").split(" ")))
+        .contains("written a second time");
+    assertThat(client.head(TimelineKey.of("conversations", "a")).lastAppendTime())
+        .isEqualTo("2024-04-03T00:00:00Z");
   }
 
   @Test

@@ -24,8 +24,13 @@ import java.util.stream.Stream;
  * @param unit of numbers. If empty they are milliseconds, unless their size suggests another unit
  * @param zone of dates without an offset. If empty such dates are refused
  * @param order of dates such as 01/02/2024. If empty they are refused, unless only one order fits
+ * @param pattern of every time. If empty, numbers and the common spellings are read
  */
-public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<DateOrder> order) {
+public record TimeFormat(
+    Optional<Unit> unit,
+    Optional<ZoneId> zone,
+    Optional<DateOrder> order,
+    Optional<TimePattern> pattern) {
   /** Nothing is said about the log. */
   public static final TimeFormat UNKNOWN = new TimeFormat(Optional.empty(), Optional.empty());
 
@@ -106,9 +111,23 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
     this(unit, zone, Optional.empty());
   }
 
+  /** Nothing is said about the spelling. */
+  public TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<DateOrder> order) {
+    this(unit, zone, order, Optional.empty());
+  }
+
   /** This format, with what it leaves open taken from {@code other}. */
   public TimeFormat or(TimeFormat other) {
-    return new TimeFormat(unit.or(other::unit), zone.or(other::zone), order.or(other::order));
+    return new TimeFormat(
+        unit.or(other::unit),
+        zone.or(other::zone),
+        order.or(other::order),
+        pattern.or(other::pattern));
+  }
+
+  /** The parts of a time; empty unless it is spelled as this format expects. */
+  public Optional<WrittenTime> read(String text) {
+    return pattern.isPresent() ? pattern.get().read(text) : TimeLayouts.read(text);
   }
 
   long millis(JsonNode time) throws MalformedLineException {
@@ -122,6 +141,10 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
    * @throws OpenQuestionException if it takes an option to read the value
    */
   public long millis(String field, JsonNode time) throws MalformedLineException {
+    if (pattern.isPresent()) {
+      return ofDate(
+          field, time, read(time.asText().strip()).orElseThrow(() -> notATime(field, time)));
+    }
     if (time.isLong() && isPlainMillis(time.longValue())) {
       return time.longValue();
     }
@@ -137,7 +160,7 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
     if (dotNet.matches()) {
       return Long.parseLong(dotNet.group(1));
     }
-    return ofDate(field, time, TimeLayouts.read(text).orElseThrow(() -> notATime(field, time)));
+    return ofDate(field, time, read(text).orElseThrow(() -> notATime(field, time)));
   }
 
   /** The usual case, which needs no decimal arithmetic. */
@@ -244,10 +267,16 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
     return alone.order(field, time.asText()).orElse(DateOrder.DMY);
   }
 
-  private static MalformedLineException notATime(String field, JsonNode time) {
+  private MalformedLineException notATime(String field, JsonNode time) {
+    String found = ChatFormat.shorten(time);
     return new MalformedLineException(
-        "'%s' must be milliseconds since 1970, or a time since then such as".formatted(field)
-            + " 2026-01-05T09:00:00Z, found "
-            + ChatFormat.shorten(time));
+        pattern.isPresent()
+            ? "'%s' must be a time since 1970 that fits --time-format \"%s\", found %s"
+                .formatted(field, pattern.get(), found)
+            : "'%s' must be milliseconds since 1970, or a time since then such as 2026-01-05T09:00:00Z, found %s%s"
+                .formatted(
+                    field,
+                    found,
+                    time.isTextual() ? ": give another spelling with --time-format" : ""));
   }
 }

@@ -1,61 +1,39 @@
 package io.tideline.tools.chat;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
- * Times as programs and APIs print them. Each layout is rewritten to one that {@link WrittenTime}
- * reads. Chats do not use these, because there they would be a message's text.
+ * The common spellings of times in tables and logs: those of {@link WrittenTime}, and some that
+ * programs print. Chats do not use the latter, because there they would be a message's text.
  */
 public final class TimeLayouts {
   private static final int LENGTH_MAX = 120;
 
-  private record Rewrite(Pattern layout, String usual) {
-    Rewrite(String layout, String usual) {
-      this(Pattern.compile(layout), usual);
-    }
-  }
+  private static final List<TimePattern> OF_PROGRAMS =
+      Stream.of(
+              // ISO 8601 without separators.
+              "uuuuMMdd'T'HHmm[ss][.SSSSSS][.SSS][XX]",
+              "uuuuMMddHHmm",
+              "uuuuMMddHHmmss[.SSSSSS][.SSS][XX]",
+              "uuuuMMddHHmmssSSS",
+              // C's ctime, date, Java's Date, Twitter and git.
+              "EEE MMM d HH:mm:ss[ XX] uuuu[ XX]",
+              "uuuu-MM-dd HH:mm:ss[.SSSSSS][.SSS] VV")
+          .map(TimePattern::new)
+          .toList();
 
-  /** Each applies to the result of those before it. */
-  private static final List<Rewrite> REWRITES =
-      List.of(
-          new Rewrite("\\h+", " "),
-          new Rewrite("\u2212", "-"),
-          // MongoDB's shell, a web server's log, and Go's monotonic clock.
-          new Rewrite("^ISODate\\([\"'](.*)[\"']\\)$", "$1"),
-          new Rewrite("^\\[?(\\d\\d)/(\\p{Alpha}{3})/(\\d{4}):([^]]*)]?$", "$1 $2 $3 $4"),
-          new Rewrite(" m=[-+][\\d.]+$", ""),
-          // The year after the clock: C's ctime, date, git, Java's Date, and Twitter.
-          new Rewrite(
-              "^(?:\\p{Alpha}{3} )?(\\p{Alpha}{3} \\d\\d?) (\\d\\d?:[\\d:.]+(?: [AP]M)?)( \\S+)? (\\d{4})( \\S+)?$",
-              "$1 $4 $2$3$5"),
-          new Rewrite(
-              "^\\p{Alpha}{3} (\\d\\d? \\p{Alpha}{3}) (\\d\\d:[\\d:]+ \\S+) (\\d{4})$", "$1 $3 $2"),
-          // ISO 8601 without separators, Exif, DB2, and SQL Server's milliseconds.
-          new Rewrite("^(\\d{14})(\\d{3})$", "$1.$2"),
-          new Rewrite("^(\\d{8}T?\\d{4})(?=$|[-+Z])", "$1\\00"),
-          new Rewrite(
-              "^((?:19|20)\\d\\d)(\\d\\d)(\\d\\d)[T _]?(\\d\\d):?(\\d\\d):?(\\d\\d)(?!\\d)",
-              "$1-$2-$3 $4:$5:$6"),
-          new Rewrite("^(\\d{4}):(\\d\\d):(\\d\\d) ", "$1-$2-$3 "),
-          new Rewrite("^(\\d{4}-\\d\\d-\\d\\d)-(\\d\\d\\.\\d\\d\\.)", "$1 $2"),
-          new Rewrite("(\\d:\\d\\d:\\d\\d):(\\d{3})(?!\\d)", "$1.$2"),
-          // Zones: a region, one digit, seconds, and a name beside its offset.
-          new Rewrite(" (\\p{Alpha}+/[-+\\w/]+)$", "[$1]"),
-          new Rewrite("((?:GMT|UTC| )[-+])(\\d(?::\\d\\d)?)$", "$1\\0$2"),
-          new Rewrite("( [-+]\\d\\d:\\d\\d):00$", "$1"),
-          new Rewrite("( [-+]\\d{4}) [-+]\\d{2,4}$", "$1"),
-          new Rewrite(" \\p{Upper}{3,5}( [-+]\\d\\d:?\\d\\d)$", "$1"));
-
-  /** A zone such as CST, which is another one in each country. */
+  /** A zone such as CST, which is another one in each country. A year or an offset may follow. */
   private static final Pattern ABBREVIATED =
-      Pattern.compile("(.*\\d:\\d\\d[\\d:.,]*(?: ?[AP]M)?) (?!UTC|GMT)(\\p{Upper}{3,5})");
+      Pattern.compile(
+          "(.*\\d:\\d\\d[\\d:.,]*(?: ?[AP]M)?(?: \\d{4})?) (\\p{Upper}{3,5})( [-+\\d][\\d:]+)?");
 
-  /**
-   * Most times need no rewrite. {@link WrittenTime} would take these letters for a part of the day.
-   */
+  /** {@link WrittenTime} would take these letters for a part of the day. */
   static final Pattern MAY_BE_ABBREVIATED = Pattern.compile("\\h\\p{Upper}{3}");
 
   private TimeLayouts() {}
@@ -63,24 +41,32 @@ public final class TimeLayouts {
   /** As {@link WrittenTime#of}. It leaves out the zone's {@link #abbreviation}. */
   public static Optional<WrittenTime> read(String text) {
     Optional<WrittenTime> plain = WrittenTime.of(text);
-    if (plain.isPresent() && !MAY_BE_ABBREVIATED.matcher(text).find()) {
+    if (text.length() > LENGTH_MAX
+        || (plain.isPresent() && !MAY_BE_ABBREVIATED.matcher(text).find())) {
       return plain;
     }
-    String usual = usual(text);
-    Matcher abbreviated = ABBREVIATED.matcher(usual);
-    return WrittenTime.of(abbreviated.matches() ? abbreviated.group(1) : usual).or(() -> plain);
+    String rest = withoutAbbreviation(singleBlanks(text));
+    return WrittenTime.of(rest)
+        .or(() -> OF_PROGRAMS.stream().flatMap(pattern -> pattern.read(rest).stream()).findFirst())
+        .or(() -> plain);
+  }
+
+  private static String withoutAbbreviation(String text) {
+    Matcher parts = ABBREVIATED.matcher(text);
+    if (!parts.matches()) {
+      return text;
+    }
+    String after = requireNonNullElse(parts.group(3), "");
+    boolean isUtc = parts.group(2).matches("UTC|GMT") && !after.matches(" [-+].*");
+    return parts.group(1) + (isUtc ? " +0000" : "") + after;
   }
 
   static Optional<String> abbreviation(String text) {
-    Matcher abbreviated = ABBREVIATED.matcher(usual(text));
-    return abbreviated.matches() ? Optional.of(abbreviated.group(2)) : Optional.empty();
+    Matcher parts = ABBREVIATED.matcher(singleBlanks(text));
+    return parts.matches() ? Optional.of(parts.group(2)) : Optional.empty();
   }
 
-  private static String usual(String text) {
-    String usual = text;
-    for (Rewrite rewrite : text.length() > LENGTH_MAX ? List.<Rewrite>of() : REWRITES) {
-      usual = rewrite.layout().matcher(usual).replaceAll(rewrite.usual());
-    }
-    return usual;
+  private static String singleBlanks(String text) {
+    return text.replaceAll("\\h+", " ");
   }
 }

@@ -2,7 +2,6 @@ package io.tideline.tools.formats;
 
 import io.tideline.tools.chat.TimeFormat;
 import io.tideline.tools.chat.TimeFormat.DateOrder;
-import io.tideline.tools.chat.TimeLayouts;
 import io.tideline.tools.chat.WrittenTime;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -51,14 +50,14 @@ final class SentinelTimes {
 
   /** The days that a value can mean. */
   private static List<LocalDate> days(String value, TimeFormat times) {
-    if (NUMBER.matcher(value).matches()) {
+    if (times.pattern().isEmpty() && NUMBER.matcher(value).matches()) {
       double seconds = Double.parseDouble(value);
       while (seconds >= SECONDS_END) {
         seconds /= 1000;
       }
       return List.of(LocalDate.ofEpochDay(Duration.ofSeconds((long) seconds).toDays()));
     }
-    WrittenTime time = TimeLayouts.read(value).orElse(null);
+    WrittenTime time = times.read(value).orElse(null);
     if (time == null) {
       return List.of();
     }

@@ -95,7 +95,7 @@ record TableReader(ExportFormat format) implements ExportReader {
     }
     Table table = new Table(file, header, dialect, columns, options.conversation());
     TimeFormat times = options.times();
-    if (times.order().isEmpty()) {
+    if (times.order().isEmpty() && times.pattern().isEmpty()) {
       times = TextFiles.withOrder(times, table.provenOrder());
     }
     leaveOut(sink, TITLES, header.titles(head));
@@ -230,7 +230,7 @@ record TableReader(ExportFormat format) implements ExportReader {
       }
       if (YES.matcher(value).matches()
           || value.matches("[\\d.]{9,}")
-          || TimeLayouts.read(value).isPresent()) {
+          || times.read(value).isPresent()) {
         return true;
       }
       throw new MalformedLineException(
@@ -281,7 +281,9 @@ record TableReader(ExportFormat format) implements ExportReader {
       if (RoundedNumbers.isRoundedTime(value)) {
         throw rounded(field, value);
       }
-      if (times.unit().isEmpty() && SMALL_NUMBER.matcher(value).matches()) {
+      if (times.unit().isEmpty()
+          && times.pattern().isEmpty()
+          && SMALL_NUMBER.matcher(value).matches()) {
         throw new OpenQuestionException(
             "'%s' is %s, which may be a spreadsheet's count of days: format the column as dates,"
                     .formatted(name(field), value)

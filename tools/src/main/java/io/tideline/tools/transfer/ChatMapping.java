@@ -17,9 +17,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.TreeMap;
 
-/**
- * Chat messages as messages of a store and back.
- */
+/** Chat messages as messages of a store and back. */
 public final class ChatMapping {
   private ChatMapping() {}
 

@@ -92,10 +92,7 @@ public final class ChatWriter {
    * @param describe whether it is the first of its conversation, whose meta is then put
    */
   public record Submission(
-      Position position,
-      ChatMessage message,
-      Optional<String> conversationKey,
-      boolean describe) {}
+      Position position, ChatMessage message, Optional<String> conversationKey, boolean describe) {}
 
   private static final class PendingLine {
     final Submission submission;

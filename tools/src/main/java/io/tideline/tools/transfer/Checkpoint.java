@@ -2,6 +2,7 @@ package io.tideline.tools.transfer;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.tools.chat.TimeFormat;
+import io.tideline.tools.chat.TimePattern;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolException;
@@ -50,10 +51,7 @@ record Checkpoint(
    * @param conversationsStoreId id of the conversations store
    * @param createdMillis when the conversations store was created, 0 if the checkpoint does not say
    */
-  record Target(
-      String clusterId,
-      long conversationsStoreId,
-      long createdMillis) {
+  record Target(String clusterId, long conversationsStoreId, long createdMillis) {
     boolean isSameAs(Target other) {
       boolean wasWiped =
           createdMillis != 0 && other.createdMillis != 0 && createdMillis != other.createdMillis;
@@ -144,7 +142,8 @@ record Checkpoint(
               .map(unit -> TimeFormat.Unit.valueOf(unit.asText().toUpperCase(Locale.ROOT))),
           json.optional("time_zone").map(zone -> ZoneId.of(zone.asText())),
           json.optional("date_order")
-              .map(order -> TimeFormat.DateOrder.valueOf(order.asText().toUpperCase(Locale.ROOT))));
+              .map(order -> TimeFormat.DateOrder.valueOf(order.asText().toUpperCase(Locale.ROOT))),
+          json.optional("time_format").map(pattern -> new TimePattern(pattern.asText())));
     } catch (IllegalArgumentException | DateTimeException unknown) {
       throw unusable(file, "is damaged: " + unknown.getMessage());
     }
@@ -175,6 +174,7 @@ record Checkpoint(
     times.unit().ifPresent(unit -> json.put("time_unit", unit.toString()));
     times.zone().ifPresent(zone -> json.put("time_zone", zone.getId()));
     times.order().ifPresent(order -> json.put("date_order", order.toString()));
+    times.pattern().ifPresent(pattern -> json.put("time_format", pattern.toString()));
     DurableFiles.replace(file, (Json.write(json) + "\n").getBytes(StandardCharsets.UTF_8));
   }
 }

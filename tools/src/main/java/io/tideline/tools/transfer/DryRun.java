@@ -49,8 +49,7 @@ final class DryRun {
     boolean isDated = file.format().hasTimes();
     boolean wantsOwnTimes = isDated && !importTime;
     int bytesMax = 0;
-    EntryTimes times =
-        wantsOwnTimes ? own(Optional.empty()) : EntryTimes.ofTheImport(isDated);
+    EntryTimes times = wantsOwnTimes ? own(Optional.empty()) : EntryTimes.ofTheImport(isDated);
     try {
       bytesMax = client.access().caller().messageBytesMax();
       if (wantsOwnTimes) {

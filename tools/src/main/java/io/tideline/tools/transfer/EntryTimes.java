@@ -17,10 +17,7 @@ import java.util.Optional;
  * @param clock tells which messages lie in the future
  */
 record EntryTimes(
-    boolean isDated,
-    boolean areOwn,
-    long conversationsFromMillis,
-    InstantSource clock) {
+    boolean isDated, boolean areOwn, long conversationsFromMillis, InstantSource clock) {
 
   /** Entries bear the time at which they are written. */
   static EntryTimes ofTheImport(boolean isDated) {
@@ -28,14 +25,10 @@ record EntryTimes(
   }
 
   /** Entries bear the times of their messages. */
-  static EntryTimes own(
-      Optional<Duration> conversationTtl,  InstantSource clock) {
+  static EntryTimes own(Optional<Duration> conversationTtl, InstantSource clock) {
     long now = clock.millis();
     return new EntryTimes(
-        true,
-        true,
-        conversationTtl.map(ttl -> now - ttl.toMillis()).orElse(0L),
-        clock);
+        true, true, conversationTtl.map(ttl -> now - ttl.toMillis()).orElse(0L), clock);
   }
 
   /** Empty if the cluster is to give the entry its time. An entry's time is never 0. */

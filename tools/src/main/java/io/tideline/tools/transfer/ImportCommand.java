@@ -5,6 +5,7 @@ import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.access.CallerInfo;
 import io.tideline.tools.chat.TimeFormat;
+import io.tideline.tools.chat.TimePattern;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
@@ -46,7 +47,7 @@ import picocli.CommandLine.TypeConversionException;
       "",
       "The content of FILE tells its format. --dry-run shows how it is read.",
       "",
-      "A log is JSON Lines or a JSON array, in UTF-8, -16 or -32, and plain, gzip or zip:",
+      "A log is JSON Lines or a JSON array, in UTF-8 or with a byte order mark, and plain, gzip or zip:",
       "  {\"conversation\":\"group:1\",\"sender\":\"ana\",\"ts_ms\":1767603600000,\"text\":\"hello\"}",
       "ts_ms may also be a time such as 2026-01-05T09:00:00Z. Further fields are kept unless they are",
       "null; objects and lists of anything but strings are kept as JSON text.",
@@ -224,6 +225,15 @@ public final class ImportCommand implements Callable<Integer> {
   private TimeFormat.@Nullable DateOrder dateOrder;
 
   @Option(
+      names = "--time-format",
+      paramLabel = "PATTERN",
+      converter = PatternConverter.class,
+      description =
+          "Spelling of all times in a table or a log, as a pattern of Java's DateTimeFormatter; for"
+              + " example 'yyyy:MM:dd HH:mm:ss' (default: numbers and the common spellings).")
+  private @Nullable TimePattern timePattern;
+
+  @Option(
       names = "--restore",
       description =
           "Also append the messages that were deleted, recalled, edited or trimmed in the store.")
@@ -247,6 +257,18 @@ public final class ImportCommand implements Callable<Integer> {
       } catch (DateTimeException unknown) {
         throw new TypeConversionException(
             "'" + text + "' is no time zone; write UTC, +08:00 or Europe/Berlin");
+      }
+    }
+  }
+
+  /** Reads {@code --time-format}. */
+  static final class PatternConverter implements ITypeConverter<TimePattern> {
+    @Override
+    public TimePattern convert(String text) {
+      try {
+        return new TimePattern(text);
+      } catch (IllegalArgumentException wrong) {
+        throw new TypeConversionException("'" + text + "' cannot be used: " + wrong.getMessage());
       }
     }
   }
@@ -352,8 +374,7 @@ public final class ImportCommand implements Callable<Integer> {
   /** Never switches delivery on unasked: an application that fans out itself would send twice. */
   private Optional<DeliverySettings> delivery(TidelineClient client, Output output) {
     Optional<String> refusal =
-        Optional.ofNullable(messenger)
-            .flatMap(prefix -> ChatStores.messenger(client, prefix));
+        Optional.ofNullable(messenger).flatMap(prefix -> ChatStores.messenger(client, prefix));
     Optional<DeliverySettings> found = ChatStores.delivery(client, conversations);
     if (found.isEmpty() && refusal.isPresent()) {
       output.warn(refusal.get());
@@ -394,6 +415,12 @@ public final class ImportCommand implements Callable<Integer> {
               + " is for tables, but the input is read as "
               + found.description()
               + "; for a table, name --format csv or --format tsv");
+    }
+    if (timePattern != null
+        && !List.of(ExportFormat.CSV, ExportFormat.TSV, ExportFormat.TIDELINE).contains(found)) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--time-format is for tables and logs, but the input is read as " + found.description());
     }
     if (datedLines != null && found != ExportFormat.WHATSAPP) {
       throw new ParameterException(
@@ -440,7 +467,8 @@ public final class ImportCommand implements Callable<Integer> {
         new TimeFormat(
             Optional.ofNullable(timeUnit),
             Optional.ofNullable(timeZone),
-            Optional.ofNullable(dateOrder)),
+            Optional.ofNullable(dateOrder),
+            Optional.ofNullable(timePattern)),
         restore);
   }
 

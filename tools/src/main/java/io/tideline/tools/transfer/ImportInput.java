@@ -83,8 +83,7 @@ sealed interface ImportInput extends Closeable {
   }
 
   /** Messages that went through a sorter. Malformed records are not among them. */
-  record Spooled(RecordSorter sorter, TimeFormat times, Survey survey)
-      implements ImportInput {
+  record Spooled(RecordSorter sorter, TimeFormat times, Survey survey) implements ImportInput {
 
     @Override
     public @Nullable LogRecord next() throws IOException {

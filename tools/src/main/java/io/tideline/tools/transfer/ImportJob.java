@@ -99,15 +99,10 @@ final class ImportJob {
     this.progress = progress;
     this.bad = reader.survey().bad();
     this.times = options.times().or(resumed.times());
-    this.sizeLimit =
-        new SizeLimit(
-            destination.messageBytesMax(), destination.times().isDated());
+    this.sizeLimit = new SizeLimit(destination.messageBytesMax(), destination.times().isDated());
     this.plan =
         new ImportPlan(
-            destination.source(),
-            options.target(),
-            options.restore(),
-            destination.times());
+            destination.source(), options.target(), options.restore(), destination.times());
     this.end = new ChatWriter.Position(resumed.line(), "", resumed.chain());
     this.writer =
         new ChatWriter(

@@ -26,7 +26,6 @@ record ImportOptions(
     boolean restore) {
 
   ImportOptions withCheckpoint(Path path) {
-    return new ImportOptions(
-        file, target,  Optional.of(path), retryFor, skipBad, times, restore);
+    return new ImportOptions(file, target, Optional.of(path), retryFor, skipBad, times, restore);
   }
 }

@@ -45,10 +45,7 @@ final class ImportPlan {
    * @param message the message
    * @param sentKey the message key with which an earlier run may have sent it, if not its own
    */
-  record Line(
-      ChatWriter.Position position,
-      ChatMessage message,
-      Optional<String> sentKey) {}
+  record Line(ChatWriter.Position position, ChatMessage message, Optional<String> sentKey) {}
 
   /**
    * What needed no write, and what people should know.
@@ -196,19 +193,11 @@ final class ImportPlan {
         line.sentKey.isEmpty()
             && MessageIdentity.sourceIdHash(line.message) != 0
             && source.hasKey(target.conversation(line.message.conversation()), key);
-    return wasSent
-        ? new Line(line.position, line.message, Optional.of(key))
-        : line;
+    return wasSent ? new Line(line.position, line.message, Optional.of(key)) : line;
   }
 
   Findings findings() {
-    return new Findings(
-        conversationCount,
-        presentMessages,
-        changed,
-        removed,
-        outOfOrder,
-        expired);
+    return new Findings(conversationCount, presentMessages, changed, removed, outOfOrder, expired);
   }
 
   private Conversation conversation(ChatMessage message) {
@@ -325,10 +314,7 @@ final class ImportPlan {
     }
     boolean describe = !conversation.described && judged.verdict != Verdict.EXPIRED;
     conversation.described |= describe;
-    return new ChatWriter.Submission(
-        line.position,
-        line.message,
-        conversationKey, describe);
+    return new ChatWriter.Submission(line.position, line.message, conversationKey, describe);
   }
 
   /**

@@ -64,7 +64,7 @@ final class ImportRun {
       if (!file.canBeReadAgain()) {
         throw cannotRewind();
       }
-      if (putsYearFirstNow(start)) {
+      if (mayReadOtherDatesNow(start)) {
         throw otherTimes();
       }
       output.note("The file has changed: comparing all its lines with the stores.");
@@ -88,7 +88,7 @@ final class ImportRun {
     }
     // Lines that were skipped for their times may be readable now.
     boolean knowsMoreOfTimes = !start.times().or(options.times()).equals(start.times());
-    if (options.restore() || (knowsMoreOfTimes && !putsYearFirstNow(start))) {
+    if (options.restore() || (knowsMoreOfTimes && !mayReadOtherDatesNow(start))) {
       return new Checkpoint(
           target, 0, "", start.attemptedSinceMillis(), start.lineKeysThrough(), start.times(), 0);
     }
@@ -97,12 +97,14 @@ final class ImportRun {
 
   /**
    * If so, and the export's messages differ from the checkpoint's, they are stored with other
-   * years.
+   * dates.
    */
-  private boolean putsYearFirstNow(Checkpoint start) {
+  private boolean mayReadOtherDatesNow(Checkpoint start) {
+    TimeFormat before = start.times();
+    TimeFormat now = options.times();
     return !file.isLog()
-        && start.times().order().isEmpty()
-        && options.times().order().equals(Optional.of(TimeFormat.DateOrder.YMD));
+        && ((before.order().isEmpty() && now.order().equals(Optional.of(TimeFormat.DateOrder.YMD)))
+            || (before.pattern().isEmpty() && now.pattern().isPresent()));
   }
 
   private ToolException otherTimes() {
@@ -110,7 +112,7 @@ final class ImportRun {
         ExitCode.DATA,
         "the import of "
             + options.checkpoint().orElseThrow()
-            + " had another --time-zone, --date-order or --time-unit, so its messages would be"
+            + " had another --time-zone, --date-order, --time-format or --time-unit, so its messages would be"
             + " written a second time",
         "Repeat the earlier flags, or import into other stores. If this is another export, remove"
             + " the checkpoint.");
@@ -159,8 +161,7 @@ final class ImportRun {
                   times.areOwn() ? sink : guarded, options, file.outline(), messageBytesMax)
               : sink;
       ImportJob.Destination destination =
-          new ImportJob.Destination(
-              source, fitted, messageBytesMax, times, file::note);
+          new ImportJob.Destination(source, fitted, messageBytesMax, times, file::note);
       ImportJob job = new ImportJob(context, options, destination, reader, start, progress);
       boolean isOtherLog = false;
       try {

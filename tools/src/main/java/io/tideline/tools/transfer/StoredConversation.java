@@ -78,10 +78,7 @@ final class StoredConversation {
    * @param restoreEpoch see {@link TimelineSource#restoreEpoch}; asked only if it matters
    */
   StoredConversation(
-      TimelineHead head,
-      Iterable<Entry> newestFirst,
-      EntryTimes times,
-      LongSupplier restoreEpoch) {
+      TimelineHead head, Iterable<Entry> newestFirst, EntryTimes times, LongSupplier restoreEpoch) {
     epoch = head.epoch();
     String name = ChatMapping.name(head.timeline());
     long nextId = head.lastSequenceId();

@@ -124,14 +124,11 @@ class TimeFormatTest {
           """
           Mon Mar  4 16:30:00 2024                        | Europe/Berlin
           Mon Mar 04 15:30:00 UTC 2024                    |
-          Mon Mar  4 03:30:00 PM UTC 2024                 |
           Mon Mar 04 15:30:00 +0000 2024                  |
           Mon Mar 4 16:30:00 2024 +0100                   |
           Mon Mar 04 16:30:00 CET 2024                    | Europe/Berlin
-          Mon Mar 04 09:30:00.00 2024 CST                 | America/Chicago
           Mon Mar 04 23:30:00 CST 2024                    | Asia/Shanghai
           Mon, 04 Mar 2024 10:30:00 EST                   | America/New_York
-          [04/Mar/2024:08:30:00 -0700]                    |
           20240304T153000Z                                |
           20240304T163000.000+0100                        |
           20240304153000                                  | UTC
@@ -139,21 +136,10 @@ class TimeFormatTest {
           20240304153000000                               | UTC
           202403041530                                    | UTC
           20240304T1530Z                                  |
-          Mon  4 Mar 15:30:00 GMT 2024                    |
           /Date(1709566200000+0100)/                      |
-          ISODate("2024-03-04T15:30:00Z")                 |
-          2024-03-04 15:30:00 +0000 UTC m=+0.000000001    |
-          2024-03-04 23:30:00 +0800 +08                   |
-          2024-03-04 15:30:00.0 +00:00:00                 |
           Mon, 04 Mar 2024 16:30:00.000000000 CET +01:00  |
           Mon, 04 Mar 2024 15:30:00.000000000 UTC +00:00  |
           2024-03-04 16:30:00.000 Europe/Berlin           |
-          March 4, 2024 at 4:30:00 PM UTC+1               |
-          2024-03-04 21:00:00 GMT+5:30                    |
-          2024-03-04T10:30:00\u221205:00                  |
-          2024:03:04 15:30:00                             | UTC
-          2024-03-04-15.30.00.000000                      | UTC
-          Mar  4 2024  3:30:00:000PM                      | UTC
           """)
   void spellingsOfProgramsAreRead(String text, @Nullable ZoneId zone)
       throws MalformedLineException {
@@ -161,6 +147,60 @@ class TimeFormatTest {
 
     assertThat(Instant.ofEpochMilli(times.millis("sent", TextNode.valueOf(text))))
         .isEqualTo("2024-03-04T15:30:00Z");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          Mon Mar  4 03:30:00 PM UTC 2024   | EEE MMM ppd hh:mm:ss a 'UTC' yyyy
+          [04/Mar/2024:08:30:00 -0700]      | '['dd/MMM/yyyy:HH:mm:ss XX']'
+          ISODate("2024-03-04T15:30:00Z")   | 'ISODate("'yyyy-MM-dd'T'HH:mm:ssX'")'
+          2024-03-04 15:30:00.0 +00:00:00   | yyyy-MM-dd HH:mm:ss.S xxx':00'
+          March 4, 2024 at 4:30:00 PM GMT+1 | MMMM d, yyyy 'at' h:mm:ss a O
+          2024:03:04 15:30:00               | yyyy:MM:dd HH:mm:ss
+          2024:03:04 16:30 Europe/Berlin    | yyyy:MM:dd HH:mm VV
+          2024-03-04-15.30.00.000000        | yyyy-MM-dd-HH.mm.ss.SSSSSS
+          Mar  4 2024  3:30:00:000PM        | MMM ppd yyyy pph:mm:ss:SSSa
+          """)
+  void otherSpellingsAskForTheirPattern(String text, String pattern) throws MalformedLineException {
+    TimeFormat utc = new TimeFormat(Optional.empty(), Optional.of(ZoneOffset.UTC));
+
+    assertThatThrownBy(() -> utc.millis("sent", TextNode.valueOf(text)))
+        .hasMessageContaining("--time-format");
+    assertThat(Instant.ofEpochMilli(spelled(pattern).millis("sent", TextNode.valueOf(text))))
+        .isEqualTo("2024-03-04T15:30:00Z");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "yyyy-MM-dd hh:mm, 2024-03-04 03:30",
+    "YYYY-MM-dd HH:mm, 2024-03-04 15:30",
+    "yyyy-mm-dd HH:mm, 2024-03-04 15:30",
+    "yyyy-MM-DD HH:mm, 2024-03-04 15:30",
+    "yyyy-MM-dd HH:mm, 2024-02-30 15:30",
+    "dd/MM/yyyy HH:mm, 03/24/2024 15:30",
+    "dd/MM/yyyy HH:mm, 1709566200000"
+  })
+  void aPatternThatDoesNotTellTheTimeGuessesNothing(String pattern, String text) {
+    assertThatThrownBy(() -> spelled(pattern).millis("sent", TextNode.valueOf(text)))
+        .hasMessageContainingAll("'sent'", "--time-format", pattern, text);
+  }
+
+  @Test
+  void aPatternTakesNoNameOfAZone() {
+    assertThatThrownBy(() -> new TimePattern("yyyy-MM-dd HH:mm z"))
+        .hasMessageContaining("--time-zone");
+  }
+
+  private static TimeFormat spelled(String pattern) {
+    return new TimeFormat(
+        Optional.empty(),
+        Optional.of(ZoneId.of("UTC")),
+        Optional.empty(),
+        Optional.of(new TimePattern(pattern)));
   }
 
   @Test
